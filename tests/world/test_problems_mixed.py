@@ -245,7 +245,42 @@ class Mixed(TestCase):
         self.until(280)
         fleet.agents["web-2"].start()
         self.until(295)
-        self.assertEqual([(problem["hosts"], instant(problem["scheduled_time"])) for problem in self.problems()], [(["web-2"], START + 240)])
+        self.assertEqual([(problem["hosts"], instant(problem["since"]), instant(problem["scheduled_time"]), problem["count"]) for problem in self.problems()],
+                         [(["web-2"], START + 120, START + 240, 3)])  # the dismissed problem had only the first time
+
+    def test_the_backlog_of_a_host_brings_back_no_dismissed_failure_of_another(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True, missed_run_policy="ignore")
+        fleet.fail("job", "web-1")
+        self.until(5)
+        fleet.agents["web-2"].stop()
+        self.until(195)
+        self.dismiss(*self.problems())
+        self.until(340)
+        fleet.agents["web-2"].start()
+        self.until(355)
+        self.assertEqual([(instant(problem["since"]), problem["cause"].partition(":")[0]) for problem in self.problems()], [(START + 120, "failed 4 times in a row")])
+
+    def test_a_late_failure_of_a_host_that_has_left_the_job_is_no_problem(self):
+        fleet = self.hosts("web-1", "web-2")
+        self.node.create(name="job", schedule="@manually", command="sleep 5; false", placement={"hosts": ["web-*"], "all": True})
+        run = self.node.trigger("job")["id"]
+        self.node.clock.step(1)
+        fleet.agents["web-2"].stop()
+        self.node.ended(run)
+        self.node.patch("/api/v1/jobs/job", {"placement": {"hosts": ["web-1"], "all": True}})
+        fleet.agents["web-2"].start()
+        self.node.clock.step(10)
+        self.assertEqual([problem["hosts"] for problem in self.problems()], [["web-1"]])
+
+    def test_the_problem_of_a_narrowed_trigger_says_so(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule="36 0 * * *", missed_run_policy="ignore")
+        fleet.fail("job", "web-1")
+        self.outage(5, 150)
+        self.node.trigger("job", hosts=["web-1"])
+        self.until(160)
+        self.assertEqual(sorted(problem["subject"].partition("UTC")[2] for problem in self.problems()), [")", ", chosen hosts)"])
 
     def test_hosts_cover_a_time_that_all_missed_one_by_one(self):
         fleet = self.hosts("web-1", "web-2")

@@ -120,8 +120,9 @@ void problem_set_lost_hosts(struct problem *problem, int64_t count, const char *
 /* Its time is `since_ms`. `nonce` keeps apart the problems that one key has over time. */
 struct id problem_make_id(const struct problem_key *key, int64_t since_ms, uint64_t nonce);
 uint64_t problem_id_serial(const struct id *id);
-/* Of kind WORK. No other run covers this one. The number is even, and the hashes of overrides and hosts are odd. */
-uint64_t problem_variant_of_lost_values(const struct id *run);
+/* Variants of the kind WORK. Their last bits tell them apart, and from the odd hashes of overrides. */
+uint64_t problem_variant_of_lost_values(const struct id *run); /* no other run covers this one */
+uint64_t problem_variant_of_hosts(struct bytes patterns);
 
 /* A row of problem_times_table. A range of due times without runs has one row, whose key has the first time and whose
  * part has the last. Each of its times that has had a result since has a row of its own. */

@@ -76,24 +76,33 @@ uint64_t problem_variant_of_lost_values(const struct id *run)
     return hash64(0, run->bytes, ID_SIZE) << 2 | 2;
 }
 
+uint64_t problem_variant_of_hosts(struct bytes patterns)
+{
+    return hash64(0, patterns.data, patterns.size) << 3 | 4;
+}
+
 /* --- words --- */
+
+static const char *variant_words(const struct problem_key *key)
+{
+    if (key->kind != PROBLEM_WORK || key->variant == 0)
+        return "";
+    return key->variant % 2 == 1 ? "changed config" : key->variant % 4 == 2 ? "unknown values" : "chosen hosts";
+}
 
 void problem_about(const struct problem *problem, int64_t due_ms, bool has_time, char ret[PROBLEM_ABOUT_SIZE])
 {
     const enum problem_kind kind = problem->key.kind;
     const bool has_values = problem->values[0] != '\0';
-    const char *config = kind != PROBLEM_WORK || problem->key.variant == 0 ? ""
-                         : problem->key.variant % 2 == 0                   ? "unknown values"
-                         : has_values                                      ? ", changed config"
-                                                                           : "changed config";
+    const char *variant = variant_words(&problem->key), *comma = has_values && variant[0] != '\0' ? ", " : "";
     char time[TIME_TEXT_SIZE];
     if (due_ms == 0 || !(kind == PROBLEM_TIMES || (has_time && (kind == PROBLEM_WORK || kind == PROBLEM_DEADLINE)))) {
-        (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "%s%s", problem->values, config);
+        (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "%s%s%s", problem->values, comma, variant);
         return;
     }
     time_format(due_ms, time);
-    (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "due %.10s %.8s UTC%s%s%s", time, time + 11,
-                   has_values || config[0] != '\0' ? ", " : "", problem->values, config);
+    (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "due %.10s %.8s UTC%s%s%s%s", time, time + 11,
+                   has_values || variant[0] != '\0' ? ", " : "", problem->values, comma, variant);
 }
 
 void problem_subject(const char *job, const char *about, const char *hosts, struct buffer *out)

@@ -84,6 +84,12 @@ static void tidy(struct ledger *ledger)
     join_next(ledger, 0);
 }
 
+static int64_t mean_distance_ms(const struct result_range *range)
+{
+    const int64_t gaps = range->count > 1 ? range->count - 1 : 1, span_ms = range->last_ms - range->first_ms;
+    return span_ms > gaps ? span_ms / gaps : 1;
+}
+
 /* The part in (after_ms, last_ms]. Its counts are exact if the due times are evenly spaced. */
 static struct result_range part_of(const struct result_range *whole, int64_t after_ms, int64_t last_ms)
 {
@@ -94,21 +100,22 @@ static struct result_range part_of(const struct result_range *whole, int64_t aft
         part.first_ms = after_ms + 1;
     if (part.first_ms == whole->first_ms && last_ms == whole->last_ms)
         return part;
-    const int64_t gaps = whole->count > 1 ? whole->count - 1 : 1, span_ms = whole->last_ms - whole->first_ms;
-    const int64_t step_ms = span_ms > gaps ? span_ms / gaps : 1;
-    part.count = (last_ms - part.first_ms) / step_ms + 1;
+    part.count = (last_ms - part.first_ms) / mean_distance_ms(whole) + 1;
     part.count = part.count < whole->count ? part.count : whole->count;
     part.failed = whole->failed < part.count ? whole->failed : part.count;
     part.skipped = whole->skipped < part.count - part.failed ? whole->skipped : part.count - part.failed;
     return part;
 }
 
-struct undone_times ledger_undone(const struct ledger *ledger, int64_t from_ms)
+struct undone_times ledger_undone(const struct ledger *ledger, int64_t from_ms, int64_t dismissed_ms)
 {
+    const int64_t after_ms = dismissed_ms >= from_ms ? dismissed_ms : from_ms - 1;
     struct undone_times undone = {.first_ms = 0};
-    for (uint32_t i = ledger->count; i > 0 && ledger->ranges[i - 1].last_ms >= from_ms; i--) {
+    for (uint32_t i = ledger->count; i > 0 && ledger->ranges[i - 1].last_ms > after_ms; i--) {
         const struct result_range *whole = &ledger->ranges[i - 1];
-        const struct result_range range = part_of(whole, from_ms - 1, whole->last_ms);
+        struct result_range range = part_of(whole, after_ms, whole->last_ms);
+        if (range.first_ms == dismissed_ms + 1) /* which is no due time */
+            range.first_ms = range.last_ms - (range.count - 1) * mean_distance_ms(whole);
         if (range.outcome == RUN_SUCCESS || range.outcome == RUN_PENDING)
             break;
         const bool is_missed = range.outcome == RUN_SKIPPED && reason_class(range.reason) == CLASS_PROBLEM;

@@ -31,11 +31,11 @@ int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that
 bool ledger_add(struct ledger *ledger, struct result_range range);
 int64_t ledger_failures_in_row(const struct ledger *ledger); /* since the newest success */
 
-/* The due times since the newest success that have failed or were missed. */
+/* The due times since the newest success that have failed or were missed: from one time on, and after the other. */
 struct undone_times {
     int64_t first_ms; /* 0: there is none */
     int64_t failed, missed;
 };
-struct undone_times ledger_undone(const struct ledger *ledger, int64_t from_ms);
+struct undone_times ledger_undone(const struct ledger *ledger, int64_t from_ms, int64_t dismissed_ms);
 
 #endif

@@ -23,8 +23,9 @@ struct backlog {
         struct id execution; /* zero: it has no run */
         char error[ERROR_TEXT_SIZE];
     } pending;
-    int64_t told_ms;    /* when a failure that had healed was last reported */
-    int64_t expired_ms; /* the newest due time whose run retention has deleted */
+    int64_t told_ms;      /* when a failure that had healed was last reported */
+    int64_t expired_ms;   /* the newest due time whose run retention has deleted */
+    int64_t dismissed_ms; /* level 4: no problem counts the due times up to it again */
 };
 
 #endif

@@ -331,10 +331,14 @@ enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bo
 enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret)
 {
     enum { LEDGERS_READ_MAX = 64 };
-    struct rows rows = apply_rows(a, KEY(&host_health_table, job));
     struct host_health health;
+    struct backlog backlog;
     struct ledger ledger;
-    enum status status = STATUS_OK;
+    enum status status = load_backlog(a, job, &backlog);
+    if (status)
+        return status;
+    const int64_t dismissed_ms = backlog.dismissed_ms <= a->wall_ms ? backlog.dismissed_ms : 0;
+    struct rows rows = apply_rows(a, KEY(&host_health_table, job));
     *ret = (struct undone_times){.first_ms = 0};
     for (uint32_t read = 0; read < LEDGERS_READ_MAX && rows_next(&rows, &health);) {
         if (!is_owing(&health))
@@ -342,7 +346,7 @@ enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, s
         read++;
         if ((status = state_get_ledger(&a->view, job, host_in(&rows.key), &ledger, a->err)))
             break;
-        const struct undone_times own = ledger_undone(&ledger, from_ms);
+        const struct undone_times own = ledger_undone(&ledger, from_ms, dismissed_ms);
         if (own.failed + own.missed > ret->failed + ret->missed) {
             ret->failed = own.failed;
             ret->missed = own.missed;
@@ -394,6 +398,13 @@ enum status owing_host_judge(struct apply *a, const struct problem_key *problem,
     return STATUS_OK;
 }
 
+static enum status note_dismissal(struct apply *a, uint64_t job, int64_t until_ms)
+{
+    struct job_spec spec;
+    const enum status status = glance_spec(a, job, &spec);
+    return status || !spec.rules.is_autonomous ? or_absent(status) : backlog_note_dismissal(a, job, until_ms);
+}
+
 /* An agent that is away may still report that it has missed these times, so its row remembers them. Autonomous jobs run
  * with the default values. */
 enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms)
@@ -407,7 +418,8 @@ enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, 
     while (!status && rows_next(&rows, &health))
         if (is_owing(&health) && health.ran_ms <= until_ms && (!has_miss(&health) || health.missed_ms <= until_ms))
             status = values == 0 ? apply_put(a, &rows.key, &released) : apply_delete(a, &rows.key);
-    return rows_end(&rows, status);
+    status = rows_end(&rows, status);
+    return status || values != 0 ? status : note_dismissal(a, job, released.missed_ms);
 }
 
 enum status owing_hosts_rewind(struct apply *a, uint64_t job, uint64_t values, int64_t mark_ms)

@@ -473,9 +473,9 @@ enum status problems_note_success(struct apply *a, uint64_t serial, const struct
 enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values)
 {
     struct job_problems p;
-    bool has_problems = false;
-    enum status status = job_has_problems(a, serial, &has_problems);
-    if (status || !has_problems)
+    bool has_problems = false, has_left = false;
+    enum status status = or_absent(owing_hosts_prune(a, serial, values, 0, &has_left)); /* it may have left the job */
+    if (status || (status = job_has_problems(a, serial, &has_problems)) || !has_problems)
         return status;
     status = job_problems_open(a, serial, &p);
     p.recovery.error = texts_one("the hosts have reported late that they did the work");

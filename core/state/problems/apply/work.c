@@ -31,7 +31,7 @@ static enum status read_run(struct apply *a, const struct id *execution, struct 
         return status;
     work->values = work->run_values = values_key(run.params);
     work->overrides = run.lacks_values ? problem_variant_of_lost_values(execution) : overrides_key(run.overrides);
-    work->only_hosts = run.is_narrowed ? overrides_key(run.only_hosts) : 0;
+    work->only_hosts = run.is_narrowed && run.only_hosts.size > 0 ? problem_variant_of_hosts(run.only_hosts) : 0;
     if (work->overrides != 0 && work->only_hosts != 0) /* no rows of hosts tell such runs apart */
         work->overrides = hash64(work->overrides, run.only_hosts.data, run.only_hosts.size) | 1;
     work->round = id_is_zero(&run.round) ? *execution : run.round;

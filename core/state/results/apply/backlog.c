@@ -42,6 +42,16 @@ enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms)
     return save_backlog(a, job, &backlog);
 }
 
+enum status backlog_note_dismissal(struct apply *a, uint64_t job, int64_t until_ms)
+{
+    struct backlog backlog;
+    const enum status status = load_backlog(a, job, &backlog);
+    if (status || (until_ms <= backlog.dismissed_ms && backlog.dismissed_ms <= a->wall_ms))
+        return status;
+    backlog.dismissed_ms = until_ms;
+    return save_backlog(a, job, &backlog);
+}
+
 /* --- collecting --- */
 
 enum status backlog_is_behind(struct apply *a, uint64_t job, uint32_t host, bool *ret)

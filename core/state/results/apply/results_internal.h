@@ -63,5 +63,6 @@ must_use enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t 
 /* Counts what is pending, unless more is to come. No rollout of the job may have unwritten changes. */
 must_use enum status backlog_settle(struct apply *a, uint64_t job);
 must_use enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms);
+must_use enum status backlog_note_dismissal(struct apply *a, uint64_t job, int64_t until_ms);
 
 #endif
