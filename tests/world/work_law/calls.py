@@ -45,7 +45,7 @@ def note_repeat(story, failed):
     for work in story.ledger.work:
         newer = [other for other in with_key(story, work.key) if other.time > work.time] if work.key and work.time in times else []
         if any(other.time in times or other in story.in_progress for other in newer):
-            work.withdrawn = max(work.withdrawn, MAYBE)
+            work.withdrawn, work.repeated_at = max(work.withdrawn, MAYBE), story.now
 
 
 def delete(story, key):

@@ -34,6 +34,14 @@ def is_about(problem, work):
     return problem["params"].get("region", "eu") == work.region and any(instant(problem["since"]) <= time <= instant(problem["scheduled_time"]) for time in times)
 
 
+def shows(ledger, problem, work):
+    """A problem that blocks a step also stands for the earlier times at which that was blocked, because its retry covers them."""
+    is_coverable = problem["kind"] == "work" and work.origin in ("schedule", "trigger") and not work.job.fields.get("every_run_counts")
+    if is_coverable and problem["job_id"] != work.job.id and not ledger.attempts(work):
+        work = replace(work, time=max(work.time, instant(problem["since"])))
+    return is_about(problem, work)
+
+
 def is_being_repaired(story, work):
     """A trigger repairs the round in which this step was blocked, or a retry resumes a later one. The step is judged when that has ended."""
     return work.job.parent and not story.ledger.attempts(work) and any(
@@ -41,12 +49,14 @@ def is_being_repaired(story, work):
 
 
 def is_resumed(story, step):
-    """It has begun after a retry, at which a parent had not done its work."""
+    """It has begun, or waits to begin, after a retry at which a parent had not done its work."""
     ledger = story.ledger
 
     def was_blocked(time):
         return any(not any(one.result == "success" and one.ended.end <= time for one in ledger.attempts(parent)) for parent in step.parents)
-    return any(step.open.begin <= time <= one.started.end and was_blocked(time) for one in ledger.attempts(step) for time in ledger.retries)
+    is_free = all(ledger.is_done(parent) for parent in step.parents)
+    starts = [one.started.end for one in ledger.attempts(step)] or [story.now] * is_free
+    return any(step.open.begin <= time <= start and was_blocked(time) for start in starts for time in ledger.retries)
 
 
 def awaits_backlog(story, work):
@@ -60,7 +70,7 @@ def violations(story, problems):
     missing = {work: story.ledger.is_missing(work) for work in story.ledger.work}
     owed = [work for work, answer in missing.items()
             if answer == YES and work not in story.in_progress and not is_being_repaired(story, work) and not awaits_backlog(story, work)]
-    yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
+    yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(shows(story.ledger, problem, work) for problem in problems))
     for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
         yield from has_causes(story, problem, [work for work, answer in missing.items() if answer >= MAYBE])
         own = [work for work in owed if work.job.id == problem["job_id"] and [one for one in problems if is_about(one, work)] == [problem]]

@@ -52,6 +52,7 @@ class Work:
     withdrawn: Answer = NO  # by a cancel, or by a newer call with its key
     dismissed: Answer = NO
     deleted_at: float = math.inf  # of a call
+    repeated_at: float = 0  # of a call: a person may want it although a newer one was there
 
     @property
     def line(self):
@@ -100,7 +101,7 @@ class Ledger:
     def is_covered(self, work):
         later = [other for other in self.work if other.time > work.time and other.job is work.job]
         if work.key:
-            return max((self.is_done(other) for other in later if other.key == work.key), default=NO)
+            return max((min(self.is_done(other), YES if other.time > work.repeated_at else MAYBE) for other in later if other.key == work.key), default=NO)
         if work.origin in ("backfill", "call"):
             return NO
         later = [other for other in later if other.origin != "call" and other.line == work.line]
@@ -219,7 +220,10 @@ class Ledger:
         if not has_rival and not any(map(work.open.has, self.retries)):
             return NO
         row = [other for other in self.work if other.job is work.job and other.machine == work.machine and other.time <= work.time][-3:]
-        return NO if len(row) == 3 and all(self.was_killed(other) and other.line == work.line for other in row) else MAYBE
+        if len(row) < 3 or not all(self.was_killed(other) and other.line == work.line for other in row):
+            return MAYBE
+        is_third = max(reversed(row), key=lambda other: self.attempts(other)[0].started.end).time == work.time  # a step of an earlier round may start later
+        return NO if is_third else MAYBE
 
     def was_killed(self, work):
         attempts = self.attempts(replace(work, machine=None))

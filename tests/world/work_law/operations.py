@@ -6,7 +6,7 @@ from harness import instant, rfc3339
 
 from work_law import calls, moves
 from work_law.journal import Span
-from work_law.law import ABOUT_WORK, MOMENT_S, is_about
+from work_law.law import ABOUT_WORK, MOMENT_S, is_about, shows
 from work_law.ledger import MAYBE, NO, YES, Work
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
 
@@ -140,8 +140,8 @@ def dismiss(story):
     if story.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"}, may_refuse=(404,)) is None:  # it has ended since the list
         assert problem["id"] not in (other["id"] for other in story.read_problems()), "a listed problem cannot be dismissed"
         return None
-    for work in (work for work in story.ledger.work if is_about(problem, work)):
-        is_in_others = work in story.in_progress or sum(is_about(other, work) for other in story.problems) > 1
+    for work in (work for work in story.ledger.work if shows(story.ledger, problem, work)):
+        is_in_others = work in story.in_progress or [other for other in story.problems if is_about(other, work)] != [problem]
         work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
     story.look()
     for work in (work for work in story.in_progress if work.job.id == problem["job_id"]):  # the problem may have grown since the list
