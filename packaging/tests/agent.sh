@@ -1,7 +1,7 @@
 # Checks of the package chronos-agent in a booted root; sourced by run.sh after checks.sh.
 
 # Only the root gets these. dma delivers mail through setgid and setuid programs, which a sandbox would break.
-tools_for_jobs="sudo bsd-mailx dma"
+tools_for_jobs="cron sudo bsd-mailx dma"
 
 # Begins and ends with a root that has neither a node nor an agent.
 try_agent() {

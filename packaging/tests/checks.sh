@@ -131,8 +131,8 @@ the_sandbox() {
     says "each run has a cgroup" journal && exposure 22
 }
 
-the_webhook_drop_in() {
-    inside install -D -m 0644 /usr/share/chronos/systemd/webhook-only.conf /etc/systemd/system/chronos.service.d/webhook-only.conf &&
+the_webhook_drop_in() { # [FILE]
+    inside install -D -m 0644 "${1:-/usr/share/chronos/systemd/webhook-only.conf}" /etc/systemd/system/chronos.service.d/webhook-only.conf &&
         inside sed -i 's/^  #shell:$/  shell: false/' /etc/chronos/chronos.yaml &&
         inside systemctl daemon-reload && restart &&
         ctl job create --name hook --schedule @manually --webhook http://127.0.0.1:8080/live --method GET >/dev/null &&

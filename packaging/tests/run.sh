@@ -14,6 +14,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . packaging/tests/checks.sh
 . packaging/tests/agent.sh
 . packaging/tests/from-source.sh
+. packaging/tests/released.sh
 mode=${1:-full}
 # The clone may belong to another user than root.
 git_() { git -c "safe.directory=$PWD" "$@"; }
@@ -148,6 +149,7 @@ try_in() {
     check "install again, with the data of before" again
     check "purge" purge
     try_agent
+    check "the packages of $released" released_packages && try_released
     halt
 }
 
