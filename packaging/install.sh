@@ -2,7 +2,7 @@
 # Installs, upgrades and removes Chronos: `sh install.sh --help`. It runs on old systems, and with busybox.
 #
 # packaging/release.sh writes the version and the checksums into this file, so whoever trusts it can take the archives from anywhere.
-# It expects these templates, with @PREFIX@, in share/chronos/setup of an archive: chronos-setup, chronos.yaml, systemd/, sysusers/ and pam/.
+# packaging/release/archives.py says what an archive holds.
 set -eu
 umask 022
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
@@ -80,9 +80,9 @@ choose_archive() {
 # The checksum proves the file, so the certificate of the server does not matter.
 download() { # URL FILE
     if has curl; then
-        curl --fail --silent --show-error --location --insecure --connect-timeout 30 --speed-limit 1 --speed-time 60 --output "$2" "$1"
+        curl --fail --silent --show-error --globoff --location --insecure --connect-timeout 30 --speed-limit 1 --speed-time 60 --output "$2" "$1"
     elif has wget; then
-        wget -q -T 60 --no-check-certificate -O "$2" "$1"
+        wget -q --no-check-certificate -O "$2" "$1" # with -T, the busybox of Debian 12 crashes
     else
         refuse "a download needs curl or wget"
     fi
@@ -202,18 +202,29 @@ replace_files() {
     grep -vxFf "$work/files" "$work/ours" | remove_files
 }
 
-add_group() { grep -q "^$1:" /etc/group || if has groupadd; then groupadd -r "$1"; else addgroup -S "$1"; fi; }
+free_id() {
+    for number in $(seq 999 -1 100); do
+        grep -q "^[^:]*:[^:]*:$number:" /etc/passwd /etc/group || { echo "$number" && return; }
+    done
+    fail "no number is free for a system user"
+}
+
+# add_account u|g NAME [HOME]: a system with only busybox may have no program for this.
+add_account() {
+    if has useradd; then
+        getent group "$2" >/dev/null || groupadd -r "$2"
+        [ "$1" = g ] || useradd -r -g "$2" -M -d "$3" -s "$(command -v nologin || echo /bin/false)" "$2"
+    else
+        number=$(free_id)
+        grep -q "^$2:" /etc/group || echo "$2:x:$number:" >>/etc/group
+        [ "$1" = g ] || echo "$2:*:$number:$(grep "^$2:" /etc/group | cut -d: -f3)::$3:/bin/false" >>/etc/passwd
+    fi
+}
 
 # add_users FILE OF sysusers.d: old systems lack systemd-sysusers.
 add_users() {
     sed -n 's/^\([ug] [^ ]*\) -\( ".*"\)*/\1/p' "$1" | while read -r kind name home; do
-        ! id "$name" >/dev/null 2>&1 || continue
-        add_group "$name"
-        if [ "$kind" = u ] && has useradd; then
-            useradd -r -g "$name" -M -d "$home" -s "$(command -v nologin || echo /bin/false)" "$name"
-        elif [ "$kind" = u ]; then
-            adduser -S -G "$name" -H -h "$home" -s /bin/false "$name"
-        fi
+        id "$name" >/dev/null 2>&1 || add_account "$kind" "$name" "$home"
     done
 }
 
@@ -285,13 +296,13 @@ uninstall() {
     # An uninstall that was interrupted may have removed the helper, but only after it has run.
     helper=$old_prefix/libexec/chronos/agent-setup
     [ ! -e "$helper" ] || "$helper" remove || fail "adopted lines cannot go back to cron, so nothing was removed"
-    rm -f "$helper"
     if has_systemd; then
         [ ! -e $units/chronos.service ] || systemctl stop chronos.service
         for unit in chronos.service chronos-agent.service; do
             [ ! -e $units/$unit ] || systemctl disable --quiet $unit
         done
     fi
+    rm -f "$helper"
     installed_files | remove_files
     if has_systemd; then
         # The unit refuses a stop while it has its file. If a job runs this script, the stop would kill it.
@@ -309,7 +320,11 @@ purge() {
     rmdir $etc 2>/dev/null || true
     rm -f /etc/pam.d/chronos
     for folder in /var/lib/chronos /var/lib/chronos-agent /var/lib/chronos-jobs; do
-        ! exists $folder || find $folder -xdev -depth -delete || echo "install.sh: not all of $folder could be deleted" >&2
+        if [ -L $folder ] || grep -q " $folder/" /proc/self/mounts; then
+            echo "install.sh: $folder stays, because it is a link or a file system is mounted below it" >&2
+        else
+            rm -rf $folder || echo "install.sh: not all of $folder could be deleted" >&2
+        fi
     done
 }
 

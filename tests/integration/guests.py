@@ -59,13 +59,17 @@ class Guest(threading.Thread):
                 return
             time.sleep(2)  # its firmware
 
-    def shell(self, script):
+    def has_booted(self):
+        children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split() if self.process else []
+        return len(children) == 1 and os.path.exists(f"/proc/{children[0]}/root/run/systemd/private") and os.path.samefile(f"/proc/{children[0]}/root", self.root)
+
+    def shell(self, script, code=0):
         """Runs it as root in the booted guest, without the rights to change the clock or the kernel of this machine. Returns its output."""
         init, = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
         done = subprocess.run(["setpriv", "--bounding-set=-sys_time,-sys_module,-sys_boot,-sys_rawio", "nsenter", "--target", init, "--mount", "--uts", "--ipc",
-                               "--pid", "--root", "env", "-i", "-C", "/root", "PATH=/usr/sbin:/usr/bin", "LC_ALL=C.UTF-8", "HOME=/root", "sh", "-ec", script],
+                               "--pid", "--root", "env", "-i", "-C", "/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "LC_ALL=C.UTF-8", "HOME=/root", "sh", "-ec", script],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=3 * DEADLINE_S)
-        assert done.returncode == 0, f"{self.name}: exit code {done.returncode}:\n{script}\n{done.stdout}"
+        assert done.returncode == code, f"{self.name}: exit code {done.returncode}:\n{script}\n{done.stdout}"
         return done.stdout
 
     def close(self):
@@ -78,11 +82,19 @@ class Guest(threading.Thread):
         subprocess.run(["umount", "--lazy", self.root], check=True)
 
 
-class GuestCase(TestCase):
+class BareGuestCase(TestCase):
+    """Each guest sees the files of `self.work / "layer"`."""
+
     def setUp(self):
         self.work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-guests-")))
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "guests", self.work], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", self.work], check=True)
+        (self.work / "layer").mkdir()
+
+
+class GuestCase(BareGuestCase):
+    def setUp(self):
+        super().setUp()
         install_agent(self.work / "layer/usr")
         self.node = self.enterContext(Node('agents: {address: "127.0.0.1:22200"}\n'))
         wait_for(lambda: self.node.get("/api/v1/host-key").json["digest"], "the key of the cluster")
@@ -102,6 +114,6 @@ class GuestCase(TestCase):
 
 def main():
     """Runs the tests of the calling program in namespaces of their own."""
-    if sys.argv[1:] != ["inside"]:
-        os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", sys.argv[0], "inside"])
-    unittest.main(argv=sys.argv[:1])
+    if sys.argv[1:2] != ["inside"]:
+        os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", sys.argv[0], "inside", *sys.argv[1:]])
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])

@@ -67,6 +67,11 @@ part_packages() { # the Debian packages under systemd: installation, upgrade and
     counted sh packaging/tests/run.sh short
 }
 
+part_installer() { # install.sh under systemd, and the page for three machines
+    check "install.sh" full python3 -B tests/integration/test_installer.py
+    check "three machines" full python3 -B tests/integration/three_machines.py
+}
+
 part_peers() { # Docker with a registry, Keycloak and Postfix
     check "tools for the peers" sh packaging/install-dependencies.sh long || return
     check "Docker and a registry" python3 -B tests/docker/test_docker.py

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A mail server on a loopback port, for test_smtp.c: `smtp_server.py FOLDER plain|starttls|implicit`. Prints its port. Writes each
+"""A mail server on a loopback port, for test_smtp.c: `smtp_server.py FOLDER plain|starttls|implicit [PORT]`. Prints its port. With PORT it needs no login. Writes each
 mail to FOLDER/mail as a reader sees it: envelope, decoded headers, text. Users: ops, ops@example.com and cram, with the password secret. Refuses the recipient
 nobody@example.com, and late@example.com the first time; never answers to slow@example.com. As Postfix does, it refuses the greeting
 `short` at the recipient. The file FOLDER/offer, if there is one, has the mechanisms that it offers; CRAM-MD5 is only for the user cram."""
@@ -19,6 +19,7 @@ from aiosmtpd.smtp import SMTP, AuthResult
 logging.disable()  # the test provokes errors
 warnings.simplefilter("ignore")
 folder, mode = pathlib.Path(sys.argv[1]), sys.argv[2]
+port = int(sys.argv[3]) if sys.argv[3:] else 0
 
 
 class Handler:
@@ -64,7 +65,7 @@ def login(server, session, envelope, mechanism, data):
 
 def context():
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
-                    "-subj", "/CN=mail", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", folder / "key.pem", "-out",
+                    "-subj", "/CN=mail", "-addext", "subjectAltName=IP:127.0.0.1,DNS:mail.example.org", "-keyout", folder / "key.pem", "-out",
                     folder / "cert.pem"], check=True, capture_output=True)
     made = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     made.load_cert_chain(folder / "cert.pem", folder / "key.pem")
@@ -74,9 +75,9 @@ def context():
 async def main():
     tls = context() if mode != "plain" else None
     server = await asyncio.get_running_loop().create_server(
-        lambda: SMTP(Handler(), hostname="mail.test", authenticator=login, auth_required=mode != "plain", auth_require_tls=mode == "starttls",
+        lambda: SMTP(Handler(), hostname="mail.test", authenticator=login, auth_required=mode != "plain" and not port, auth_require_tls=mode == "starttls",
                      tls_context=tls if mode == "starttls" else None, require_starttls=mode == "starttls"),
-        "127.0.0.1", 0, ssl=tls if mode == "implicit" else None)
+        "127.0.0.1", port, ssl=tls if mode == "implicit" else None)
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
 
