@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -132,68 +131,15 @@ void guardian_link_deinit(struct guardian_link *link)
 
 /* ---- Life ---- */
 
-static int spawn_file_actions(posix_spawn_file_actions_t *actions, int socket, int cgroups)
-{
-    int failed = 0;
-
-    for (int fd = 0; fd < GUARDIAN_FD && failed == 0; fd++) {
-        failed = posix_spawn_file_actions_addopen(actions, fd, "/dev/null", O_RDWR, 0);
-    }
-    if (failed == 0) {
-        failed = posix_spawn_file_actions_adddup2(actions, socket, GUARDIAN_FD);
-    }
-    if (failed != 0) {
-        return failed;
-    }
-    return cgroups < 0 ? posix_spawn_file_actions_addopen(actions, GUARDIAN_CGROUPS_FD, "/dev/null", O_RDWR, 0)
-                       : posix_spawn_file_actions_adddup2(actions, cgroups, GUARDIAN_CGROUPS_FD);
-}
-
-static int spawn_attributes(posix_spawnattr_t *attributes)
-{
-    sigset_t all;
-
-    (void)sigfillset(&all);
-    (void)posix_spawnattr_setsigmask(attributes, &all);
-    (void)posix_spawnattr_setsigdefault(attributes, &all);
-    /* Starts a new session, so that Ctrl-C at the daemon's terminal reaches the daemon but not the guardian. */
-    return posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-}
-
 struct spawn {
     char path[40];
     char *argv[2], *envp[1];
     int socket, cgroups;
-    volatile bool has_failed; /* the child of spawn_in_cgroup sets it */
+    volatile int failure; /* an errno; execute_program sets it */
 };
 
-static int spawn_program(const struct spawn *spawn, pid_t *ret)
-{
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-
-    int failed = posix_spawn_file_actions_init(&actions);
-    if (failed != 0) {
-        return failed;
-    }
-    failed = posix_spawnattr_init(&attributes);
-    if (failed != 0) {
-        (void)posix_spawn_file_actions_destroy(&actions);
-        return failed;
-    }
-    failed = spawn_file_actions(&actions, spawn->socket, spawn->cgroups);
-    if (failed == 0) {
-        failed = spawn_attributes(&attributes);
-    }
-    if (failed == 0) {
-        failed = posix_spawn(ret, spawn->path, &actions, &attributes, spawn->argv, spawn->envp);
-    }
-    (void)posix_spawnattr_destroy(&attributes);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    return failed;
-}
-
-/* Does in the child what spawn_program asks of posix_spawn. All signals are blocked. */
+/* Runs in a child that shares our memory, with all signals blocked. It starts a new session, so that Ctrl-C at the
+ * daemon's terminal reaches the daemon but not the guardian. */
 static void execute_program(void *arg)
 {
     struct spawn *spawn = arg;
@@ -206,11 +152,34 @@ static void execute_program(void *arg)
     for (int fd = 0; fd < GUARDIAN_FD; fd++) {
         ready = ready && dup2(null, fd) >= 0;
     }
-    if (ready && dup2(spawn->socket, GUARDIAN_FD) >= 0 && dup2(spawn->cgroups, GUARDIAN_CGROUPS_FD) >= 0) {
+    if (ready && dup2(spawn->cgroups < 0 ? null : spawn->cgroups, GUARDIAN_CGROUPS_FD) >= 0 &&
+        dup2(spawn->socket, GUARDIAN_FD) >= 0) {
         (void)execve(spawn->path, spawn->argv, spawn->envp);
     }
-    spawn->has_failed = true;
+    spawn->failure = errno;
     _exit(1);
+}
+
+/* Not posix_spawn, which cannot start a session before glibc 2.26. */
+static int spawn_program(struct spawn *spawn, pid_t *ret)
+{
+    sigset_t all, before;
+
+    spawn->failure = 0;
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    const pid_t pid = vfork();
+    if (pid == 0) {
+        execute_program(spawn);
+    }
+    const int failure = pid < 0 ? errno : spawn->failure;
+    if (failure == 0) {
+        *ret = pid;
+    } else if (pid > 0) {
+        (void)waitpid(pid, NULL, 0);
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return failure;
 }
 
 /* Otherwise the guardian moves itself there, which waits for all processors. On a host, each run would wait for that.
@@ -226,12 +195,12 @@ static bool spawn_in_cgroup(struct spawn *spawn, pid_t *ret)
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     pid_t pid = cgroup < 0 ? -1 : shared_child_start(cgroup, execute_program, spawn);
-    if (pid > 0 && spawn->has_failed) {
+    if (pid > 0 && spawn->failure != 0) {
         (void)waitpid(pid, NULL, 0);
     }
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     close_if_open(cgroup);
-    if (pid < 0 || spawn->has_failed) {
+    if (pid < 0 || spawn->failure != 0) {
         (void)unlinkat(spawn->cgroups, CGROUP_OF_GUARDIAN, AT_REMOVEDIR);
         return false;
     }
