@@ -9,6 +9,8 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "../system_authorities.h"
+
 static pthread_once_t index_once = PTHREAD_ONCE_INIT;
 static int data_index; /* of a context's struct broker_tls */
 
@@ -77,6 +79,11 @@ static void on_handshake(const SSL *session, int where, int result)
 static const char *trust(SSL_CTX *context, const char *ca_file)
 {
     if (ca_file == NULL) {
+        /* The OpenSSL of the archives has no authorities of its own. */
+        const char *file = access(X509_get_default_cert_file(), R_OK) != 0 ? system_authorities_file() : NULL;
+        if (file != NULL && SSL_CTX_load_verify_file(context, file) != 1) {
+            ERR_clear_error(); /* the handshake says that the certificate is not trusted */
+        }
         return SSL_CTX_set_default_verify_paths(context) == 1 ? NULL : "no memory for TLS";
     }
     if (access(ca_file, R_OK) != 0) {

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../system_authorities.h"
+
 static bool has_root_file(const char *home)
 {
     char path[PATH_MAX];
@@ -27,19 +29,6 @@ static bool has_own_authorities(void)
            (user != NULL && has_root_file(user->pw_dir));
 }
 
-static const char *find_system_file(void)
-{
-    const char *const files[] = {getenv("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt",
-                                 "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"};
-
-    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-        if (files[i] != NULL && access(files[i], R_OK) == 0) {
-            return files[i];
-        }
-    }
-    return NULL;
-}
-
 /* Never for verify-ca, which would accept the certificate of any public web site. */
 const char *authorities_choose(const char *mode, const char *root)
 {
@@ -47,5 +36,5 @@ const char *authorities_choose(const char *mode, const char *root)
     bool is_wanted = root != NULL ? strcmp(root, "system") == 0 && (checks_name || mode == NULL)
                                   : checks_name && !has_own_authorities();
 
-    return is_wanted ? find_system_file() : NULL;
+    return is_wanted ? system_authorities_file() : NULL;
 }
