@@ -52,7 +52,7 @@ install(FILES docs/man/chronos.8 docs/man/chronos-agent.8 docs/man/chronos-setup
 add_subdirectory(packaging)
 
 # Keeps the directories of the sources, so that the links between the pages work.
-install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md configs/chronos.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md configs/chronos.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY configs/prometheus configs/grafana DESTINATION ${CMAKE_INSTALL_DOCDIR}/configs)
 install(FILES core/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/core)
 install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|quickstart|package|test-build|test|package-test|ansible-test|long|coverage|bench]`.
+# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|quickstart|package|release|test-build|test|package-test|ansible-test|long|coverage|bench]`.
 #
 #   build (default)  to build and run Chronos
 #   quickstart       only what quickstart.sh needs of that
 #   package          to build its packages
+#   release          to run release.sh
 #   test-build       to build the tests
 #   test             to run the tests; also gets a few tools from PyPI and npm
 #   package-test     to test the packages
@@ -152,13 +153,14 @@ case $what in
 build) groups="compile optional run" ;;
 quickstart) groups="compile run" ;;
 package) groups="compile optional package" ;;
+release) groups="compile optional run package release" ;;
 test-build) groups="compile optional run test-build" ;;
 test) groups="compile optional run test-build test" ;;
 package-test) groups="compile optional run package package-test" ;;
 ansible-test | long | coverage) groups=$what ;;
 bench) groups="compile optional run bench" ;;
 *)
-    echo "usage: $0 [build|quickstart|package|test-build|test|package-test|ansible-test|long|coverage|bench]" >&2
+    echo "usage: $0 [build|quickstart|package|release|test-build|test|package-test|ansible-test|long|coverage|bench]" >&2
     exit 2
     ;;
 esac
@@ -168,7 +170,7 @@ if command -v apt-get >/dev/null && [ -e /etc/debian_version ]; then
 elif command -v dnf >/dev/null; then
     manager=dnf column=3
     [ "$what" = build ] || [ "$what" = quickstart ] || [ "$what" = package ] ||
-        stop "The tests and benchmarks need Debian. With dnf, this script knows 'build', 'quickstart' and 'package'."
+        stop "Releases, tests and benchmarks need Debian. With dnf, this script knows 'build', 'quickstart' and 'package'."
 else
     stop "This script needs apt-get or dnf. Without them, install the packages that docs/internals/libraries.md lists."
 fi

@@ -43,6 +43,11 @@ make_packages() { # deb|rpm
     cp "$work/$1"/*."$1" "$out"
 }
 
+make_image() {
+    [ -n "$(find "$out" -name 'chronos-common_*.deb')" ] || make_packages deb
+    logged image sh "$steps/image.sh" "$work" "$out" "$version"
+}
+
 archive_folder() { # PARENT NAME FILE
     tar -C "$1" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX -cf "$work/folder.tar" "$2"
     gzip -9n <"$work/folder.tar" >"$out/$3"
@@ -106,6 +111,9 @@ if [ -z "$build" ]; then
     case $parts in
     *64*) command -v micromamba >/dev/null || fail "the archives need micromamba on the PATH: https://mamba.readthedocs.io" ;;
     esac
+    case $parts in
+    *image*) [ "$(id -u)" = 0 ] || fail "the image needs root; run this as root, or name the other parts" ;;
+    esac
     sh "$source/packaging/install-dependencies.sh" release
     mkdir -p "$work"
     work=$(cd "$work" && pwd)
@@ -127,7 +135,7 @@ for part in $parts; do
     case $part in
     amd64 | arm64) make_archives "$part" ;;
     deb | rpm) make_packages "$part" ;;
-    image) logged image sh "$steps/image.sh" "$work" "$out" "$version" ;;
+    image) make_image ;;
     chart) make_chart ;;
     site) make_site ;;
     esac

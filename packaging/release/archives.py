@@ -24,7 +24,7 @@ GLIBC_FILES = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so\.\d|ld-linux.*
 PRIVATE = "lib/chronos/private"
 SETUP = "share/chronos/setup"  # the templates for install.sh
 DOCS = "share/doc/chronos"
-AGENT_PLUGINS = ("executor_shell", "executor_http", "executor_container", "executor_sql", "executor_mqtt")
+AGENT_PLUGINS = ("executor_shell",)  # the libraries of the others exceed the size on arm64
 PLACES = {"@CMAKE_INSTALL_PREFIX@": "@PREFIX@", "@CMAKE_INSTALL_FULL_BINDIR@": "@PREFIX@/bin", "@CMAKE_INSTALL_FULL_SYSCONFDIR@": "@PREFIX@/etc",
           "@CMAKE_INSTALL_FULL_DATADIR@": "@PREFIX@/share"}
 # Debian's packages whose code the node's program contains. All have the MIT licence.

@@ -113,10 +113,10 @@ class WithDocker(test_container.EngineCases, TestCase):
     CLIENT, SOCKET = DOCKER, f"{WORK}/docker.sock"
 
 
-def run_in_machine():
+def run_in_machine(file=__file__, memory="1G", **environment):
     programs = subprocess.run(["sh", Path(__file__).with_name("install.sh")], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    code, said = uml.run(["unshare", "--net", "--mount", sys.executable, "-B", Path(__file__).resolve(), "-v", *sys.argv[1:]], deadline_s=900, environment={
-        "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "120", "PATH": f"{programs}/usr/sbin:{programs}/usr/bin:{os.environ['PATH']}"})
+    code, said = uml.run(["unshare", "--net", "--mount", sys.executable, "-B", Path(file).resolve(), "-v", *sys.argv[1:]], memory=memory, deadline_s=900, environment={
+        **environment, "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "120", "PATH": f"{programs}/usr/sbin:{programs}/usr/bin:{os.environ['PATH']}"})
     print(said)
     return code
 

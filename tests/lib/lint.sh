@@ -18,10 +18,10 @@ python)
     "$tools/ruff" check --no-cache --config tests/lib/ruff.toml .
     # The tools that have type annotations.
     MYPYPATH=tests/integration "$tools/mypy" --cache-dir /dev/null --follow-imports silent \
-        tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/world/simulation.py
+        packaging/release/*.py tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/world/simulation.py
     ;;
 shell)
     shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh \
-        packaging/install.sh packaging/agent-setup packaging/setup.in
+        packaging/release.sh packaging/release/*.sh packaging/tests/release.sh packaging/install.sh packaging/agent-setup packaging/setup.in
     ;;
 esac

@@ -72,6 +72,18 @@ part_installer() { # install.sh under systemd, and the page for three machines
     check "three machines" full python3 -B tests/integration/three_machines.py
 }
 
+part_archives() { # the archives for amd64 on old systems; a second build gives the same bytes
+    counted sh packaging/tests/release.sh amd64 again
+}
+
+part_archives_arm64() { # the archives for arm64 on old systems, under qemu
+    counted sh packaging/tests/release.sh arm64
+}
+
+part_published() { # the other files of a release, its signature, and its image under Docker
+    counted sh packaging/tests/release.sh published image
+}
+
 part_peers() { # Docker with a registry, Keycloak and Postfix
     check "tools for the peers" sh packaging/install-dependencies.sh long || return
     check "Docker and a registry" python3 -B tests/docker/test_docker.py
@@ -128,7 +140,7 @@ peers() {
 
 list_parts() {
     sed -n 's/^part_\([a-z0-9_]*\)() { # /\1 /p' tests/stages/long.sh | while read -r part text; do
-        printf '%-14s %s\n' "$part" "$text"
+        printf '%-15s %s\n' "$part" "$text"
     done
 }
 

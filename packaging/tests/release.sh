@@ -1,0 +1,72 @@
+#!/bin/sh
+# Builds parts of a release from a clone of HEAD, and tests them: `sh packaging/tests/release.sh CHECK...`, as root on amd64.
+#
+#   amd64       the archives on old systems; the tests of the bundled libraries; the time of a first run
+#   again       after amd64: a second build, in another folder and without a cache, gives the same files
+#   arm64       the archives on old systems, under qemu-user
+#   published   packages, chart, site, checksums and signature
+#   image       the image under Docker
+#
+# $RELEASES: a folder that keeps the builds, so that a later run continues in them. The last line is "N passed, N failed".
+# shellcheck disable=SC2317 # the checks are called by name
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+. packaging/release/debian.sh
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+trap 'exit 1' INT TERM
+work=${RELEASES:-$scratch}
+out=$work/first/build-release
+
+release() { # CLONE ARGUMENT...
+    clone=$work/$1
+    shift
+    git init -q "$clone" && git -c "safe.directory=$PWD" push -q --force "$clone" HEAD:refs/heads/tested &&
+        git -C "$clone" checkout -q --force --detach tested && sh "$clone/packaging/release.sh" "$@"
+}
+
+check_amd64() {
+    release first amd64 && python3 -B tests/integration/old_systems.py "$out" amd64 || return
+    tar -C "$scratch" -xf "$out"/chronos-[0-9]*-linux-amd64.tar.gz || return
+    for name in webhook https tls notifications sql mqtt; do
+        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/test_$name.py || return
+    done
+    python3 -B tests/bench/first_run.py "$out"
+}
+
+check_again() (
+    export CCACHE_DISABLE=1
+    umask 077
+    release second/clone amd64 && cd "$out" && grep -- -linux-amd64 "$work/second/clone/build-release/SHA256SUMS" | sha256sum --check
+)
+
+# qemu comes from Debian 13: version 7.2 cannot map a file that is larger than the memory.
+check_arm64() {
+    release first arm64 || return
+    (cd "$scratch" && debian_apt "$work/first/build-release-work/apt" download qemu-user && dpkg -x qemu-user_*.deb qemu) &&
+        python3 -B tests/integration/old_systems.py "$out" arm64 "$scratch/qemu/usr/bin/qemu-aarch64"
+}
+
+check_published() (
+    export GNUPGHOME="$scratch/gnupg"
+    trap 'gpgconf --kill gpg-agent' EXIT
+    mkdir -m 700 "$GNUPGHOME" && gpg --batch --passphrase '' --quick-generate-key release@example.org ed25519 &&
+        release first --key release@example.org deb rpm chart site && cd "$out" &&
+        gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS &&
+        grep -q ' chronos_.*\.deb$' SHA256SUMS && grep -q ' chronos-agent-.*\.rpm$' SHA256SUMS &&
+        tar -tf chronos-[0-9]*.tgz chronos/Chart.yaml && tar -tf chronos-manual-*.tar.gz --wildcards '*/operation/installation*'
+)
+
+check_image() { release first image && python3 -B tests/docker/image.py "$out"; }
+
+passed=0 failed=0
+for name; do
+    if "check_$name"; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+        echo "FAILED: $name"
+    fi
+done
+echo "$passed passed, $failed failed"
+[ "$failed" -eq 0 ]

@@ -1,0 +1,84 @@
+"""The archives of a release, packed from the build, in bare roots. old_systems.py runs RunsAnywhere with the real ones."""
+# ctest: once release
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from bare_root import FIRST_RUN, BareRoot, isolate
+from harness import BUILD, ROOT
+
+ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine]
+
+
+class RunsAnywhere:
+    """Needs node_root() and agent_root()."""
+
+    def first_run(self, root, **environment):
+        said = root.shell("alice", FIRST_RUN, CHRONOS_STORAGE_MIN_FREE="16MiB", **environment)
+        self.addCleanup(root.stop, "alice", "node")
+        self.assertIn("hello from alice", said)
+
+    def test_a_plain_user_runs_a_node_and_an_agent_runs_a_job_as_another_user(self):
+        node, host = self.node_root(), self.agent_root()
+        self.first_run(node, CHRONOS_AGENTS_ADDRESS="127.0.0.1:7100")
+        token = node.shell("alice", "until chronosctl host token create web-1 >token 2>token.log; do usleep 20000; done; cat token")
+        host.shell("root", "tar xzf /release/chronos-agent-*.tar.gz")
+        host.shell("root", """chronos agent join "$TOKEN" --name web-1 --allow-user bob
+                              chronos agent run >agent.log 2>&1 &
+                              echo $! >agent.pid
+                              until chronos agent status >/dev/null; do kill -0 $! && usleep 20000 || exit; done""", TOKEN=token.strip())
+        self.addCleanup(host.stop, "root", "agent")
+        said = node.shell("alice", """chronosctl job create --name who --schedule @manually --hosts web-1 --user bob --command 'id >who; cat who'
+                                      chronosctl job trigger who --wait""")
+        self.assertEqual(host.path("/home/bob/who").read_text().split()[:2], ["uid=1001(bob)", "gid=1001(bob)"], said)
+
+
+def release(*arguments):
+    return subprocess.run(["sh", ROOT / "packaging/release.sh", *arguments], capture_output=True, text=True, check=False)
+
+
+class FromBuild(RunsAnywhere, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        done = release("--from-build", BUILD, "--out", cls.work / "first")
+        assert done.returncode == 0, done
+
+    def node_root(self):
+        programs = [BUILD / "bin/chronos", BUILD / "bin/chronosctl", *BUILD.glob("lib/chronos/plugins/storage_*.so")]
+        needed = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=True).stdout
+        return BareRoot(self.work / "first", ARCHITECTURE, {path: path for path in re.findall(r"(/\S+) \(0x", needed)})
+
+    agent_root = node_root
+
+    def test_a_second_call_gives_the_same_files_and_drops_those_of_another_commit(self):
+        second = self.work / "second"
+        second.mkdir()
+        (second / ".commit").write_text("another\n")
+        (second / "chronos-0.1.0-linux-amd64.tar.gz").touch()
+        self.assertEqual(release("--from-build", BUILD, "--out", second).returncode, 0)
+        sums = (second / "SHA256SUMS").read_text()
+        self.assertEqual(sums, (self.work / "first/SHA256SUMS").read_text())
+        subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=second, check=True)
+        *archives, installer = sums.splitlines()
+        self.assertEqual((len(archives), installer.split()[1]), (2, "install.sh"))
+        self.assertIn("\n".join(archives), (second / "install.sh").read_text())
+
+    def test_refusals(self):
+        other = self.work / "other"
+        other.mkdir()
+        (other / "chronos.yaml").touch()
+        for arguments, words in ((["riscv"], "unknown argument riscv"), (["--out"], "needs a value"), (["--from-build", other], "no build"),
+                                 (["--from-build", BUILD, "--out", other], "has other files")):
+            done = release(*arguments)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(words, done.stderr)
+        self.assertEqual(os.listdir(other), ["chronos.yaml"])
+
+
+if __name__ == "__main__":
+    isolate()
+    unittest.main()
