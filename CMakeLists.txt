@@ -56,6 +56,7 @@ install(FILES README.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md configs
 install(DIRECTORY configs/prometheus configs/grafana DESTINATION ${CMAKE_INSTALL_DOCDIR}/configs)
 install(FILES core/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/core)
 install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
+install(FILES packaging/release/libraries.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging/release)
 install(DIRECTORY packaging/ansible packaging/container packaging/helm packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN man EXCLUDE)
 

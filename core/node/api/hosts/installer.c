@@ -215,6 +215,11 @@ static void on_offer(struct operation *operation, const struct outcome *outcome)
     ask_next(operation);
 }
 
+static int compare_nodes(const void *a, const void *b)
+{
+    return strcmp(((const struct offer *)a)->node, ((const struct offer *)b)->node);
+}
+
 static void on_own_offer(struct operation *operation, enum status status, const struct error *err)
 {
     struct survey *survey = operation->data;
@@ -228,6 +233,7 @@ static void on_own_offer(struct operation *operation, enum status status, const 
     for (uint32_t i = 0; i < cluster.member_count && survey->count < CLUSTER_MEMBERS_MAX; i++)
         if (strcmp(cluster.members[i].name, survey->own.offer.node) != 0)
             (void)snprintf(survey->offers[survey->count++].node, NODE_TEXT_SIZE, "%s", cluster.members[i].name);
+    qsort(survey->offers + 1, survey->count - 1, sizeof *survey->offers, compare_nodes);
     ask_next(operation);
 }
 
