@@ -385,6 +385,19 @@ class Mixed(TestCase):
         self.until(80)
         self.assertEqual(self.due_runs("job"), ["success"])
 
+    def backfill(self, job, first_s=-2100, last_s=-2100, **body):
+        """By default of midnight."""
+        return self.node.post(f"/api/v1/jobs/{job}/backfill", {"from": rfc3339(START + first_s), "to": rfc3339(START + last_s), **body}).json
+
+    def test_a_backfill_leaves_out_what_an_active_one_will_run(self):
+        sets = {"each": [{"region": "eu"}, {"region": "us"}]}
+        for job, fields, first, runs in (("plain", {}, {}, 4), ("other", {}, {"region": "us"}, 7), ("sets", sets, {"region": "us"}, 8)):
+            self.node.create(name=job, schedule="@daily", command="sleep 5", params=REGION, **fields)
+            self.backfill(job, -3 * 86400, **({"params": first} if first else {}))
+            answer = self.backfill(job, -4 * 86400)
+            self.node.clock.step(60)
+            self.assertEqual((len(self.node.executions(job)), "active backfill" in str(answer.get("warnings"))), (runs, job != "other"), job)
+
 
 if __name__ == "__main__":
     unittest.main()

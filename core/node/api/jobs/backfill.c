@@ -55,6 +55,8 @@ struct filling {
         int64_t due_time_ms;
     } failed[FAILED_ROUNDS_SHOWN]; /* of due times that are left out; the newest first */
     uint32_t failed_count;
+    int64_t planned_reads; /* due times and sets of active backfills; beyond COUNTED_MAX none is left out */
+    bool has_planned;
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -332,6 +334,58 @@ static enum status find_reported(const struct filling *filling, const struct tim
     return status;
 }
 
+/* Adds the due times that this active backfill will still run with the wanted parameters. `of_row`: its sets. */
+static enum status add_planned(struct filling *filling, const struct backfill_row *row,
+                               const struct backfill_sets *of_row, const struct era *era, struct done_due_times *done,
+                               struct error *err)
+{
+    const int64_t to_ms = row->to_ms < filling->to_ms ? row->to_ms : filling->to_ms;
+    const uint8_t *bits = row->left_out.data;
+    enum status status = STATUS_OK;
+    int64_t at_ms = row->cursor_ms;
+    for (size_t at = (size_t)row->position;
+         !status && filling->planned_reads++ < COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= to_ms; at++) {
+        if (at_ms < filling->from_ms || (at / 8 < row->left_out.size && (bits[at / 8] >> at % 8 & 1) != 0))
+            continue;
+        filling->planned_reads += of_row->count;
+        filling->has_planned |= of_row->count == 0;
+        status = add_done(done, at_ms, err);
+        for (uint32_t i = 0; i < of_row->count && !status; i++) {
+            const uint64_t key = of_row->keys[i];
+            if (!backfill_sets_have(&filling->sets, key) || sets_done_have(row->done_sets, at_ms, key))
+                continue;
+            filling->has_planned = true;
+            status = add_done_set(filling, (struct done_set){at_ms, key}, err);
+        }
+    }
+    return status;
+}
+
+static enum status find_planned(struct filling *filling, const struct timetable *timetable, const struct era *era,
+                                struct done_due_times *done, struct error *err)
+{
+    struct backfill_row row;
+    struct job_spec spec;
+    struct buffer kept;
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    enum status status = row_load(timetable->view, KEY(&sched_table, timetable->spec.serial), &kept, &spec, err);
+    struct rows rows = rows_of(timetable->view, KEY(&backfills_table, timetable->spec.serial), err);
+    while (!status && rows_next(&rows, &row)) {
+        struct backfill_sets of_row = {.count = 0};
+        if (row.stopped_ms != 0 || row.joined.size > 0 || row.to_ms < filling->from_ms)
+            continue;
+        status = backfill_sets_pick(&spec.rules, row.params, &of_row, err);
+        if (!status &&
+            (filling->sets.count > 0 ? of_row.count > 0 : of_row.count == 0 && has_wanted(filling, row.params)))
+            status = add_planned(filling, &row, &of_row, era, done, err);
+        backfill_sets_deinit(&of_row);
+    }
+    if (filling->has_planned)
+        job_warnings_add(&filling->warnings, "", "due times that an active backfill will still run are left out");
+    buffer_deinit(&kept);
+    return rows_end(&rows, status);
+}
+
 static enum status set_too_many_due_times(const struct filling *filling, struct error *err)
 {
     return error_set_field(err, STATUS_INVALID, "/to",
@@ -384,6 +438,8 @@ static enum status find_own_times(struct filling *filling, const struct timetabl
     enum status status = find_wanted(filling, timetable, err);
     if (status == STATUS_OK && !filling->with_done)
         status = find_done(filling, timetable, &done, err);
+    if (status == STATUS_OK && !filling->with_done)
+        status = find_planned(filling, timetable, era, &done, err);
     if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
         status = find_reported(filling, timetable, era, &done, err);
     sort_done(&done);

@@ -1450,7 +1450,7 @@ types:
     total: integer
     left_out: integer
     failed_rounds?: list of ExecutionId - of times that are left out although a later step failed; at most 50
-    warnings?: list of text - joins that are left out; of a join, the times that a parent lacks
+    warnings?: list of text - joins, and times of active backfills, that are left out; of a join, the times that a parent lacks
 
   # --- calls ---
   NewCall:
