@@ -385,6 +385,19 @@ class Mixed(TestCase):
         self.until(80)
         self.assertEqual(self.due_runs("job"), ["success"])
 
+    def test_a_problem_of_failures_gets_the_times_that_its_agents_miss_later(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True, catchup_window="10s")
+        fleet.fail("job", "web-1")
+        self.until(65)
+        for agent in fleet.agents.values():
+            agent.stop()
+        self.outage(66, 210)
+        for agent in fleet.agents.values():
+            agent.start()
+        self.until(230)
+        self.assertEqual([instant(problem["scheduled_time"]) - START for problem in self.problems()], [180])
+
     def backfill(self, job, first_s=-2100, last_s=-2100, **body):
         """By default of midnight."""
         return self.node.post(f"/api/v1/jobs/{job}/backfill", {"from": rfc3339(START + first_s), "to": rfc3339(START + last_s), **body}).json
@@ -397,6 +410,98 @@ class Mixed(TestCase):
             answer = self.backfill(job, -4 * 86400)
             self.node.clock.step(60)
             self.assertEqual((len(self.node.executions(job)), "active backfill" in str(answer.get("warnings"))), (runs, job != "other"), job)
+
+    def assert_only_the_step_is_left(self):
+        self.node.clock.step(5)
+        [problem] = self.problems()
+        self.assertEqual((problem["job_name"], self.inbox.events("chat").count(("step", "missed"))), ("step", 1))
+        self.node.post(f"/api/v1/problems/{problem['id']}/retry", {})
+        self.node.clock.step(1)
+        self.assertEqual((self.problems(), len(self.node.executions("step", status="success")), len(self.node.executions("first"))), ([], 1, 1))
+
+    def test_the_late_success_of_a_backfill_leaves_its_steps_as_a_problem(self):
+        fleet = self.hosts("web-1")
+        fleet.job("first", all=False, hosts="web-1", schedule="@daily", command="sleep 10", on_node_loss="fail")
+        self.node.create(name="step", depends_on=["first"], command="true")
+        self.backfill("first")
+        self.node.clock.step(1)
+        fleet.agents["web-1"].stop()
+        self.until(120)
+        self.assertEqual([problem["blocks"] for problem in self.problems()], [["step"]])
+        fleet.agents["web-1"].start()
+        self.assert_only_the_step_is_left()
+
+    def test_so_does_the_removal_of_the_host_that_failed(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("first", schedule="@daily")
+        fleet.fail("first", "web-2")
+        self.node.create(name="step", depends_on=["first"], command="true")
+        self.backfill("first")
+        self.until(10)
+        self.node.delete("/api/v1/hosts/web-2")
+        self.assert_only_the_step_is_left()
+
+    def test_a_step_is_told_when_its_cause_loses_that_time_and_keeps_another(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("first", schedule=EACH_MINUTE, every_run_counts=True)
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=True)
+        for host, until_s in (("web-1", 65), ("web-2", 125)):
+            fleet.fail("first", host)
+            self.until(until_s)
+        self.node.delete("/api/v1/hosts/web-2")
+        self.until(130)
+        self.assertIn(("step", "missed"), self.inbox.events("chat"))
+
+    def test_a_late_success_closes_a_backfilled_time_whose_retry_lacked_that_host(self):
+        for includes_lost in (True, False):
+            with self.subTest(includes_lost=includes_lost):
+                self.doCleanups()
+                self.setUp()
+                fleet = self.hosts("web-1", "web-2")
+                fault = self.node.work / "fault-web-2"
+                fault.touch()
+                fleet.job("job", schedule="@daily", command=f"sleep 10; [ ! -e {self.node.work}/fault-$CHRONOS_NODE_ID ]", rollout={"wait_for_absent": "0s"})
+                self.backfill("job")
+                self.node.clock.step(1)
+                fleet.agents["web-1"].stop()
+                self.until(120)
+                fault.unlink()
+                self.node.post("/api/v1/jobs/job/retry", {"include_lost": includes_lost})
+                self.until(150)
+                self.assertEqual(([run["status"] for run in self.node.executions("job")], len(self.problems())), (["failed", "failed"], 1))
+                fleet.agents["web-1"].start()
+                self.until(160)
+                self.assertEqual(self.problems(), [])
+
+    def test_a_failure_that_a_cancel_came_too_late_for_is_a_problem(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", command='[ "$CHRONOS_NODE_ID" = web-1 ] || { sleep 5; false; }')
+        run = self.node.trigger("job")["id"]
+        self.node.clock.step(1)
+        fleet.agents["web-2"].stop()
+        self.until(10)
+        self.node.post(f"/api/v1/executions/{run}/cancel")
+        self.assertEqual((self.node.ended(run)["status"], self.problems()), ("cancelled", []))
+        fleet.agents["web-2"].start()
+        self.node.clock.step(10)
+        self.assertEqual((self.node.ended(run)["status"], [problem["hosts"] for problem in self.problems()]), ("failed", [["web-2"]]))
+
+    def test_a_retry_adds_the_host_that_it_fails_on_although_the_problem_grows_meanwhile(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", command="sleep 10; false", rollout={"wait_for_absent": "0s"})
+        self.node.patch("/api/v1/hosts/web-1", {"draining": True})
+        fleet.run("job")
+        self.node.patch("/api/v1/hosts/web-1", {"draining": False})
+        fleet.agents["web-2"].stop()
+        fleet.await_status("web-2", "lost")
+        self.node.patch("/api/v1/jobs/job", {"concurrency": "allow"})
+        self.node.post(f"/api/v1/executions/{self.node.trigger('job', hosts=['web-1'])['id']}/cancel")  # so the retry is not for the newest time
+        self.node.clock.step(5)
+        self.node.post("/api/v1/jobs/job/retry", {"force": True})
+        self.node.clock.step(1)
+        self.node.trigger("job", hosts=["web-2"])
+        self.node.clock.step(20)
+        self.assertEqual([problem["hosts"] for problem in self.problems()], [["web-1", "web-2"]])
 
 
 if __name__ == "__main__":

@@ -22,6 +22,21 @@ static enum host_need need_after(const struct host_run *run, const struct host_r
     return HOST_LACKS_WORK;
 }
 
+enum status state_host_has_done(struct state_view *view, struct id at, uint32_t host, bool *ret, struct error *err)
+{
+    *ret = false;
+    for (int i = 0; i < REPEATS_READ_MAX && !id_is_zero(&at); i++) {
+        struct rollout_row rollout;
+        struct host_run run;
+        enum status status = state_get_host_run(view, &at, host, &run, err);
+        *ret = !status && host_run_status(&run) == RUN_SUCCESS;
+        if (*ret || or_absent(status) || (status = state_get_rollout(view, &at, &rollout, err)))
+            return or_absent(status);
+        at = rollout.failed_of;
+    }
+    return STATUS_OK;
+}
+
 /* A repetition has only some hosts, and names the run before it. A host that the job names lacks the work if it joined
  * after the first run. */
 static enum status ask_runs(struct state_view *view, struct id at, const struct host_row *host, bool is_named,
@@ -92,7 +107,12 @@ enum status state_find_host_need(struct state_view *view, const struct host_work
     *ret = HOST_OWES_NOTHING;
     if (work->only_hosts.size > 0 && !host_patterns_match(work->only_hosts, host->name))
         return STATUS_OK;
+    bool has_done = false;
     enum status status = ask_runs(view, work->run, host, is_named, ret, err);
+    if (!or_absent(status) && *ret >= HOST_LACKS_WORK) /* a report may have come after a repetition */
+        status = state_host_has_done(view, work->run, host->serial, &has_done, err);
+    if (has_done)
+        *ret = HOST_HAS_DONE;
     if (!or_absent(status) && *ret >= HOST_LACKS_WORK && !work->has_overrides)
         status = ask_narrowed_runs(view, work, host->serial, ret, err);
     if (!or_absent(status) && *ret == HOST_OWES_NOTHING && !work->has_overrides && !host->is_draining)

@@ -36,5 +36,8 @@ struct missing_hosts {
 /* Of the hosts that match the job now. Reads each host, so it belongs on the thread pool. */
 must_use enum status state_count_missing_hosts(struct state_view *view, const struct host_work *work,
                                                struct missing_hosts *ret, struct error *err);
+/* Whether the host has succeeded in this run, or in one that it repeats. */
+must_use enum status state_host_has_done(struct state_view *view, struct id run, uint32_t host, bool *ret,
+                                         struct error *err);
 
 #endif

@@ -146,14 +146,21 @@ bool host_run_is_missed(const struct apply *a, const struct host_run *run, const
             run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT);
 }
 
-/* The retry of a problem of hosts may reach further ones, such as those that were drained. */
+/* The retry of a problem of hosts may reach further ones, such as those that were drained. The problem may get later
+ * times while it runs. */
 static enum status is_retry_of_problem(struct rollout *r, bool *ret)
 {
     struct problem problem = {.host_count = 0};
     const struct row_key *key = KEY(&problems_table, (uint64_t)r->row.serial, (uint64_t)r->row.values, PROBLEM_WORK, 0);
-    const enum status status =
+    const int64_t due_ms = r->row.scheduled_ms;
+    bool is_single_time = false;
+    enum status status =
         (r->row.round_flags & STEP_ONLY_MISSING) != 0 ? apply_get_or_zeros(r->a, key, &problem) : STATUS_OK;
-    *ret = problem.host_count > 0 && problem.last_ms == r->row.scheduled_ms;
+    if (!status && due_ms < problem.last_ms)
+        status = apply_exists(
+            r->a, KEY(&problem_times_table, (uint64_t)r->row.serial, (uint64_t)r->row.values, TIME_SINGLE, due_ms),
+            &is_single_time);
+    *ret = problem.host_count > 0 && problem.since_ms <= due_ms && due_ms <= problem.last_ms && !is_single_time;
     return status;
 }
 

@@ -441,8 +441,11 @@ static enum status count_correction(struct rollout *r, const struct open_run *ru
                                     bool had_failed)
 {
     struct apply *a = r->a;
-    if (has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && end->status != RUN_SUCCESS)
-        return problems_follow_report(a, run->serial, (uint64_t)r->row.values);
+    if (has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && end->status != RUN_SUCCESS) {
+        const enum status status = problems_follow_report(a, run->serial, (uint64_t)r->row.values, run->scheduled_ms);
+        const bool is_new_failure = !had_failed && run_status_is_failure(end->status); /* a cancel came too late */
+        return status || !is_new_failure ? status : count_late(a, run, end);
+    }
     if (!had_failed || end->status != RUN_SUCCESS)
         return STATUS_OK;
     if (!has_rule(a, RULE_LATE_SUCCESS))

@@ -1,6 +1,7 @@
-/* A host that is removed or no longer matches leaves the problems of single times. Only the run of each time knows
- * which hosts lack it. */
+/* A host leaves the problems of single times if it is removed, no longer matches, or reports a success late. Only the
+ * runs of each time know which hosts lack it. */
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { READS_MAX = 100000 }; /* in one entry; further times stay until a retry or a dismissal */
@@ -11,7 +12,8 @@ struct pruning {
     int64_t budget;
     struct job_spec spec;
     /* Of one run: */
-    bool has_former, has_present;
+    struct id repeats;
+    bool has_former, has_present; /* of the hosts that lack its work */
     enum status status;
 };
 
@@ -27,39 +29,78 @@ static bool count_host(void *arg, const struct host_run *run)
     c->budget--;
     if (!host_run_lacks_work(run))
         return true;
-    const enum status status = job_find_host(c->a, &c->spec, run->host);
+    bool has_done = false;
+    enum status status = job_find_host(c->a, &c->spec, run->host);
+    if (!status && !(status = state_host_has_done(&c->a->view, c->repeats, run->host, &has_done, c->a->err)) &&
+        has_done)
+        status = STATUS_NOT_FOUND;
     c->has_former |= status == STATUS_NOT_FOUND;
     c->has_present = status == STATUS_OK;
     c->status = or_absent(status);
     return status == STATUS_NOT_FOUND;
 }
 
-static enum status lacks_only_former(struct pruning *c, const struct id *execution, bool *ret)
+static enum status lacks_only_former(struct pruning *c, const struct host_work *work, bool *ret)
 {
+    const struct id *execution = &work->run;
+    struct missing_hosts missing;
     struct apply *a = c->a;
     struct rollout_row rollout;
     struct host_run run;
     *ret = c->has_former = c->has_present = false;
     enum status status = state_get_rollout(&a->view, execution, &rollout, a->err);
-    if (status || !rollout.is_all || rollout.left_out > 0 ||
+    if (status || !rollout.is_all ||
         (c->host != 0 &&
          ((status = state_get_host_run(&a->view, execution, c->host, &run, a->err)) || !host_run_lacks_work(&run))))
         return or_absent(status);
+    c->repeats = rollout.failed_of;
     status = state_walk_host_runs(&a->view, execution, 0, count_host, c, a->err);
-    *ret = !status && !c->status && c->has_former && !c->has_present;
-    return status ? status : c->status;
+    if (status || c->status || c->has_present)
+        return status ? status : c->status;
+    *ret = c->has_former;
+    if (rollout.left_out == 0)
+        return STATUS_OK;
+    status = state_count_missing_hosts(&a->view, work, &missing, a->err);
+    c->budget -= missing.done;
+    *ret = !status && missing.lacking.count + missing.lost.count == 0;
+    return status;
 }
 
-static enum status remove_time(struct apply *a, const struct problem_key *key, int64_t due_ms)
+static enum status is_over(struct pruning *c, uint64_t values, const struct problem_time *time, bool *ret)
 {
-    struct job_problems p;
+    const struct host_work work = {
+        .serial = c->spec.serial, .values = values, .due_ms = time->part.due_ms, .run = time->part.execution};
+    *ret = false;
+    if (!c->spec.rules.on_all_hosts || time->event == EVENT_NONE || id_is_zero(&work.run))
+        return STATUS_OK;
+    return lacks_only_former(c, &work, ret);
+}
+
+static enum status remove_time(struct job_problems *p, uint64_t values, const struct problem_time *time)
+{
     struct problem problem;
-    enum status status = job_problems_open(a, key->serial, &p);
-    if (status || (status = problem_load(&p, key, &problem)))
-        return status;
-    p.recovery.error = texts_one(HOSTS_HAVE_LEFT);
-    status = times_remove(&p, &problem, due_ms);
-    return job_problems_close(&p, status ? status : problem_settle(&p, &problem));
+    enum status status = problem_load(p, &(struct problem_key){p->serial, values, PROBLEM_TIMES, 0}, &problem);
+    if (!status)
+        status = times_remove(p, &problem, time->part.due_ms);
+    return status ? status : problem_settle_times(p, &problem, &time->part.round);
+}
+
+/* Its own buffer, as below. */
+enum status times_follow_report(struct job_problems *p, uint64_t values, int64_t due_ms)
+{
+    struct pruning c = {.a = p->a};
+    struct problem_time time;
+    struct buffer kept;
+    bool is_done = false;
+    enum status status = apply_get(p->a, KEY(&problem_times_table, p->serial, values, TIME_SINGLE, due_ms), &time);
+    if (status)
+        return or_absent(status);
+    buffer_init(&kept, p->a->state->spec_row.limit);
+    status = apply_need_loaded(p->a, KEY(&sched_table, p->serial), &kept, &c.spec);
+    if (!status)
+        status = is_over(&c, values, &time, &is_done);
+    buffer_deinit(&kept);
+    return status || !is_done ? status : remove_time(p, values, &time);
 }
 
 /* Its own buffer, because the callers hold a spec. */
@@ -74,14 +115,16 @@ enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host)
     enum status status = STATUS_OK;
     buffer_init(&kept, a->state->spec_row.limit);
     while (!status && c.budget-- > 0 && rows_next(&rows, &time)) {
-        const struct problem_key key = {key_number(&rows.key, 0), key_number(&rows.key, 1), PROBLEM_TIMES, 0};
-        bool is_over = false;
-        if (key.serial != loaded)
-            status = apply_need_loaded(a, KEY(&sched_table, loaded = key.serial), &kept, &c.spec);
-        if (!status && c.spec.rules.on_all_hosts && time.event != EVENT_NONE && !id_is_zero(&time.part.execution))
-            status = lacks_only_former(&c, &time.part.execution, &is_over);
-        if (is_over)
-            status = remove_time(a, &key, time.part.due_ms);
+        const uint64_t job = key_number(&rows.key, 0), values = key_number(&rows.key, 1);
+        struct job_problems p;
+        bool has_left = false;
+        if (job != loaded)
+            status = apply_need_loaded(a, KEY(&sched_table, loaded = job), &kept, &c.spec);
+        if (status || (status = is_over(&c, values, &time, &has_left)) || !has_left)
+            continue;
+        status = job_problems_open(a, job, &p);
+        p.recovery.error = texts_one(HOSTS_HAVE_LEFT);
+        status = job_problems_close(&p, status ? status : remove_time(&p, values, &time));
     }
     buffer_deinit(&kept);
     return rows_end(&rows, status);

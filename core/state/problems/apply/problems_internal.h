@@ -116,6 +116,7 @@ struct done {
     struct id execution;
     int64_t flags;   /* of its step */
     bool is_by_hand; /* a person has marked it as done, or refused it: it covers nothing else */
+    bool is_late;    /* a late report, which starts no step */
 };
 must_use enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done);
 /* Compares a problem of the kind WORK with the rows of its hosts, and saves or closes it. */
@@ -156,6 +157,8 @@ bool host_run_lacks_work(const struct host_run *run);
 /* Removes the single times that only hosts lack which have left the job. `host` 0: any of them; `serial` 0: all jobs.
  */
 must_use enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host);
+/* Removes this time if late reports have shown that no host lacks it. */
+must_use enum status times_follow_report(struct job_problems *p, uint64_t values, int64_t due_ms);
 
 /* --- narrowed.c --- */
 
@@ -172,13 +175,17 @@ must_use enum status narrowed_follow_hosts(struct apply *a, uint64_t serial);
 must_use enum status problems_find_stranded(struct job_problems *p, uint64_t values);
 /* The same for the jobs that closed work has blocked: at once, or when its round ends. */
 must_use enum status problems_follow_close(struct job_problems *p);
+/* problem_settle after a time has left, which may strand steps, too. `stopped` is its round, if no step follows there;
+ * otherwise NULL. */
+must_use enum status problem_settle_times(struct job_problems *p, struct problem *problem, const struct id *stopped);
 
 /* --- results.c --- */
 
+struct gap gap_of_result(enum job_event event, const struct work *work, const struct job_result *result);
 struct gap gap_of_range(const struct decided_range *range);
 must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
 /* A host has reported late, and its run has still failed. */
-must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values);
+must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values, int64_t due_ms);
 
 /* --- corrections.c --- */
 

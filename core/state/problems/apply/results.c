@@ -8,7 +8,7 @@
 
 enum { REPLACED_IN_A_ROW_MAX = 3 };
 
-static struct gap gap_of(enum job_event event, const struct work *work, const struct job_result *result)
+struct gap gap_of_result(enum job_event event, const struct work *work, const struct job_result *result)
 {
     const bool is_blocked = event == EVENT_BLOCKED;
     struct gap gap = {.event = event,
@@ -34,7 +34,8 @@ static struct gap gap_of(enum job_event event, const struct work *work, const st
 static enum status count_done(struct job_problems *p, const struct work *work, const struct job_result *result,
                               bool is_by_hand)
 {
-    const struct done done = {result->scheduled_ms, result->execution, result->flags, is_by_hand};
+    const struct done done = {result->scheduled_ms, result->execution, result->flags, is_by_hand,
+                              result->is_late_success};
     p->recovery.attempts = result->attempts;
     return work->is_corrected && !is_by_hand ? correction_cover(p, work, &done) : problems_cover(p, work, &done);
 }
@@ -131,7 +132,7 @@ static enum status count_replaced(struct job_problems *p, const struct work *wor
         status = apply_get_or_zeros(p->a, KEY(&set_results_table, p->serial, work->values), &of_set);
     if (status || (count < REPLACED_IN_A_ROW_MAX && of_set.replaced < REPLACED_IN_A_ROW_MAX))
         return status;
-    struct gap gap = gap_of(EVENT_FAILED, work, result);
+    struct gap gap = gap_of_result(EVENT_FAILED, work, result);
     (void)snprintf(gap.part.error, sizeof gap.part.error,
                    "newer runs have replaced %d runs in a row before their end; the job hangs, or runs too often",
                    REPLACED_IN_A_ROW_MAX);
@@ -191,7 +192,7 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         status = count_not_wanted(p, work, result);
         return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, work, marks, result);
     }
-    struct gap gap = gap_of(events[end], work, result);
+    struct gap gap = gap_of_result(events[end], work, result);
     if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))
         return status;
     if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST) {
@@ -367,7 +368,7 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
     if (!status)
         status = work_of(p->a, p->serial, &result->failure.execution, &work);
     if (!status && result->failure.scheduled_ms != 0) {
-        struct gap gap = gap_of(EVENT_FAILED, &work, &result->failure);
+        struct gap gap = gap_of_result(EVENT_FAILED, &work, &result->failure);
         gap.in_a_row = undone.failed;
         status = problems_add(p, &work, &gap);
     }
@@ -432,7 +433,7 @@ static enum status take_calls(struct job_problems *p, int64_t failed, const stru
         return status;
     if (failure != NULL) {
         status = work_of(p->a, p->serial, &failure->execution, &work);
-        const struct gap gap = gap_of(EVENT_FAILED, &work, failure);
+        const struct gap gap = gap_of_result(EVENT_FAILED, &work, failure);
         problem_take_gap(&problem, &work, &gap);
     }
     problem.count = problem.failed.count = failed;
@@ -470,7 +471,7 @@ enum status problems_note_success(struct apply *a, uint64_t serial, const struct
 
 /* --- hosts that leave --- */
 
-enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values)
+enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values, int64_t due_ms)
 {
     struct job_problems p;
     bool has_problems = false, has_left = false;
@@ -481,6 +482,8 @@ enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t va
     p.recovery.error = texts_one("the hosts have reported late that they did the work");
     if (!status)
         status = narrowed_review(&p, values);
+    if (!status)
+        status = times_follow_report(&p, values, due_ms);
     return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
 }
 

@@ -38,30 +38,32 @@ static enum status is_explained(struct apply *a, const struct problem *problem, 
     return status;
 }
 
-/* Beyond the limit, the job counts as having one. */
-static enum status has_open_run(struct apply *a, const struct problem_key *key, bool *ret)
+/* One that may cover the block. Beyond the limit, the job counts as having one. */
+static enum status has_open_run(struct apply *a, const struct problem *problem, bool *ret)
 {
     enum { RUNS_READ_MAX = 100 };
+    const struct problem_key *key = &problem->key;
     struct rows rows = apply_rows(a, KEY(&open_by_job_table, key->serial));
     enum status status = STATUS_OK;
     for (uint32_t i = 0; !status && !*ret && rows_next_key(&rows); i++) {
         const struct id execution = key_id(&rows.key, 1);
         struct open_run run;
         status = apply_need(a, KEY(&open_table, &execution), &run);
-        *ret = !status && (i == RUNS_READ_MAX || values_key(run.extras.params) == key->values);
+        if (status)
+            break;
+        const bool has_time = key->kind == PROBLEM_WORK || run.scheduled_ms == problem->blocked.due_ms;
+        *ret = i == RUNS_READ_MAX || (has_time && values_key(run.extras.params) == key->values);
     }
     return rows_end(&rows, status);
 }
 
-/* A resume may be about to run the step, and an open run with its values may cover work that is not of single times. */
+/* A resume may be about to run the step, or another round is running it. */
 static enum status is_on_its_way(struct apply *a, const struct problem *problem, bool *ret)
 {
     struct step step;
     enum status status = load_step(a, &problem->blocked.round, problem->key.serial, &step);
     *ret = !status && !step_has_result(&step.row);
-    if (or_absent(status) || *ret || problem->key.kind != PROBLEM_WORK)
-        return or_absent(status);
-    return has_open_run(a, &problem->key, ret);
+    return or_absent(status) || *ret ? or_absent(status) : has_open_run(a, problem, ret);
 }
 
 static enum status judge_problem(struct job_problems *p, struct problem *problem)
@@ -113,6 +115,46 @@ enum status problems_follow_close(struct job_problems *p)
         return judge_blocked_jobs(a, p->serial, p->closed_values);
     round.has_closed_problem = 1; /* it may still run them */
     return save_round(a, &p->round, &round);
+}
+
+static enum status add_block(struct apply *a, const struct step *step)
+{
+    const struct step_row *row = &step->row;
+    struct job_problems p;
+    struct work work;
+    enum status status = apply_find(a, KEY(&sched_table, step->serial));
+    if (status || (status = work_of(a, step->serial, &row->execution, &work)))
+        return or_absent(status);
+    const struct job_result result = {
+        .end = row->end, .scheduled_ms = row->run_ms, .execution = row->execution, .error = row->error, .nodes = ""};
+    const struct gap gap = gap_of_result(EVENT_BLOCKED, &work, &result);
+    status = job_problems_open(a, step->serial, &p);
+    return job_problems_close(&p, status ? status : problems_add(&p, &work, &gap));
+}
+
+/* In a backfill, the time of the culprit has stood for the steps that it blocks. */
+static enum status add_blocks_of_backfill(struct apply *a, const struct id *round, uint64_t culprit)
+{
+    struct round_row row;
+    struct step step;
+    enum status status = load_round(a, round, &row);
+    for (uint64_t serial = 0; !status && row.trigger == TRIGGER_BACKFILL &&
+                              !(status = round_next_serial(&a->view, &steps_table, round, serial, &serial, a->err)) &&
+                              !(status = need_step(a, round, serial, &step));) {
+        const struct step_end *end = &step.row.end;
+        if (end->reason == REASON_PARENT && !end->is_planned && (uint64_t)end->culprit == culprit &&
+            !id_is_zero(&step.row.execution))
+            status = add_block(a, &step);
+    }
+    return or_absent(status);
+}
+
+enum status problem_settle_times(struct job_problems *p, struct problem *problem, const struct id *stopped)
+{
+    const enum status status = stopped != NULL ? add_blocks_of_backfill(p->a, stopped, p->serial) : STATUS_OK;
+    p->has_closed_work = true;
+    p->closed_values = problem->key.values;
+    return status ? status : problem_settle(p, problem);
 }
 
 enum status problems_follow_round(struct apply *a, const struct id *round)

@@ -223,7 +223,7 @@ enum status problem_follow_hosts(struct job_problems *p, struct problem *problem
         return problem_close(p, &before);
     const bool lacks_miss =
         problem->missed.count == 0 && (adds_misses || problem->failed.count > 0) && hosts.failed == 0;
-    const bool has_newer_miss = adds_misses && problem->missed.count > 0 && hosts.missed_ms > problem->last_ms;
+    const bool has_newer_miss = adds_misses && hosts.missed_ms > problem->last_ms;
     if (hosts.missed > 0 && (lacks_miss || has_newer_miss)) {
         const struct gap gap = {
             .event = EVENT_MISSED,
@@ -293,7 +293,9 @@ static enum status cover_time(struct job_problems *p, struct problem *problem, c
     status = work->overrides == 0 && !work->is_of_call ? times_remove(p, problem, done->due_ms) : STATUS_OK;
     if (!status && problem->count == count && ((done->flags & ROUND_IS_REPAIR) != 0 || work->is_of_call))
         status = times_remove_round(p, problem, &work->round); /* a trigger that repairs it gives it a new time */
-    return status || problem->count == count ? status : problem_settle(p, problem);
+    if (status || problem->count == count)
+        return status;
+    return problem_settle_times(p, problem, done->is_late ? &work->round : NULL);
 }
 
 static enum status cover_inherited(struct job_problems *p, const struct work *work, const struct done *done)
