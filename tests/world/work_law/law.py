@@ -54,7 +54,7 @@ def is_resumed(story, step):
 
     def was_blocked(time):
         return any(not any(one.result == "success" and one.ended.end <= time for one in ledger.attempts(parent)) for parent in step.parents)
-    is_free = all(ledger.is_done(parent) for parent in step.parents)
+    is_free = all(ledger.is_done(parent) or ledger.is_covered(parent) for parent in step.parents)
     starts = [one.started.end for one in ledger.attempts(step)] or [story.now] * is_free
     return any(step.open.begin <= time <= start and was_blocked(time) for start in starts for time in ledger.retries)
 

@@ -51,6 +51,7 @@ class Work:
     repairs: tuple = ()  # of a step below a trigger: the times of the round that the trigger may repair
     withdrawn: Answer = NO  # by a cancel, or by a newer call with its key
     dismissed: Answer = NO
+    may_be_left_out: bool = False  # of a backfill: another run had its time
     deleted_at: float = math.inf  # of a call
     repeated_at: float = 0  # of a call: a person may want it although a newer one was there
 
@@ -109,6 +110,11 @@ class Ledger:
             return MAYBE if any(self.may_repair(other) and self.is_done(other) for other in later) else NO
         return max(map(self.is_done, later), default=NO)
 
+    def is_backfilled(self, work, times):
+        """A backfill has done one of these times of its line. That has a round of its own."""
+        return work.origin != "backfill" and any(
+            other.origin == "backfill" and other.line == work.line and other.time in times and self.is_done(other) for other in self.work)
+
     def may_repair(self, work):
         """A trigger in a pipeline asks for the work of the newest round again, if that has failed."""
         return work.origin == "trigger" and any(other.job.parent for other in self.work)
@@ -116,6 +122,8 @@ class Ledger:
     # --- what the test's own operations explain ---
 
     def is_unwanted(self, work):
+        if work.may_be_left_out:
+            return MAYBE
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
             is_single_time = work.origin == "backfill" or work.job.fields.get("every_run_counts")  # its problem knows no hosts
             return MAYBE if is_single_time or self.met("gone", work.machine, work.open) else YES
@@ -233,13 +241,14 @@ class Ledger:
 
     def follows_unwanted(self, work):
         """A step has the class of its cause."""
-        undone = [parent for parent in work.parents if self.is_done(parent) != YES]
+        undone = [parent for parent in work.parents if self.is_done(parent) != YES or self.is_backfilled(parent, [parent.time])]
         if not undone or self.attempts(work):
             return NO
         if work.origin == "call":  # the problem of the call stands for its steps
             return MAYBE
-        was_dismissed = any(other.dismissed for other in self.others_in_line(work))
-        if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_dismissed):  # a repair that fails skips no step again
+        others = self.others_in_line(work)
+        was_closed = any(other.dismissed for other in others) or self.is_backfilled(work, [other.time for other in others if other.origin == "schedule"])
+        if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_closed):  # a repair that fails skips no step again
             return MAYBE
         if any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
             return MAYBE

@@ -91,6 +91,7 @@ def backfill(story):
         story.ask(story.first, "backfill", instant(time), region)
     for work in story.ledger.work[known:]:
         work.withdrawn = NO if is_as_previewed else MAYBE
+        work.may_be_left_out = not is_as_previewed and any((other.line, other.time) == (work.line, work.time) for other in story.ledger.work[:known])
     return f"{times} {values}"
 
 
