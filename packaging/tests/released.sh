@@ -7,6 +7,7 @@ released_packages() { DEB_BUILD_OPTIONS=noopt build deb "$packages/released" $re
 
 # Begins with a root that has neither a node nor an agent.
 try_released() {
+    check "the packages of $released" released_packages || return 0
     check "$released: node and agent, with an adopted line" install_released || return 0
     check "$released: upgrade during a run" outlives old apt_get install $installed chronos-agent
     check "$released: the line stays adopted, and runs" line_goes_on

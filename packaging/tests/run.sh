@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short]`, as root. The last line is "N passed, N failed".
+# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade]`, as root. The last line is "N passed, N failed".
 #
 #   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
-#   (none)  also: the same build twice, rpms, the Ansible role, a clean root made by debootstrap, an upgrade from an earlier commit with its data
+#   upgrade only the upgrade from the packages of the newest release, in an overlay
+#   (none)  all of these, and: the same build twice, rpms, the Ansible role, an upgrade from an earlier commit with its data
 #
 # $PACKAGES: a folder with Debian packages of build.sh, to test instead of a new build. $KEEP=1 keeps the work folder.
 # $ROOT: an existing clean root; the tests do not change it. $CHRONOS_TEST_UPGRADE_FROM: the earlier commit for the upgrade.
@@ -118,12 +119,20 @@ repository() {
     gpgconf --kill gpg-agent
 }
 
-# All tests of the Debian packages in the root $1. They first install an older version, then upgrade.
-try_in() {
-    check "systemd starts in the root" boot "$1" || return 0
-    check "a signed repository" use_repository || return 0
+start_root() { # FOLDER
     newest=$(dpkg-deb -f "$(ls "$packages"/chronos_*.deb | grep -v _0older_)" Version)
     installed="chronos=$newest chronosctl=$newest"
+    check "systemd starts in the root" boot "$1" && check "a signed repository" use_repository
+}
+
+overlay_of_this_machine() {
+    check "repository" repository
+    check "root" mount_overlay "$work/overlay" / && check "tools for jobs" download "$work/overlay/root" "$tools_for_jobs"
+}
+
+# All tests of the Debian packages in the root $1. They first install an older version, then upgrade.
+try_in() {
+    start_root "$1" || return 0
     check "install, start, first run" install_to_first_run
     check "what is there after installing" what_is_there
     check "who may do what" who_may_do_what
@@ -149,7 +158,7 @@ try_in() {
     check "install again, with the data of before" again
     check "purge" purge
     try_agent
-    check "the packages of $released" released_packages && try_released
+    [ "$mode" != full ] || try_released
     halt
 }
 
@@ -165,6 +174,10 @@ if [ "${PACKAGES:-}" ]; then
 else
     check "build" build deb "$packages" || finish
 fi
+if [ "$mode" = upgrade ]; then
+    overlay_of_this_machine && start_root "$work/overlay/root" && check "cron" apt_get install cron && try_released
+    finish
+fi
 check "lintian" lint_debs
 check "size" sizes
 check "pages are as they were written" unpacked_pages
@@ -174,9 +187,7 @@ check "pods of Kubernetes" pods
 
 if [ "$mode" = short ]; then
     check "an older version to upgrade from" older_of_the_same
-    check "repository" repository
-    check "root" mount_overlay "$work/overlay" / && check "tools for jobs" download "$work/overlay/root" "$tools_for_jobs" &&
-        try_in "$work/overlay/root" ""
+    overlay_of_this_machine && try_in "$work/overlay/root" ""
     finish
 fi
 
