@@ -3,8 +3,10 @@
 #
 #   amd64       the archives on old systems; the tests of the bundled libraries; the time of a first run
 #   again       after amd64: a second build, in another folder and without a cache, gives the same files
+#   installer   the archives for amd64 under systemd: install.sh, and the page for three machines
 #   arm64       the archives on old systems, under qemu-user
 #   published   packages, chart, site, checksums and signature
+#   rpms        after published: rpm.sh with its rpms
 #   image       the image under Docker
 #
 # $RELEASES: a folder that keeps the builds, so that a later run continues in them. The last line is "N passed, N failed".
@@ -28,8 +30,10 @@ release() { # CLONE ARGUMENT...
 check_amd64() {
     release first amd64 && python3 -B tests/integration/old_systems.py "$out" amd64 || return
     tar -C "$scratch" -xf "$out"/chronos-[0-9]*-linux-amd64.tar.gz || return
-    for name in webhook https tls notifications sql mqtt; do
-        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/test_$name.py || return
+    # An archive has no programs with a stepped clock. The page for three machines sends mail.
+    for test in webhook.py https.py "tls.py Tls" sql.py mqtt.py; do
+        # shellcheck disable=SC2086 # a file and its class
+        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/test_$test || return
     done
     python3 -B tests/bench/first_run.py "$out"
 }
@@ -39,6 +43,13 @@ check_again() (
     umask 077
     release second/clone amd64 && cd "$out" && grep -- -linux-amd64 "$work/second/clone/build-release/SHA256SUMS" | sha256sum --check
 )
+
+check_installer() {
+    release first amd64 || return
+    for name in test_installer three_machines; do
+        RELEASE_FOLDER=$out CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/$name.py || return
+    done
+}
 
 # qemu comes from Debian 13: version 7.2 cannot map a file that is larger than the memory.
 check_arm64() {
@@ -56,6 +67,8 @@ check_published() (
         grep -q ' chronos_.*\.deb$' SHA256SUMS && grep -q ' chronos-agent-.*\.rpm$' SHA256SUMS &&
         tar -tf chronos-[0-9]*.tgz chronos/Chart.yaml && tar -tf chronos-manual-*.tar.gz --wildcards '*/operation/installation*'
 )
+
+check_rpms() { sh packaging/install-dependencies.sh package-test && PACKAGES=$out sh packaging/tests/rpm.sh; }
 
 check_image() { release first image && python3 -B tests/docker/image.py "$out"; }
 

@@ -14,7 +14,10 @@ from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "chronos-tests"
 USERS = {"root": 0, "alice": 1000, "bob": 1001, "nobody": 65534}
-LAST_CALL = {"x86_64": 320, "aarch64": 279}[os.uname().machine]  # of Linux 3.17
+ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine]
+# The last system call that works, and the error of newer ones.
+OLD_KERNEL = {"amd64": 320, "arm64": 279}[ARCHITECTURE], errno.ENOSYS  # Linux 3.17
+OLD_SYSTEMD = {"amd64": 334, "arm64": 293}[ARCHITECTURE], errno.EPERM  # the sandbox of the node's service, if systemd knows only the calls of Linux 4.18
 # The first run, as a person types it.
 FIRST_RUN = """
 tar xzf /release/chronos-[0-9]*-linux-$ARCHITECTURE.tar.gz
@@ -54,9 +57,9 @@ def emulate(qemu):
     (folder / "register").write_text(f":arm64:M:18:{machine}::{qemu}:OPF")
 
 
-def refuse_new_calls():
+def refuse_new_calls(last_call, code_of_error):
     load_number, jump_if_above, answer, as_errno, allow = 0x20, 0x25, 0x06, 0x50000, 0x7FFF0000
-    steps = [(load_number, 0, 0, 0), (jump_if_above, 0, 1, LAST_CALL), (answer, 0, 0, as_errno | errno.ENOSYS), (answer, 0, 0, allow)]
+    steps = [(load_number, 0, 0, 0), (jump_if_above, 0, 1, last_call), (answer, 0, 0, as_errno | code_of_error), (answer, 0, 0, allow)]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
     set_seccomp, filter_mode = 22, 2
     if ctypes.CDLL(None).prctl(set_seccomp, ctypes.c_ulong(filter_mode), struct.pack("HP", len(steps), ctypes.addressof(code))) != 0:
@@ -69,7 +72,7 @@ class BareRoot:
     def __init__(self, release, architecture, libraries, is_emulated=False):
         self.folder = Path(tempfile.mkdtemp(dir=os.environ["BARE_ROOTS"]))
         self.folder.chmod(0o755)
-        self.architecture, self.is_emulated = architecture, is_emulated
+        self.architecture, self.is_emulated, self.filter = architecture, is_emulated, OLD_KERNEL
         archives = {f"/release/{path.name}": path for path in Path(release).glob(f"chronos*-linux-{architecture}.tar.gz")}
         for path, source in (libraries | archives | {"/bin/busybox": "/bin/busybox"}).items():
             self.write(path, Path(source).read_bytes(), 0o755)
@@ -97,7 +100,7 @@ class BareRoot:
             os.chroot(self.folder)
             os.chdir(f"/home/{user}")
             if not self.is_emulated:  # the filter would meet the calls of qemu
-                refuse_new_calls()
+                refuse_new_calls(*self.filter)
             os.setgroups([])
             os.setgid(USERS[user])
             os.setuid(USERS[user])

@@ -10,7 +10,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from bare_root import BareRoot, isolate, old_glibc
+from bare_root import OLD_SYSTEMD, BareRoot, isolate, old_glibc
 from test_archives import RunsAnywhere
 
 RELEASE, ARCHITECTURE, QEMU = Path(sys.argv[1]).resolve(), sys.argv[2], (sys.argv[3:] or [None])[0]
@@ -29,6 +29,9 @@ class Answers(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
     do_GET = do_POST
+
+    def log_message(self, *_):
+        pass
 
 
 class OldSystems(RunsAnywhere, unittest.TestCase):
@@ -68,6 +71,12 @@ class OldSystems(RunsAnywhere, unittest.TestCase):
         root.write("/etc/all.yaml", b"executors: {sql: {}, mqtt: {}, container: {}}\n")
         root.shell("alice", "chronos config validate -f /etc/all.yaml")
         self.assertIn("$y$", root.shell("alice", "echo 'a long password of alice' | chronosctl token password alice"))
+
+    @unittest.skipIf(QEMU, "qemu runs without a filter")
+    def test_the_node_runs_in_the_sandbox_of_an_old_systemd(self):
+        root = self.node_root()
+        root.filter = OLD_SYSTEMD
+        self.first_run(root)
 
     def unpacked(self):
         work = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -1,4 +1,5 @@
-"""Bare guests with systemd that have the folder of a release, packed from the build."""
+"""Bare guests with systemd that have the folder of a release: $RELEASE_FOLDER, or one that is packed from the build."""
+import os
 import shutil
 import subprocess
 import tempfile
@@ -14,6 +15,8 @@ RELEASE = "/srv/release"
 
 @cache
 def release():
+    if "RELEASE_FOLDER" in os.environ:
+        return Path(os.environ["RELEASE_FOLDER"])
     folder = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="chronos-release-"))) / "release"
     subprocess.run(["sh", ROOT / "packaging/release.sh", "--from-build", BUILD, "--out", folder], check=True, stdout=subprocess.DEVNULL)
     return folder

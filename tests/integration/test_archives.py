@@ -7,10 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from bare_root import FIRST_RUN, BareRoot, isolate
+from bare_root import ARCHITECTURE, FIRST_RUN, BareRoot, isolate
 from harness import BUILD, ROOT
-
-ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine]
 
 
 class RunsAnywhere:

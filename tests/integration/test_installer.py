@@ -8,6 +8,7 @@ import subprocess
 import sys
 import unittest
 
+from bare_root import ARCHITECTURE
 from guests import main
 from harness import wait_for
 from release_folder import RELEASE, ReleaseCase, release
@@ -25,8 +26,8 @@ class Installer(ReleaseCase):
         super().setUp()
         self.guest = self.add_guest("machine")
         self.shell = self.guest.shell
-        self.archive, = self.guest.path(RELEASE).glob("chronos-[0-9]*.tar.gz")
-        self.agent_archive, = self.guest.path(RELEASE).glob("chronos-agent-*.tar.gz")
+        self.archive, = self.guest.path(RELEASE).glob(f"chronos-[0-9]*-{ARCHITECTURE}.tar.gz")
+        self.agent_archive, = self.guest.path(RELEASE).glob(f"chronos-agent-*-{ARCHITECTURE}.tar.gz")
 
     def refused(self, command, words, code=1):
         before = self.shell(FILES)
@@ -60,7 +61,8 @@ class Installer(ReleaseCase):
 
         self.shell(f"{INSTALL} node")
         self.assertIn("I am chronos-jobs", self.run_job("who", "echo I am $(id -un)"))
-        self.assertEqual({path.name for path in self.guest.path("/usr/local/share/chronos/agents").iterdir()}, {"install.sh", self.agent_archive.name})
+        self.assertEqual({path.name for path in self.guest.path("/usr/local/share/chronos/agents").iterdir()},
+                         {"install.sh", *(path.name for path in release().glob("chronos-agent-*.tar.gz"))})
         self.shell("chronos agent join --local; mkfifo -m 0666 /srv/gate; echo '# mine' >>/etc/chronos/chronos.yaml")
         wait_for(lambda: self.shell("chronosctl host list --status up -o name"), "the host")
         self.shell("chronosctl job create --name waits --schedule @manually --hosts machine --command 'echo $$ >>/var/lib/chronos-jobs/starts; cat /srv/gate'")

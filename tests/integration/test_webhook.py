@@ -2,7 +2,6 @@
 # ctest: once timeout=300
 import base64
 import collections
-import ctypes
 import os
 import re
 import socket
@@ -61,9 +60,8 @@ class ClosingReceiver:
 
 def libcurl_reuses_connections(node):
     """Before 7.80 libcurl cannot be kept from sending a request again, so each such request gets a new connection."""
-    library = ctypes.CDLL(re.search(r"/\S*libcurl\.so\S*", Path(f"/proc/{node.process.pid}/maps").read_text())[0])
-    library.curl_version.restype = ctypes.c_char_p
-    return [int(part) for part in re.findall(rb"\d+", library.curl_version())[:2]] >= [7, 80]
+    library = Path(re.search(r"/\S*/lib(chronos-)?curl\.so\S*", Path(f"/proc/{node.process.pid}/maps").read_text())[0])
+    return [int(part) for part in re.search(rb"libcurl/(\d+)\.(\d+)", library.read_bytes()).groups()] >= [7, 80]
 
 
 class WebhookTest(TestCase):

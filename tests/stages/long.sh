@@ -67,9 +67,12 @@ part_packages() { # the Debian packages under systemd: installation, upgrade and
     counted sh packaging/tests/run.sh short
 }
 
-part_installer() { # install.sh under systemd, and the page for three machines
-    check "install.sh" full python3 -B tests/integration/test_installer.py
-    check "three machines" full python3 -B tests/integration/three_machines.py
+part_upgrade() { # from the packages of the newest release, with a running command and an adopted line
+    counted sh packaging/tests/run.sh upgrade
+}
+
+part_installer() { # the archives for amd64 under systemd: install.sh, and the page for three machines
+    counted sh packaging/tests/release.sh installer
 }
 
 part_archives() { # the archives for amd64 on old systems; a second build gives the same bytes
@@ -80,8 +83,8 @@ part_archives_arm64() { # the archives for arm64 on old systems, under qemu
     counted sh packaging/tests/release.sh arm64
 }
 
-part_published() { # the other files of a release, its signature, and its image under Docker
-    counted sh packaging/tests/release.sh published image
+part_published() { # the other files of a release and its signature; its rpms under systemd, and its image under Docker
+    counted sh packaging/tests/release.sh published rpms image
 }
 
 part_peers() { # Docker with a registry, Keycloak and Postfix
