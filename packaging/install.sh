@@ -19,7 +19,7 @@ units=/etc/systemd/system
 usage() {
     cat <<END
 usage: sh install.sh node [--from URL|FOLDER] [--prefix FOLDER]
-       sh install.sh agent [--from URL|FOLDER] [--prefix FOLDER] [--join TOKEN [FLAG OF chronos agent join]...]
+       sh install.sh agent [--from URL|FOLDER] [--prefix FOLDER] [--all-executors] [--join TOKEN [FLAG OF chronos agent join]...]
        sh install.sh uninstall [--purge]
 
 Installs Chronos $version and its service, or upgrades to it. Run it as root.
@@ -28,10 +28,11 @@ Installs Chronos $version and its service, or upgrades to it. Run it as root.
   agent      only the agent, for a machine that runs jobs
   uninstall  gives adopted lines back to cron, then removes programs and services
 
-  --from     where the archives are (default: \$CHRONOS_INSTALL_FROM, or the folder of this script)
-  --prefix   where the programs go (default: /usr/local); the configuration is always in $etc
-  --join     joins a cluster with a token of \`chronosctl host token create\`
-  --purge    also deletes all data, keys, tokens and the configuration
+  --from           where the archives are (default: \$CHRONOS_INSTALL_FROM, or the folder of this script)
+  --prefix         where the programs go (default: /usr/local); the configuration is always in $etc
+  --all-executors  installs more executors than shell, from the node's archive; upgrades keep them
+  --join           joins a cluster with a token of \`chronosctl host token create\`
+  --purge          also deletes all data, keys, tokens and the configuration
 END
 }
 
@@ -74,7 +75,8 @@ choose_archive() {
     *) refuse "Chronos needs Linux on amd64 or arm64, and this is $(uname -sm)" ;;
     esac
     archive=chronos-$version-linux-$architecture
-    [ "$role" = node ] || archive=chronos-agent-$version-linux-$architecture
+    ! installed_files | grep -q '/executor_http\.so$' || all_executors=1
+    [ "$role" = node ] || [ "$all_executors" ] || archive=chronos-agent-$version-linux-$architecture
 }
 
 # The checksum proves the file, so the certificate of the server does not matter.
@@ -330,7 +332,7 @@ purge() {
 
 # --- arguments ---
 
-role=${1:-} from=${CHRONOS_INSTALL_FROM:-$(dirname "$0")} prefix="" token="" purges="" old_role="" old_prefix=""
+role=${1:-} from=${CHRONOS_INSTALL_FROM:-$(dirname "$0")} prefix="" token="" all_executors="" purges="" old_role="" old_prefix=""
 case $role in
 node | agent | uninstall) shift ;;
 -h | --help) usage && exit ;;
@@ -344,6 +346,7 @@ while [ "$left" -gt 0 ]; do
     case $role:$flag in
     *:-h | *:--help) usage && exit ;;
     uninstall:--purge) purges=1 ;;
+    agent:--all-executors) all_executors=1 ;;
     node:--from | agent:--from | node:--prefix | agent:--prefix | agent:--join | agent:--proxy)
         { [ "$left" -gt 0 ] && [ "$1" ]; } || fail "$flag needs a value" 2
         case $flag in

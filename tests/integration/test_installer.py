@@ -134,6 +134,16 @@ class Installer(ReleaseCase):
         self.assertEqual(self.shell("ls -d /opt/chronos /etc/chronos /etc/pam.d/chronos /var/lib/chronos* 2>/dev/null || :"), "")
 
     @full
+    def test_an_upgrade_keeps_all_executors(self):
+        plugin = self.guest.path("/usr/local/lib/chronos/plugins/executor_http.so")
+        for flags, has_plugin in (("", False), ("--all-executors", True), ("", True)):
+            self.shell(f"{INSTALL} agent {flags}; chronos agent --version; ! systemctl cat chronos")
+            self.assertEqual(plugin.exists(), has_plugin)
+        self.archive.unlink()
+        self.refused(f"{INSTALL} agent", f"cannot get {RELEASE}/{self.archive.name}")
+        self.shell(f"{INSTALL} uninstall; test ! -e /usr/local/lib/chronos")
+
+    @full
     def test_only_busybox(self):
         self.shell(f"""mkdir -p /srv/root; cd /srv/root; mkdir bin etc proc dev tmp usr lib lib64 release; cp /bin/busybox bin; chroot . /bin/busybox --install -s /bin
                        echo root:x:0:0::/:/bin/sh >etc/passwd; echo root:x:0: >etc/group; cp {RELEASE}/* release; mount -t proc proc proc; mount --rbind /dev dev
