@@ -503,6 +503,14 @@ class Mixed(TestCase):
         self.node.clock.step(20)
         self.assertEqual([problem["hosts"] for problem in self.problems()], [["web-1", "web-2"]])
 
+    def test_a_disable_does_not_cancel_a_run_that_has_left_out_only_a_drained_host(self):
+        self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, command="sleep 10")
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.until(65)
+        self.node.post("/api/v1/jobs/job/disable")
+        self.until(75)
+        self.assertEqual(self.due_runs("job"), ["success"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -150,11 +150,26 @@ static enum status end_with_failure(struct rollout *r, struct ending *e)
     return status;
 }
 
+static bool find_wanted_skip(void *is_found, const struct host_run *run)
+{
+    const bool is_planned = run->reason == REASON_HOST_DRAINING || reason_is_overlap(run->reason);
+    *(bool *)is_found = run->outcome == RUN_SKIPPED && !is_planned;
+    return !*(bool *)is_found;
+}
+
+/* Whether a stop may have kept a host from its work. Old levels assume that of each skipped host. */
+static enum status find_if_cut(struct rollout *r, bool *ret)
+{
+    *ret = r->row.stop != REASON_NONE && r->row.counts[RUN_SKIPPED] > 0;
+    if (!*ret || !has_rule(r->a, RULE_DRAINED_HOSTS))
+        return STATUS_OK;
+    return state_walk_host_runs(&r->a->view, &r->id, 0, find_wanted_skip, ret, r->a->err);
+}
+
 /* A round that a person has cut short is no success, so that no dependent job takes it for one. */
-static void end_without_failure(const struct rollout_row *row, struct run_end *end)
+static void end_without_failure(const struct rollout_row *row, bool is_cut, struct run_end *end)
 {
     const bool has_success = row->counts[RUN_SUCCESS] > 0;
-    const bool is_cut = row->stop != REASON_NONE && row->counts[RUN_SKIPPED] > 0;
     if (row->counts[RUN_CANCELLED] > 0 || (row->cancel != REASON_NONE && !has_success)) {
         end->status = RUN_CANCELLED;
         end->reason = row->cancel != REASON_NONE ? (enum reason)row->cancel : REASON_REPLACED;
@@ -296,7 +311,10 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
     enum status status = name_drained(r, e);
     if (status || rollout_failed(&r->row) > 0)
         return status ? status : end_with_failure(r, e);
-    end_without_failure(&r->row, &e->end);
+    bool is_cut = false;
+    if ((status = find_if_cut(r, &is_cut)))
+        return status;
+    end_without_failure(&r->row, is_cut, &e->end);
     status = name_missed(r, e);
     return !status && e->end.status == RUN_SUCCESS && r->row.left_out > 0 ? end_with_unknown(r, run, e) : status;
 }
