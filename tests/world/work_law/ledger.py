@@ -206,8 +206,11 @@ class Ledger:
         return work.open if is_late else Span(work.time, work.time)
 
     def known_end(self, attempt):
-        absences = [span for span in self.spans["absent", attempt.machine] if span.meets(Span(attempt.started.begin, attempt.latest_end))]
-        return max([attempt.latest_end, *(min(span.end, self.noticed_at(span)) for span in absences)])
+        """A node that starts takes the runs of a host for running until its link is back."""
+        running = Span(attempt.started.begin, attempt.latest_end)
+        absences = [span for span in self.spans["absent", attempt.machine] if span.meets(running)]
+        outages = [span.end for span in self.spans["outage", None] if span.meets(running) and not attempt.machine.startswith("node")]
+        return max([attempt.latest_end, *outages, *(min(span.end, self.noticed_at(span)) for span in absences)])
 
     def reported_at(self, attempt):
         """The cluster learns of its end only when both the host and the node are back."""
@@ -252,7 +255,8 @@ class Ledger:
             return MAYBE
         if any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
             return MAYBE
-        answers = [max(self.is_unwanted(parent), min(parent.dismissed, MAYBE)) for parent in undone]
+        # A cancel ends the round, although an agent may still start its autonomous run.
+        answers = [max(self.is_unwanted(parent), min(max(parent.dismissed, parent.withdrawn), MAYBE)) for parent in undone]
         return YES if len(undone) == len(work.parents) and min(answers) == YES else min(max(answers), MAYBE)
 
     # --- the difference ---
