@@ -19,6 +19,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 what=${1:-build}
 # core/node/web/CMakeLists.txt looks here first.
 WEB_PREFIX=/usr/local/lib/chronos-web
+# quickstart.sh looks here.
+UNPACKED=$here/../build-quickstart/unpacked
 
 stop() {
     printf '%s\n' "$@" >&2
@@ -43,7 +45,7 @@ listed() {
 
 apt_is_satisfied() {
     case $1 in
-    libllhttp-dev*) [ -z "${LLHTTP_SOURCES:-}" ] || return 0 ;;
+    libllhttp-dev*) if [ "${LLHTTP_SOURCES:-}" ] || { [ "$what" = quickstart ] && [ -d "$UNPACKED/llhttp" ]; }; then return 0; fi ;;
     user-mode-linux) [ "$(uname -m)" = x86_64 ] || return 0 ;; # Debian has it for x86 only
     # These may come from elsewhere; Debian's npm would replace a newer nodejs.
     python3-venv) /usr/bin/python3 -c 'import ensurepip' 2>/dev/null && return 0 ;;
@@ -85,6 +87,17 @@ apt_choice() {
     esac
 }
 
+# apt_unpack NAME PACKAGE...: into $UNPACKED/NAME. The build needs only the files of these packages, which depend on Node.js and up to 200 others.
+apt_unpack() (
+    folder=$UNPACKED/$1
+    shift
+    echo "Unpacking into build-quickstart/: $*"
+    rm -rf "$folder" "$folder.new" && mkdir -p "$folder.new" && cd "$folder.new" &&
+        apt-get download -qq -o "APT::Sandbox::User=$(id -un)" "$@" || exit
+    for package in *.deb; do dpkg-deb -x "$package" . || exit; done
+    mv "$folder.new" "$folder"
+)
+
 apt_install() {
     missing=""
     for entry; do
@@ -96,9 +109,9 @@ apt_install() {
     names=""
     for entry in $missing; do
         case $entry in
-        *'|'*) names="$names $(apt_choice "$entry")" ;;
-        *) names="$names $entry" ;;
+        *'|'*) entry=$(apt_choice "$entry") ;;
         esac
+        { [ "$what:$entry" = quickstart:node-llhttp ] && apt_unpack llhttp "$entry"; } || names="$names $entry"
     done
     # shellcheck disable=SC2086 # a list
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends -o DPkg::Lock::Timeout=900 $names
@@ -128,17 +141,12 @@ has_web_modules() {
     has_web_modules_in "$modules"
 }
 
-# These packages depend on more than 200 others, but the build needs only their files. quickstart.sh looks in this folder.
 unpack_web_modules() {
-    folder=$here/../build-quickstart/web
-    has_web_modules_in "$folder/usr/share/nodejs" && return
-    echo "Unpacking React and dagre into build-quickstart/web"
+    has_web_modules_in "$UNPACKED/web/usr/share/nodejs" && return
     [ "${has_updated:-}" ] || apt_update
-    mkdir -p "$folder" && (
-        cd "$folder" && apt-get download -qq node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary || exit
-        for package in *.deb; do dpkg-deb -x "$package" . || exit; done
-    ) && has_web_modules_in "$folder/usr/share/nodejs" && return
-    rm -rf "$folder"
+    apt_unpack web node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary &&
+        has_web_modules_in "$UNPACKED/web/usr/share/nodejs" && return
+    rm -rf "$UNPACKED/web"
     return 1
 }
 
