@@ -27,6 +27,7 @@ struct join {
     struct protocol_token token; /* zero for a local join */
     struct settings settings;
     struct identity identity;
+    char former_name[PROTOCOL_NAME_SIZE];      /* on a clone, that of the original; "": none */
     bool is_running, is_connected, is_refused; /* of the keeper */
     bool has_dead_link;                        /* the keeper takes it for connected */
     bool is_new, is_updated;
@@ -98,10 +99,10 @@ static enum status forget_runs(const struct paths *paths, struct error *err)
     return status == STATUS_OK ? paths_make(paths, err) : status;
 }
 
-/* A clone has no name from its new key until its join. Meanwhile this file has the name of the original. */
-static void former_name_path(const struct paths *paths, char out[FILE_PATH_SIZE])
+/* A new key stays in this file until a cluster has accepted it, so a host that has an identity has joined. */
+static void new_key_path(const struct paths *paths, char out[FILE_PATH_SIZE])
 {
-    (void)snprintf(out, FILE_PATH_SIZE, "%s/former-name", paths->data);
+    (void)snprintf(out, FILE_PATH_SIZE, "%s/new-key", paths->data);
 }
 
 static enum status remove_copies(const struct paths *paths, struct error *err)
@@ -117,39 +118,40 @@ static enum status remove_copies(const struct paths *paths, struct error *err)
 }
 
 /* Copies of jobs and their secrets belong to the name that got them. A running keeper erases them when it reloads. */
-static enum status forget_former_host(const struct join *join, const char *before, struct error *err)
+static enum status store_identity(const struct join *join, struct error *err)
 {
     char path[FILE_PATH_SIZE];
-    struct buffer name;
-    former_name_path(join->paths, path);
-    buffer_init(&name, PROTOCOL_NAME_SIZE);
-    if (before[0] == '\0' && file_read(path, &name, err) == STATUS_OK && name.size > 0)
-        before = name.data;
-    const bool is_other = strcmp(before, join->identity.name) != 0 && before[0] != '\0';
-    buffer_deinit(&name);
-    if (is_other && !join->is_running && remove_copies(join->paths, err) != STATUS_OK)
+    const bool is_other = join->former_name[0] != '\0' && strcmp(join->former_name, join->identity.name) != 0;
+    if ((is_other && !join->is_running && remove_copies(join->paths, err) != STATUS_OK) ||
+        identity_write(join->paths->identity, &join->identity, err) != STATUS_OK)
         return err->code;
-    (void)unlink(path);
+    new_key_path(join->paths, path);
+    (void)unlink(path); /* there is none if the host has kept its key */
     return STATUS_OK;
+}
+
+static bool is_of_this_machine(const struct identity *identity)
+{
+    struct machine machine;
+    machine_read(&machine);
+    return machine_difference(&identity->machine, &machine) == NULL;
 }
 
 /* The key is on disk before the agent sends it, so a repeated join costs no second use of the token. */
 static enum status find_key(struct join *join, struct error *err)
 {
-    struct machine machine;
-    enum status status = identity_read(join->paths->identity, &join->identity, err);
-    machine_read(&machine);
-    if (status == STATUS_OK && machine_difference(&join->identity.machine, &machine) == NULL)
+    char path[FILE_PATH_SIZE];
+    const enum status status = identity_read(join->paths->identity, &join->identity, err);
+    TEXT_COPY(join->former_name, join->identity.name);
+    if (status == STATUS_OK && is_of_this_machine(&join->identity))
         return STATUS_OK;
     if ((status != STATUS_OK && status != STATUS_NOT_FOUND) || forget_runs(join->paths, err) != STATUS_OK)
         return err->code;
-    char path[FILE_PATH_SIZE];
-    const char *name = join->identity.name;
-    former_name_path(join->paths, path);
-    if (status == STATUS_OK && name[0] != '\0' && file_write_atomic(path, name, strlen(name), 0600, err) != STATUS_OK)
-        return err->code;
+    new_key_path(join->paths, path);
+    if (identity_read(path, &join->identity, err) == STATUS_OK && is_of_this_machine(&join->identity))
+        return STATUS_OK;
     identity_generate(&join->identity);
-    return identity_write(join->paths->identity, &join->identity, err);
+    return identity_write(path, &join->identity, err);
 }
 
 static void ask_keeper(struct join *join)
@@ -201,6 +203,8 @@ static int call_cluster(struct join *join)
     TEXT_COPY(identity->addresses, join->token.addresses);
     memcpy(identity->pin, join->token.pin, sizeof identity->pin);
     identity->learned[0] = '\0';
+    const bool was_member = !join->is_refused && !join->has_dead_link && strcmp(before.name, identity->name) == 0 &&
+                            (arguments->is_local || join_call_is_member(identity, &join->settings));
     int code = join_call(identity, &join->settings, join->token.secret, &is_proxied);
     if (code != AGENT_EXIT_OK)
         return code;
@@ -208,10 +212,9 @@ static int call_cluster(struct join *join)
         TEXT_COPY(join->settings.proxy, settings_proxy(&join->settings));
         TEXT_COPY(join->settings.no_proxy, settings_no_proxy(&join->settings));
     }
-    join->is_new = join->is_refused || join->has_dead_link || strcmp(before.name, identity->name) != 0 ||
+    join->is_new = !was_member || strcmp(before.name, identity->name) != 0 ||
                    memcmp(before.pin, identity->pin, sizeof before.pin) != 0;
-    if (forget_former_host(join, before.name, &err) != STATUS_OK ||
-        identity_write(join->paths->identity, identity, &err) != STATUS_OK)
+    if (store_identity(join, &err) != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     return AGENT_EXIT_OK;
 }

@@ -264,6 +264,7 @@ class WithOneNode(AgentCase):
                 done = agent.call("join", *arguments)
                 self.ends(done, code, words)
                 self.assertNotIn(word[50:70], done.stdout + done.stderr)
+        self.assertFalse((agent.data_dir / "identity").exists())  # the units, the installer and the Ansible role take it for a join
 
     def test_a_local_join_needs_no_token(self):
         with Agent("local").join("--local", "--socket", str(self.socket)):
@@ -286,6 +287,9 @@ class WithOneNode(AgentCase):
         self.ends(agent.call("status"), 77, "removed")
         self.ends(agent.call("join", token(self.node)), 0, "Joined as removed")
         agent.wait_state("connected")
+        agent.stop()
+        self.assertEqual(self.node.delete("/api/v1/hosts/removed").status, 204)
+        self.ends(agent.call("join", token(self.node)), 0, "Joined as removed")
 
     def test_a_node_without_the_cluster_key_gets_nothing(self):
         agent = self.agent("wary")
