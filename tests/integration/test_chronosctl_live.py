@@ -13,7 +13,7 @@ import unittest
 from urllib.parse import urlsplit
 
 from ctl import CTL, NOT_FOUND, RUN_FAILED, USAGE, CtlCase
-from harness import DEADLINE_S, wait_for
+from harness import DEADLINE_S, Node, wait_for
 
 UP, DOWN, RIGHT, HOME, END, ESC = "\x1b[A", "\x1b[B", "\x1bOC", "\x1b[1~", "\x1b[F", "\x1b"
 
@@ -107,6 +107,21 @@ class Daily(CtlCase):
         self.assertEqual(self.names("run", "get", "slow"), [first])
         self.assertEqual(self.out("job", "logs", "slow"), "begun\n")
         self.assertEqual(self.names("run", "cancel", "--job", "slow"), [second, first])
+
+    def test_a_wait_outlasts_the_restart_of_its_node(self):
+        node = Node()
+        node.environment["CHRONOS_SERVER_HTTP_UNIX_SOCKET"] = address = str(node.work / "api.sock")
+        with node:
+            node.create(name="slow", schedule="@manually", command="false", retry_policy={"max_attempts": 2, "initial_interval": "1h", "max_interval": "1h"})
+            waiting = self.enterContext(subprocess.Popen([CTL, "-s", f"unix://{address}", "--request-timeout", "10m", "job", "trigger", "slow", "--wait"],
+                                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+            self.addCleanup(waiting.kill)
+            self.assertIn("waiting for the retry", waiting.stderr.readline())
+            node.kill9()
+            node.start()
+            node.post(f"/api/v1/executions/{node.executions('slow')[0]['id']}/cancel")
+            waiting.communicate(timeout=DEADLINE_S)
+            self.assertEqual(waiting.returncode, RUN_FAILED)
 
     def test_calls_of_several_statuses(self):
         self.create("remind", "false")

@@ -36,6 +36,7 @@ struct client {
     int64_t timeout_ms;
     bool sent;                        /* the last attempt has sent a part of the request */
     char key_header[KEY_HEADER_SIZE]; /* for the current request; "": no key */
+    bool was_reached;                 /* a server has answered an earlier request */
     bool is_doubtful;                 /* an earlier attempt may still take effect */
     unsigned limited;                 /* number of answers 429 to the current request */
     struct buffer authorization;      /* the complete header line; empty: no token */
@@ -586,6 +587,7 @@ static enum status call_once(struct client *client, const struct request *reques
         CURLcode code = try_server(client, &client->servers[at], request, left_ms > 1 ? left_ms : 1, response);
         if (code == CURLE_OK) {
             client->current = at;
+            client->was_reached = true;
             return STATUS_OK;
         }
         client->is_doubtful = client->is_doubtful || client->sent;
@@ -619,12 +621,16 @@ static int64_t retry_wait(const struct client *client, const struct request *req
     return wait_ms < left_ms ? wait_ms : -1;
 }
 
-/* With a key, a request may be repeated after a lost response: the node may return, or another one becomes the
- * leader. */
-static bool may_ask_again(const struct client *client, const struct error *err, int64_t left_ms)
+/* A node that restarts in the middle of a command may return, or another one becomes the leader. A change whose
+ * response was lost needs a key for that. */
+static bool may_ask_again(const struct client *client, const struct request *request, const struct error *err,
+                          int64_t left_ms)
 {
-    return client->key_header[0] != '\0' && client->is_doubtful &&
-           (err->code == STATUS_IO || err->code == STATUS_TIMEOUT) && left_ms > RETRY_DEFAULT_MS;
+    const bool is_plain_read =
+        strcmp(request->method, "GET") == 0 && request->server == 0 && request->piece == NULL && request->save == NULL;
+    const bool may_return =
+        (client->is_doubtful && client->key_header[0] != '\0') || (client->was_reached && is_plain_read);
+    return may_return && (err->code == STATUS_IO || err->code == STATUS_TIMEOUT) && left_ms > RETRY_DEFAULT_MS;
 }
 
 /* The server stores no more keys, and has done nothing. */
@@ -647,7 +653,7 @@ enum status client_call(struct client *client, const struct request *request, st
     for (;;) {
         if (call_once(client, request, deadline_ms, &response, err) != STATUS_OK) {
             response_deinit(&response);
-            if (!may_ask_again(client, err, deadline_ms - clock_monotonic_ms()))
+            if (!may_ask_again(client, request, err, deadline_ms - clock_monotonic_ms()))
                 return err->code;
             sleep_ms(RETRY_DEFAULT_MS);
             continue;
