@@ -338,12 +338,13 @@ static bool set_tls(struct transfer *t, bool own_origin)
         SET(CURLOPT_SSL_VERIFYPEER, 0L);
         SET(CURLOPT_SSL_VERIFYHOST, 0L);
     }
+    curl_keep_authorities_briefly(t->easy);
     /* Replaces the system's certificates, which libcurl may have as a file and as a directory. */
     if (t->job.ca_file != NULL) {
         SET(CURLOPT_CAINFO, t->job.ca_file);
         SET(CURLOPT_CAPATH, NULL);
 #if LIBCURL_VERSION_NUM >= 0x075700
-        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* otherwise libcurl would use the file's old content for up to a day */
+        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* the next run sees a changed file */
 #endif
     }
     if (t->job.client_cert != NULL && own_origin) {

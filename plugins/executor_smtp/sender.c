@@ -151,6 +151,7 @@ static bool set_connection(struct transfer *t)
     SET(CURLOPT_TIMEOUT, (long)WHOLE_S);
     SET(CURLOPT_USE_SSL, (long)(t->job.starttls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    curl_keep_authorities_briefly(t->easy);
     if (t->job.ca_file != NULL) {
         SET(CURLOPT_CAINFO, t->job.ca_file);
         SET(CURLOPT_CAPATH, NULL);
