@@ -375,7 +375,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 enum status directory_remove_tree(const char *path, struct error *err)
 {
     enum { OPEN_DIRECTORIES = 8 };
-    if (nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 || errno == ENOENT)
+    if (nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT)
         return STATUS_OK;
     return error_set_errno(err, STATUS_IO, errno, "remove %s", path);
 }
