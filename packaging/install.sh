@@ -12,6 +12,7 @@ checksums='
 @CHECKSUMS@
 '
 # Its first line has the prefix, and `node` or `agent` once that is set up. The others name the installed files.
+# It is empty while only data is left.
 record=/var/lib/chronos-installed
 etc=/etc/chronos
 units=/etc/systemd/system
@@ -90,16 +91,19 @@ download() { # URL FILE
     fi
 }
 
+is_intact() { # FILE
+    found=$(sha256sum <"$1")
+    printf '%s' "$checksums" | grep -qxF "${found%% *}  ${1##*/}"
+}
+
 # fetch NAME: copies this file of the release into $work, and checks the copy.
 fetch() {
-    wanted=$(printf '%s' "$checksums" | while read -r sum name; do [ "$name" != "$1" ] || echo "$sum"; done)
-    [ "$wanted" ] || refuse "this release has no $1"
+    printf '%s' "$checksums" | grep -qF "  $1" || refuse "this release has no $1"
     case $from in
     http://* | https://*) (ulimit -f 524288 && download "$from/$1" "$work/$1") ;; # at most 512 MiB
     *) cat "$from/$1" >"$work/$1" ;;
     esac || refuse "cannot get $from/$1"
-    found=$(sha256sum <"$work/$1")
-    [ "${found%% *}" = "$wanted" ] || refuse "$from/$1 is damaged or belongs to another release: its checksum is wrong"
+    is_intact "$work/$1" || refuse "$from/$1 is damaged or belongs to another release: its checksum is wrong"
 }
 
 # The work folder is on the file system of the prefix, because /tmp may forbid programs.
@@ -133,14 +137,17 @@ place() {
 
 # The node serves these files to new hosts. A folder may hold only the archives for this architecture.
 add_agent_archives() {
-    mkdir -p "$root$prefix/share/chronos/agents"
-    cp "$0" "$root$prefix/share/chronos/agents/install.sh"
+    served=$prefix/share/chronos/agents
+    mkdir -p "$root$served"
+    cp "$0" "$root$served/install.sh"
     for agent in $(printf '%s' "$checksums" | grep -o 'chronos-agent-.*\.tar\.gz$'); do
-        if [ -d "$from" ] && [ ! -e "$from/$agent" ]; then
-            echo "install.sh: $from lacks $agent, so the node cannot serve it to hosts" >&2
-        else
+        if [ ! -d "$from" ] || [ -e "$from/$agent" ]; then
             fetch "$agent"
-            mv "$work/$agent" "$root$prefix/share/chronos/agents/"
+            mv "$work/$agent" "$root$served/"
+        elif [ -f "$served/$agent" ] && is_intact "$served/$agent"; then
+            cp "$served/$agent" "$root$served/"
+        else
+            echo "install.sh: $from lacks $agent, so the node cannot serve it to hosts" >&2
         fi
     done
 }
@@ -165,9 +172,11 @@ lay_out() {
     (cd "$root" && find . ! -type d) | sed 's/^\.//' | sort >"$work/files"
 }
 
+# A node asks its administrator to copy agent archives into their folder.
 refuse_foreign_files() {
     installed_files >"$work/ours"
     while read -r file; do
+        [ "${file%/*}" != "$prefix/share/chronos/agents" ] || continue
         ! exists "$file" || grep -qxF "$file" "$work/ours" || refuse "$file exists, and this script has not installed it; remove that installation first"
     done <"$work/files"
 }
@@ -294,7 +303,8 @@ install_release() {
 }
 
 uninstall() {
-    [ "$old_prefix" ] || refuse "this script has installed nothing here"
+    [ -e $record ] || refuse "this script has installed nothing here"
+    [ "$old_prefix" ] || return 0
     # An uninstall that was interrupted may have removed the helper, but only after it has run.
     helper=$old_prefix/libexec/chronos/agent-setup
     [ ! -e "$helper" ] || "$helper" remove || fail "adopted lines cannot go back to cron, so nothing was removed"
@@ -311,7 +321,7 @@ uninstall() {
         systemctl daemon-reload
         grep -q /chronos-agent-runs.service /proc/self/cgroup || systemctl stop chronos-agent-runs.service 2>/dev/null || true
     fi
-    rm $record
+    : >$record
 }
 
 # The users stay, because they may own other files. So do certificates and secrets that the administrator has put into /etc/chronos.
@@ -328,6 +338,7 @@ purge() {
             rm -rf $folder || echo "install.sh: not all of $folder could be deleted" >&2
         fi
     done
+    rm $record
 }
 
 # --- arguments ---
@@ -347,6 +358,7 @@ while [ "$left" -gt 0 ]; do
     *:-h | *:--help) usage && exit ;;
     uninstall:--purge) purges=1 ;;
     agent:--all-executors) all_executors=1 ;;
+    *:--from=* | *:--prefix=* | *:--join=* | *:--proxy=*) set -- "${flag%%=*}" "${flag#*=}" "$@" && left=$((left + 2)) ;;
     node:--from | agent:--from | node:--prefix | agent:--prefix | agent:--join | agent:--proxy)
         { [ "$left" -gt 0 ] && [ "$1" ]; } || fail "$flag needs a value" 2
         case $flag in
@@ -364,7 +376,7 @@ done
 [ $# = 0 ] || [ "$token" ] || fail "unknown argument ${1%%=*}; see: sh install.sh --help" 2
 [ "$(id -u)" = 0 ] || fail "run this as root. Without root, unpack the archive: its programs run from any folder"
 
-[ ! -e $record ] || read -r old_prefix old_role <$record
+[ ! -s $record ] || read -r old_prefix old_role <$record
 refuse_beside_package
 if [ "$role" = uninstall ]; then
     uninstall
@@ -372,7 +384,7 @@ if [ "$role" = uninstall ]; then
         purge
         echo "Chronos and its data are removed."
     else
-        echo "Chronos is removed. Its data stays in /var/lib/chronos*, its configuration in $etc."
+        echo "Chronos is removed. Its data stays in /var/lib/chronos*, its configuration in $etc; \`sh install.sh uninstall --purge\` deletes both."
     fi
     exit
 fi

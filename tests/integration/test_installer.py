@@ -88,6 +88,15 @@ class Installer(ReleaseCase):
         self.assertEqual(self.shell("find /usr/local/bin /usr/local/libexec /usr/local/etc /usr/local/lib /usr/local/share /etc/systemd -maxdepth 3 -name '*chronos*' ! -path '*/chronos-web'"), "")
         self.assertEqual(self.shell("systemctl is-active chronos chronos-agent chronos-agent-runs || :").split(), ["inactive"] * 3)
         self.shell("test -d /var/lib/chronos/log; test -e /etc/chronos/admin.token; test -e /var/lib/chronos-agent/identity")
+        self.assertEqual(self.shell(f"{INSTALL} uninstall --purge >/dev/null; ls -d /etc/chronos /var/lib/chronos* 2>/dev/null || :"), "")
+
+    @full
+    def test_a_refused_join_and_a_copied_archive(self):
+        served = f"/usr/local/share/chronos/agents/{self.agent_archive.name}"
+        self.shell(f"mv {RELEASE}/{self.agent_archive.name} /srv")
+        self.assertIn("cannot serve it", self.shell(f"{INSTALL} node"))
+        self.shell(f"cp /srv/{self.agent_archive.name} {served}; chronos agent join --local --socket /srv/nothing || :; {INSTALL} node; test -e {served}")
+        self.shell("chronos agent join --local")
 
     @full
     def test_refusals(self):
@@ -116,7 +125,7 @@ class Installer(ReleaseCase):
 
     @full
     def test_another_prefix_from_a_server(self):
-        self.shell(f"cp {RELEASE}/install.sh .; CHRONOS_INSTALL_FROM={self.serve()} sh install.sh node --prefix /opt/chronos; ln -s /opt/chronos/bin/chronosctl /usr/local/bin")
+        self.shell(f"cp {RELEASE}/install.sh .; CHRONOS_INSTALL_FROM={self.serve()} sh install.sh node --prefix=/opt/chronos; ln -s /opt/chronos/bin/chronosctl /usr/local/bin")
         self.run_job("kept", "true")
         self.refused(f"{INSTALL} node --prefix /usr/local", "is installed in /opt/chronos")
 
