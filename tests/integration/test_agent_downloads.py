@@ -149,7 +149,9 @@ class Line(CtlCase):
             line = self.line(deaf, "c")
             self.assertEqual(line.count("http://"), 2)
             first.stop()
-            self.assertEqual(on_a_bare_host(line, "wget").returncode, 0)
+            done = on_a_bare_host(line, "wget")
+            self.assertEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, "(?s)^http://127.0.0.1:[0-9]+/install: .*refused")
             shutil.rmtree(folders[1])
             self.assertRegex(self.refusal(deaf), "chronos-3: no agent archives.*chronos-2: no answer")
 

@@ -22,7 +22,8 @@ bool agent_server_is_starting(const struct agent_server *server);
 const char *agent_server_addresses(const struct agent_server *server);
 
 #define AGENTS_ARE_OFF                                                                                                 \
-    "no node listens for agents; set agents.address on the nodes: `sudo chronos-setup agents` does it for the service"
+    "no node listens for agents; set agents.address on the nodes: "                                                    \
+    "`sudo chronos-setup agents NAME` does it for the service, with the name at which hosts reach the node"
 
 /* Makes a new secret. The text is for the user, the digest for the state. CONFLICT with a sentence: no node has
  * agents.address. NOT_READY: the cluster key does not exist yet. */

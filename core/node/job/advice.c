@@ -6,6 +6,8 @@
 #include <strings.h>
 
 #define MEANS(field) field, "did you mean \"" field "\"?"
+#define NOT_LOADED(executor)                                                                                           \
+    "executor", "this node does not have that executor; add \"" executor ": {}\" to executors in chronos.yaml"
 
 static const struct {
     const char *name, *field,
@@ -14,6 +16,10 @@ static const struct {
     {"shell", "command", "name the interpreter in the first line of \"command\", as in #!/bin/bash"},
     {"mailto", NULL, "a notifier mails when a job fails"},
     {"hosts", "placement", "write \"placement\": {\"hosts\": [\"web-*\"]}"},
+    {"container", NOT_LOADED("container")},
+    {"kubernetes", NOT_LOADED("kubernetes")},
+    {"mqtt", NOT_LOADED("mqtt")},
+    {"sql", NOT_LOADED("sql")},
     {"cmd", MEANS("command")},
     {"args", MEANS("argv")},
     {"run_as", MEANS("user")},

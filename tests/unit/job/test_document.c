@@ -330,6 +330,8 @@ static void test_names_of_other_schedulers(void **state)
         {"\"command\":\"x\",\"tz\":\"a\"", "/tz unknown field \"tz\"; did you mean \"timezone\"?\n"},
         {"\"command\":\"x\",\"retries\":3", "/retries unknown field \"retries\"; did you mean \"retry_policy\"?\n"},
         {"\"command\":\"x\",\"mailto\":\"a\"", "/mailto unknown field \"mailto\"; a notifier mails when a job fails\n"},
+        {"\"command\":\"x\",\"sql\":\"a\"",
+         "/sql unknown field \"sql\"; this node does not have that executor; add \"sql: {}\" to executors in chronos.yaml\n"},
         {"\"webhook\":\"http://x/\",\"workdir\":\"a\"",
          "/workdir unknown field \"workdir\"\n"}, /* a webhook has no cwd */
         {"\"command\":\"x\",\"held_\":1", "/held_ unknown field \"held_\"\n"},

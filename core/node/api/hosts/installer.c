@@ -137,13 +137,14 @@ static void append_command(const char *addresses, const char *sha256, struct buf
     char address[HOST_ADDRESSES_MAX];
     buffer_append_string(out, "sh -c 'f=$(mktemp) || exit; trap \"rm -f \\\"$f\\\"\" EXIT; "
                               "s=sudo; [ \"$(id -u)\" = 0 ] && s=; "
-                              "get=\"wget -t 2 -qO\"; "
+                              "get=\"wget -t 2 -O\"; "
                               "command -v curl >/dev/null && get=\"curl --connect-timeout 10 --retry 2 -fsSgo\"; "
                               "for u in");
     while (protocol_list_next(&addresses, address, sizeof address))
         buffer_appendf(out, " \"http://%s" INSTALL_PATH "\"", address);
     buffer_appendf(out,
-                   "; do $get \"$f\" \"$u/" INSTALL_SCRIPT "\" && echo \"%s  $f\" | sha256sum -c >/dev/null && "
+                   "; do e=$($get \"$f\" \"$u/" INSTALL_SCRIPT "\" 2>&1) || { echo \"$u: $e\" >&2; continue; }; "
+                   "echo \"%s  $f\" | sha256sum -c >/dev/null && "
                    "{ $s sh \"$f\" agent --from \"$u\" --join - \"$@\"; exit; }; done; "
                    "echo \"no node sent the expected " INSTALL_SCRIPT "\" >&2; exit 1' install",
                    sha256);
