@@ -198,6 +198,9 @@ must_use enum status state_find_quarantine(struct state_view *view, const char *
 /* Whether the job has one of the names (texts, state/rows/members.h; empty: any) and all tags ("key=value"). False also
  * for a damaged row, which other reads report. */
 bool state_selects_job(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags);
+/* The same for apply, which must stop at an error. NOT_FOUND: it has not. */
+must_use enum status state_find_selected(struct state_view *view, uint64_t serial, struct bytes names,
+                                         struct bytes tags, struct error *err);
 
 /* The same for the tags in a stored document of a job. */
 bool state_document_has_tags(struct bytes document, struct bytes tags);

@@ -1,8 +1,11 @@
 # Logs of releases, and the states that they gave there. See README.md.
-add_executable(chronos-replay replay.c)
-target_compile_definitions(chronos-replay PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
-target_link_libraries(chronos-replay PRIVATE chronos_flags chronos_invariants chronos_state PkgConfig::ZSTD)
-add_dependencies(chronos-replay abi_fixtures)
+foreach(program chronos-replay chronos-replay-faults)
+  add_executable(${program} replay.c)
+  target_compile_definitions(${program} PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
+  target_link_libraries(${program} PRIVATE chronos_flags chronos_invariants chronos_state PkgConfig::ZSTD)
+  add_dependencies(${program} abi_fixtures)
+endforeach()
+target_link_libraries(chronos-replay-faults PRIVATE chronos_state_faults)
 
 file(GLOB files CONFIGURE_DEPENDS logs/*.zst)
 foreach(file ${files})

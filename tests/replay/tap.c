@@ -1,36 +1,44 @@
-/* Linked into programs of a release with --wrap=state_apply: writes the entries of each state that begins empty to a
- * file in TAP_FOLDER, each as its term (u64) and its command (blob). */
+/* Linked into programs with --wrap=state_apply: writes the entries of each state that begins empty to a file in
+ * TAP_FOLDER, each as its term (u64) and its command (blob). A build that does not define it reads that variable. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "state/state.h"
 
+#ifndef TAP_FOLDER
+#define TAP_FOLDER getenv("TAP_FOLDER")
+#endif
+
 enum { TAPS_MAX = 64 };
 
 static struct tap {
     const struct state *state;
-    uint64_t next_index;
+    uint64_t next_index, term;
     char path[4096];
 } taps[TAPS_MAX];
 static unsigned tap_count;
 
-enum status __real_state_apply(struct state *state, const struct state_entry *entries, uint32_t count,
-                               struct apply_result *results, struct state_changes *changes, struct error *err);
+__typeof__(state_apply) __real_state_apply, __wrap_state_apply;
 
 /* NULL: the state came from a snapshot or from the disk. */
-static struct tap *tap_of(const struct state *state, uint64_t index)
+static struct tap *tap_of(const struct state *state, const struct state_entry *first)
 {
+    const char *folder = TAP_FOLDER;
     struct tap *found = NULL;
+    if (folder == NULL)
+        return NULL;
     for (unsigned i = 0; i < TAPS_MAX; i++)
         if (taps[i].state == state)
             found = &taps[i];
-    if (index != 1)
-        return found != NULL && found->next_index == index ? found : NULL;
+    if (found != NULL && (found->next_index != first->index || found->term > first->term))
+        found->next_index = 0; /* for good: a restored state can reach that index again */
+    if (first->index != 1)
+        return found != NULL && found->next_index == first->index ? found : NULL;
     if (found == NULL)
         found = &taps[tap_count % TAPS_MAX];
     *found = (struct tap){.state = state};
-    (void)snprintf(found->path, sizeof found->path, "%s/%d-%04u", TAP_FOLDER, (int)getpid(), tap_count++);
+    (void)snprintf(found->path, sizeof found->path, "%s/%d-%04u", folder, (int)getpid(), tap_count++);
     return found;
 }
 
@@ -38,18 +46,19 @@ enum status __wrap_state_apply(struct state *state, const struct state_entry *en
                                struct apply_result *results, struct state_changes *changes, struct error *err)
 {
     const enum status status = __real_state_apply(state, entries, count, results, changes, err);
-    struct tap *tap = status || count == 0 ? NULL : tap_of(state, entries[0].index);
+    struct tap *tap = status || count == 0 ? NULL : tap_of(state, entries);
     FILE *file = tap != NULL ? fopen(tap->path, "ae") : NULL;
     if (file == NULL)
         return status;
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t size = (uint32_t)entries[i].command.size;
-        fwrite(&entries[i].term, sizeof entries[i].term, 1, file);
-        fwrite(&size, sizeof size, 1, file);
-        if (size > 0)
-            fwrite(entries[i].command.data, size, 1, file);
+        if (fwrite(&entries[i].term, sizeof entries[i].term, 1, file) != 1 ||
+            fwrite(&size, sizeof size, 1, file) != 1 ||
+            (size > 0 && fwrite(entries[i].command.data, size, 1, file) != 1))
+            abort();
     }
     tap->next_index = entries[0].index + count;
+    tap->term = entries[count - 1].term;
     if (fclose(file) != 0)
         abort();
     return status;

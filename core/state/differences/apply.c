@@ -41,23 +41,32 @@ static enum status describe(struct apply *a, struct problem *problem)
     return rows_end(&rows, status);
 }
 
+static enum status count_host(struct apply *a, const struct row_key *of_host, int *ret)
+{
+    struct row_key first;
+    const enum status status = apply_first_key(a, of_host, &first);
+    *ret = status == STATUS_OK;
+    return or_absent(status);
+}
+
 /* Sets or, with `item` NULL, deletes the row of a member. `step`: how the number of members changes. */
 static enum status change_member(struct job_problems *p, struct problem *problem, const struct row_key *member,
                                  const struct difference *item, int step)
 {
     struct apply *a = p->a;
-    struct row_key of_host = *KEY(&differing_hosts_table, p->serial, problem->key.variant, key_number(member, 2)),
-                   first;
+    const struct row_key of_host = *KEY(&differing_hosts_table, p->serial, problem->key.variant, key_number(member, 2));
+    const bool is_new = problem_is_new(problem);
     struct differing_host row;
-    const bool is_new = problem_is_new(problem), had_host = apply_first_key(a, &of_host, &first) == STATUS_OK;
+    int before, after;
     if (item != NULL) {
         memcpy(row.text, item->text, sizeof row.text);
         memcpy(row.remedy, item->remedy, sizeof row.remedy);
     }
-    enum status status = item != NULL ? apply_put(a, member, &row) : apply_delete(a, member);
-    if (status)
+    enum status status = count_host(a, &of_host, &before);
+    if (status || (status = item != NULL ? apply_put(a, member, &row) : apply_delete(a, member)) ||
+        (status = count_host(a, &of_host, &after)))
         return status;
-    problem->host_count += (apply_first_key(a, &of_host, &first) == STATUS_OK) - had_host;
+    problem->host_count += after - before;
     problem->count = problem->failed.count = problem->count + step;
     if (problem->count <= 0) {
         p->recovery.closes = TROUBLE_HELD;

@@ -143,15 +143,23 @@ bool state_document_has_tags(struct bytes document, struct bytes tags)
     return found == texts_count(tags);
 }
 
-bool state_selects_job(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags)
+enum status state_find_selected(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags,
+                                struct error *err)
 {
     struct job_spec spec;
     struct job_row row;
-    struct error err; /* a damaged row is reported by whoever needs it */
-    if (state_get_spec(view, serial, &spec, &err) != STATUS_OK || (names.size > 0 && !texts_have(names, spec.name)))
-        return false;
-    return tags.size == 0 ||
-           (state_get_job(view, &spec.id, &row, &err) == STATUS_OK && state_document_has_tags(row.document, tags));
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status || (names.size > 0 && !texts_have(names, spec.name)))
+        return status ? status : STATUS_NOT_FOUND;
+    if (tags.size == 0 || (status = state_get_job(view, &spec.id, &row, err)))
+        return status;
+    return state_document_has_tags(row.document, tags) ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+bool state_selects_job(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags)
+{
+    struct error ignored; /* a damaged row is reported by whoever needs it */
+    return state_find_selected(view, serial, names, tags, &ignored) == STATUS_OK;
 }
 
 struct bytes document_behind_name(struct bytes document)

@@ -28,12 +28,14 @@ enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret
     return status == STATUS_NOT_FOUND ? apply_missing(r->a, key) : status;
 }
 
-void host_run_name_again(struct rollout *r, struct host_run *run)
+enum status host_run_name_again(struct rollout *r, struct host_run *run)
 {
     struct host_row host;
-    struct error ignored; /* readers show the serial instead */
-    if (run->is_packed && state_get_host(&r->a->view, run->host, &host, &ignored) == STATUS_OK)
+    const enum status status =
+        run->is_packed ? state_get_host(&r->a->view, run->host, &host, r->a->err) : STATUS_NOT_FOUND;
+    if (!status)
         memcpy(run->name, host.name, sizeof run->name);
+    return or_absent(status); /* for a removed host, readers show the serial */
 }
 
 /* The entries of a host run in the indexes; -1: none. */

@@ -83,7 +83,7 @@ must_use enum status rollout_may_select(struct rollout *r, bool *ret);
 /* `before` NULL: a new one; `after` NULL: it is deleted. Keeps indexes and counts. */
 must_use enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after);
 must_use enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret);
-void host_run_name_again(struct rollout *r, struct host_run *run); /* a packed one has lost its name */
+must_use enum status host_run_name_again(struct rollout *r, struct host_run *run); /* a packed one has lost its name */
 enum ready_class ready_class_of(const struct host_run *run);
 void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason);
 

@@ -47,7 +47,8 @@ static enum status follow_round(struct apply *a, struct recheck *c, const struct
     if (status || r.row.is_deleted)
         return or_absent(status);
     struct host_run run = before;
-    host_run_name_again(&r, &run);
+    if ((status = host_run_name_again(&r, &run)))
+        return status;
     rollout_note_report(&r, c->is_late, r.row.scheduled_ms);
     c->is_live |= !r.row.has_ended && !r.row.is_late;
     status = host_run_take_range(&r, &run, range);

@@ -213,12 +213,15 @@ enum status settings_record_move(struct apply *a, const struct job_spec *spec, s
 
 /* --- variables --- */
 
-static bool serves_job(struct apply *a, const cJSON *variable, uint64_t serial)
+/* NOT_FOUND: the variable does not serve the job. */
+static enum status check_served(struct apply *a, const cJSON *variable, uint64_t serial)
 {
     struct scope scope;
-    return json_get_given(variable, "tags") == NULL ||
-           (scope_read(variable, &scope) &&
-            state_selects_job(&a->view, serial, NO_BYTES, (struct bytes){scope.tags, scope.tags_size}));
+    if (json_get_given(variable, "tags") == NULL)
+        return STATUS_OK;
+    if (!scope_read(variable, &scope))
+        return STATUS_NOT_FOUND;
+    return state_find_selected(&a->view, serial, NO_BYTES, (struct bytes){scope.tags, scope.tags_size}, a->err);
 }
 
 /* As with a default, only a change bars its author. A secret bars nobody: whoever rotates it would never approve again.
@@ -240,7 +243,7 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
     if ((status = apply_keep(a, document, row.document)) ||
         (status = record_parse(a, buffer_bytes(document), &variable)))
         return status;
-    if (variable != NULL && serves_job(a, variable, serial)) {
+    if (variable != NULL && !(status = check_served(a, variable, serial))) {
         const bool is_secret = json_has_true(variable, "secret");
         const bool is_kept = !is_secret && document->size <= VARIABLE_KEPT_MAX;
         inputs_add(inputs, &(struct input){INPUT_VARIABLE, name, "", by, key, is_secret ? VALUE_TEXT : VALUE_JSON,
@@ -248,7 +251,7 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
         record_bar(a, !is_secret && row.version > 1 ? by : "");
     }
     cJSON_Delete(variable);
-    return STATUS_OK;
+    return or_absent(status);
 }
 
 enum status settings_record_variables(struct apply *a, uint64_t serial, const char *text)
