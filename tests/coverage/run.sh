@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds build-coverage, runs tests in it, and prints the branch coverage of each module and plugin.
 #
-#   sh tests/coverage/run.sh                          the tests of the gate
+#   sh tests/coverage/run.sh                          the tests of the gate, and of `long state_faults`
 #   sh tests/coverage/run.sh '^unit\.raft|^sim\.kept' those of them that match this regular expression of ctest
 #   sh tests/coverage/run.sh --missed core/replication/raft/log.c the branches of this file or folder that the last run did not take; runs no test
 #
@@ -31,6 +31,7 @@ setfacl --default --modify user::rw,group::rw,other::rw $build/profiles
 # The linters and the ABI checks read sources and symbols; they run nothing of this build.
 status=0
 ctest --test-dir $build --output-on-failure --no-tests=error -j $((3 * $(nproc))) -LE long -E '^(lint|abi)\.' -R "${1:-.}" || status=$?
+[ $# -gt 0 ] || sh tests/replay/world.sh $build || status=$?
 python3 -B tests/coverage/report.py $build
 [ $status -eq 0 ] || echo "Tests have failed, so the figures are incomplete." >&2
 exit $status

@@ -59,6 +59,10 @@ part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }
 
+part_state_faults() { # the logs of the world, with a failure of the store or of memory at each place
+    check "faults in apply" sh tests/replay/world.sh build
+}
+
 part_year() { # three nodes and two agents run 200 jobs through a year of stepped time
     check "a year" python3 -B tests/year/run.py
 }

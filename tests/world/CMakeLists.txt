@@ -21,9 +21,9 @@ target_compile_definitions(world_agent PRIVATE WORLD_PLUGINS="${plugins}")
 target_link_libraries(world_agent PRIVATE chronos_flags chronos_invariants chronos_agent)
 target_link_options(world_agent PRIVATE -Wl,--wrap=uplink_dial -Wl,--wrap=supervisor_start -Wl,--wrap=setup_make
   -Wl,--wrap=keeper_main -Wl,--wrap=boot_id_read -Wl,--wrap=clock_wall_ms)
-add_executable(chronos-world main.c ${node_main})
+add_executable(chronos-world main.c ../replay/tap.c ${node_main})
 target_link_libraries(chronos-world PRIVATE chronos_flags chronos_invariants world_threads world_agent chronos_daemon)
-target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap=clock_watch_take)
+target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap=clock_watch_take -Wl,--wrap=state_apply)
 set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}/bin)
 
 set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)

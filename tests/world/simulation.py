@@ -13,6 +13,7 @@ import harness
 
 PROGRAM = harness.BUILD / "world" / "bin" / "chronos-world"
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))  # decides ids, and the order of threads
+TAP = {name: value for name, value in os.environ.items() if name == "TAP_FOLDER"}  # see tests/replay/world.sh
 NS = 10**9
 
 
@@ -76,7 +77,7 @@ class Process:
         wake = timeline.sockets.fileno()
         words = [str(word) for word in (PROGRAM, SEED * 1000 + number, now_ns, wall_ns, wake)]
         with open(log_path, "ab") as log:
-            self.popen = subprocess.Popen(words, env={**environment, "UV_USE_IO_URING": "0"}, pass_fds=[wake], bufsize=0,
+            self.popen = subprocess.Popen(words, env={**environment, **TAP, "UV_USE_IO_URING": "0"}, pass_fds=[wake], bufsize=0,
                                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
         timeline.processes.append(self)
 

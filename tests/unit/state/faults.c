@@ -31,7 +31,7 @@ static const char *const fault_names[] = {"no fault",  "a store error", "no memo
                                           "a cut row", "a garbled row", "a cut key", "a damaged command"};
 
 enum {
-    PLACES_MAX = 1 << 16,
+    PLACES_MAX = 1 << 20,
     COMMAND_BYTES_TRIED = 256,
     OPERATIONS_TRIED = 600, /* of one call. Longer calls only repeat their places, and each trial would pay for that */
 };
