@@ -90,6 +90,14 @@ class Again(TestCase):
         self.problem(node.post(f"/api/v1/executions/{going}/replay"), 409, "CONFLICT", "has not ended")
         self.assertEqual(node.delete(f"/api/v1/jobs/{slow['id']}?cancel=true").status, 204)
 
+    def test_a_backfill_on_all_nodes_takes_one_time_after_the_other(self):
+        self.node.create(name="each", schedule="0 * * * *", command="sleep 10", placement="all", concurrency="allow")
+        begun = self.node.post("/api/v1/jobs/each/backfill", {"from": hours_back(3), "to": hours_back(1), "parallel": 3})
+        self.assertEqual(begun.status, 202, begun)
+        wait_for(lambda: len(self.node.executions("each", status="success")) == 3, "the three times")
+        runs = self.node.executions("each")
+        self.assertTrue(all(later["started_at"] >= earlier["completed_at"] for later, earlier in zip(runs, runs[1:], strict=False)))
+
     def test_backfill(self):
         node = self.node
         node.create(name="hourly", schedule="0 * * * *", command="echo $CHRONOS_IDEMPOTENCY_KEY; test $CHRONOS_SCHEDULED_TIME != " + hours_back(2))

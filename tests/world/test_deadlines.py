@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from world import Fleet, Node, StageCase, listens
 
-from harness import Receiver, TestCase, instant, wait_for
+from harness import Receiver, TestCase, instant, rfc3339, wait_for
 from laws.clock import MINUTE_S, MONDAY, TUESDAY, at
 from laws.stage import Refused
 
@@ -265,6 +265,15 @@ class Problems(DeadlineCase):
         self.api("POST", "/jobs/stopped/enable")
         self.trigger("stopped")
         self.eventually(self.problems, [])
+
+    def test_a_job_that_has_disabled_itself_misses_no_deadline_of_an_excluded_day(self):
+        self.api("PUT", "/calendars/closed", {"periods": [{"from": rfc3339(TUESDAY), "to": rfc3339(at(TUESDAY, 23))}]})
+        self.job("stopped", schedule="0 1 * * *", deadline="1h", disable_on_failure=1, exclude=["closed"], **ONCE)
+        self.commands.set_fault("stopped")
+        self.go_to(at(MONDAY, 1))
+        for hours, count in ((2, 1), (26, 1), (50, 2)):
+            self.go_to(at(MONDAY, hours, 1))
+            self.told(("stopped", RISK), *[("stopped", MISSED)] * count)
 
     def test_an_approval_needs_time(self):
         self.job("deploy", deadline="20m", approval=True)

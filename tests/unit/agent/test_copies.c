@@ -601,6 +601,21 @@ static void test_output_goes_first(void **state)
     assert_int_equal(machine.output_received, 100000);
 }
 
+static void test_the_job_with_most_output_loses_it(void **state)
+{
+    (void)state;
+    machine.output_bytes = BACKLOG_OUTPUT_MAX / 5;
+    put(job_of(1, "1 * * * *"));
+    put(job_of(2, EACH_MINUTE));
+    put(job_of(3, "2 * * * *"));
+    set_link(false);
+    pass(63 * MINUTE);
+    set_link(true);
+    turn();
+    assert_true(heard_of(1, AT(61))->has_output && heard_of(3, AT(62))->has_output);
+    assert_false(heard_of(2, AT(30))->has_output);
+}
+
 static void test_results_of_an_unknown_job_wait_for_its_import(void **state)
 {
     const struct job_copy copy = job_of(1, EACH_MINUTE);
@@ -975,6 +990,7 @@ int main(void)
         TEST(test_a_long_backlog_has_each_due_time_once),
         TEST(test_an_old_failure_stays_whole),
         TEST(test_output_goes_first),
+        TEST(test_the_job_with_most_output_loses_it),
         TEST(test_results_of_an_unknown_job_wait_for_its_import),
         TEST(test_a_drop_tells_the_last_due_time_and_erases_the_job),
         TEST(test_a_drop_is_confirmed_when_no_run_could_overlap),
