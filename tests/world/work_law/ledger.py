@@ -115,9 +115,11 @@ class Ledger:
         return work.origin != "backfill" and any(
             other.origin == "backfill" and other.line == work.line and other.time in times and self.is_done(other) for other in self.work)
 
-    def is_overtaken(self, work):
-        """A call whose host was away at its success, and for which a newer call with its key stands."""
-        return work.key and self.is_covered(work) and all(self.may_be_lost(one) for one in self.attempts(work) if one.result == "success")
+    def is_done_outside_its_round(self, work):
+        """By a backfill, by an agent that a cancel did not reach, or by the absent host of a call for which a newer one stands."""
+        if work.key:
+            return self.is_covered(work) and all(self.may_be_lost(one) for one in self.attempts(work) if one.result == "success")
+        return self.is_backfilled(work, [work.time]) or (work.withdrawn and work.job.fields.get("autonomous"))
 
     def may_repair(self, work):
         """A trigger in a pipeline asks for the work of the newest round again, if that has failed."""
@@ -248,7 +250,7 @@ class Ledger:
 
     def follows_unwanted(self, work):
         """A step has the class of its cause."""
-        undone = [parent for parent in work.parents if self.is_done(parent) != YES or self.is_backfilled(parent, [parent.time]) or self.is_overtaken(parent)]
+        undone = [parent for parent in work.parents if self.is_done(parent) != YES or self.is_done_outside_its_round(parent)]
         if not undone or self.attempts(work):
             return NO
         if work.origin == "call":  # the problem of the call stands for its steps
