@@ -511,6 +511,15 @@ class Mixed(TestCase):
         self.until(75)
         self.assertEqual(self.due_runs("job"), ["success"])
 
+    def test_a_retry_does_not_mark_a_time_as_done_that_a_drained_host_has_missed(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, every_run_counts=True, rollout={"wait_for_absent": "0s"})
+        fleet.agents["web-2"].stop()
+        self.until(125)
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {"force": True}).status, 409)
+        self.assertEqual([problem["count"] for problem in self.problems()], [2])
+
 
 if __name__ == "__main__":
     unittest.main()

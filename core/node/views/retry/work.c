@@ -5,6 +5,7 @@
 #include "node/job/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
+#include "state/problems/classes.h"
 #include "state/retention/history.h"
 #include "state/restore/strays.h"
 #include "state/rows/members.h"
@@ -89,6 +90,22 @@ static enum status check_outputs(struct round_reader *r, const struct resume_req
     return status;
 }
 
+/* The row of a host has only its newest miss, so the run says whether it has missed a single time. */
+static enum status ask_single_time(struct retry_planner *p, const struct host_work *work, const struct host_row *host,
+                                   enum host_need *ret)
+{
+    struct problem_time time;
+    struct host_run run;
+    enum status status = row_get(
+        p->view, KEY(&problem_times_table, work->serial, work->values, TIME_SINGLE, work->due_ms), &time, p->err);
+    if (status || (status = state_get_host_run(p->view, &work->run, host->serial, &run, p->err)))
+        return or_absent(status);
+    if (time.event != EVENT_NONE && run.outcome == RUN_SKIPPED && reason_class(run.reason) == CLASS_PROBLEM &&
+        !host->is_ephemeral)
+        *ret = HOST_LACKS_WORK;
+    return STATUS_OK;
+}
+
 /* A host that an earlier retry has skipped for its drain is not among `hosts`, but its problem still has it. */
 static enum status find_drained(struct retry_planner *p, const struct host_work *work, const struct job_spec *spec,
                                 bool awaits_drained, uint32_t *ret_counted, char ret_name[HOST_NAME_TEXT_SIZE])
@@ -108,6 +125,8 @@ static enum status find_drained(struct retry_planner *p, const struct host_work 
         host.is_draining = 0;
         if (!status && need == HOST_OWES_NOTHING)
             status = state_find_host_need(p->view, &of_problem, &host, false, &need, p->err);
+        if (!status && need == HOST_OWES_NOTHING)
+            status = ask_single_time(p, work, &host, &need);
         if (need >= HOST_LACKS_WORK && ret_name[0] == '\0')
             memcpy(ret_name, host.name, HOST_NAME_TEXT_SIZE);
     }
