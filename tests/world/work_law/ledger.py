@@ -115,6 +115,11 @@ class Ledger:
         return work.origin != "backfill" and any(
             other.origin == "backfill" and other.line == work.line and other.time in times and self.is_done(other) for other in self.work)
 
+    def ran_only_in_backfill(self, work):
+        """It had no attempt until a backfill asked for its time, so those attempts don't say that its own round was wanted."""
+        asked = [other.open.begin for other in self.work if other.origin == "backfill" != work.origin and (other.line, other.time) == (work.line, work.time)]
+        return asked and self.attempts(work) and all(one.started.end >= min(asked) for one in self.attempts(work))
+
     def is_done_outside_its_round(self, work):
         """By a backfill, by an agent that a cancel did not reach, or by the absent host of a call for which a newer one stands."""
         if work.key:
@@ -258,6 +263,8 @@ class Ledger:
         others = self.others_in_line(work)
         was_closed = any(other.dismissed for other in others) or self.is_backfilled(work, [other.time for other in others if other.origin == "schedule"])
         if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_closed):  # a repair that fails skips no step again
+            return MAYBE
+        if any(map(self.ran_only_in_backfill, undone)):
             return MAYBE
         if any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
             return MAYBE
