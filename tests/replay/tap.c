@@ -14,7 +14,7 @@ enum { TAPS_MAX = 64 };
 
 static struct tap {
     const struct state *state;
-    uint64_t next_index, term;
+    uint64_t next_index;
     char path[4096];
 } taps[TAPS_MAX];
 static unsigned tap_count;
@@ -22,7 +22,7 @@ static unsigned tap_count;
 __typeof__(state_apply) __real_state_apply, __wrap_state_apply;
 
 /* NULL: the state came from a snapshot or from the disk. */
-static struct tap *tap_of(const struct state *state, const struct state_entry *first)
+static struct tap *tap_of(const struct state *state, uint64_t index)
 {
     const char *folder = TAP_FOLDER;
     struct tap *found = NULL;
@@ -31,14 +31,14 @@ static struct tap *tap_of(const struct state *state, const struct state_entry *f
     for (unsigned i = 0; i < TAPS_MAX; i++)
         if (taps[i].state == state)
             found = &taps[i];
-    if (found != NULL && (found->next_index != first->index || found->term > first->term))
-        found->next_index = 0; /* for good: a restored state can reach that index again */
-    if (first->index != 1)
-        return found != NULL && found->next_index == first->index ? found : NULL;
+    if (index != 1)
+        return found != NULL && found->next_index == index ? found : NULL;
     if (found == NULL)
-        found = &taps[tap_count % TAPS_MAX];
+        found = &taps[tap_count++ % TAPS_MAX];
     *found = (struct tap){.state = state};
-    (void)snprintf(found->path, sizeof found->path, "%s/%d-%04u", folder, (int)getpid(), tap_count++);
+    (void)snprintf(found->path, sizeof found->path, "%s/XXXXXX", folder); /* process ids repeat in a long run */
+    if (close(mkstemp(found->path)) != 0)
+        abort();
     return found;
 }
 
@@ -46,7 +46,7 @@ enum status __wrap_state_apply(struct state *state, const struct state_entry *en
                                struct apply_result *results, struct state_changes *changes, struct error *err)
 {
     const enum status status = __real_state_apply(state, entries, count, results, changes, err);
-    struct tap *tap = status || count == 0 ? NULL : tap_of(state, entries);
+    struct tap *tap = status || count == 0 ? NULL : tap_of(state, entries[0].index);
     FILE *file = tap != NULL ? fopen(tap->path, "ae") : NULL;
     if (file == NULL)
         return status;
@@ -58,7 +58,6 @@ enum status __wrap_state_apply(struct state *state, const struct state_entry *en
             abort();
     }
     tap->next_index = entries[0].index + count;
-    tap->term = entries[count - 1].term;
     if (fclose(file) != 0)
         abort();
     return status;
