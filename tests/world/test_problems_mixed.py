@@ -350,6 +350,20 @@ class Mixed(TestCase):
             self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
         self.assertRegex(plan[0], "runs on 1 host: web-2$")
 
+    def test_a_later_success_covers_a_missed_time_only_for_the_hosts_that_it_had(self):
+        self.hosts("web-1", "web-2", "web-3").job("job", schedule=EACH_MINUTE, missed_run_policy="ignore")
+        self.node.patch("/api/v1/hosts/web-3", {"draining": True})  # before that time, so it lacks nothing
+        self.outage(5, 90)
+        self.until(100)
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.until(190)
+        self.assertEqual([(problem["hosts"], problem["cause"]) for problem in self.problems()], [(["web-2"], "1 due time had no run: drained hosts still lack it")])
+        self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
+        self.node.patch("/api/v1/hosts/web-2", {"draining": False})
+        self.assertRegex(self.node.post("/api/v1/jobs/job/retry", {"force": True}).json["plan"][0], "runs on 1 host: web-2$")
+        self.until(200)
+        self.assertEqual((self.problems(), [notice.event for notice in self.inbox.accepted]), ([], ["missed", "recovered"]))
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

@@ -37,6 +37,7 @@ struct host_row {
     uint8_t machine[HOST_DIGEST_SIZE]; /* digest of machine id and hardware UUID */
     char token[PRINCIPAL_TEXT_SIZE];   /* with which it joined; "": it joined locally */
     int64_t is_ephemeral, is_draining;
+    int64_t drained_ms;         /* level 4: when its newest drain began */
     int64_t awaits_replacement; /* 1: its key is not valid any more, and it gets no runs */
     /* Level 4: when `host replace` cut the old key off, and its link then. 0 from the second link of the new key on. */
     int64_t cut_off_ms, cut_off_link;

@@ -297,7 +297,7 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
     struct host_health health;
     struct host_row host;
     enum status status = STATUS_OK;
-    *ret = (struct owing_hosts){.failed = 0};
+    *ret = (struct owing_hosts){.all_ran_ms = INT64_MAX};
     while (!status && rows_next(&rows, &health)) {
         ret->ran_ms = health.ran_ms > ret->ran_ms ? health.ran_ms : ret->ran_ms;
         if (!is_owing(&health))
@@ -305,6 +305,7 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
         ret->failed += host_status_is_failure(health.status);
         ret->missed += has_miss(&health);
         ret->count++;
+        ret->all_ran_ms = health.ran_ms < ret->all_ran_ms ? health.ran_ms : ret->all_ran_ms;
         if (has_miss(&health) && health.missed_ms > ret->missed_ms) {
             ret->missed_ms = health.missed_ms;
             ret->missed_for = health.missed_for;
@@ -315,6 +316,28 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
         status = or_absent(status);
     }
     memcpy(ret->names, names.text, sizeof names.text);
+    return rows_end(&rows, status);
+}
+
+enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success, int64_t due_ms,
+                                    bool *ret)
+{
+    const struct host_result miss = {due_ms, RUN_SKIPPED, REASON_HOST_DRAINING, work->values, false};
+    struct rows rows = apply_rows(a, KEY(&hosts_table));
+    struct host_row host;
+    struct host_run run;
+    enum status status = STATUS_OK;
+    *ret = false;
+    while (!status && rows_next(&rows, &host)) {
+        if (host.drained_ms <= due_ms || host.joined_ms > due_ms || host.is_ephemeral)
+            continue;
+        status = state_get_host_run(&a->view, success, host.serial, &run, a->err);
+        if (!status && run.outcome == RUN_SKIPPED && run.reason == REASON_HOST_DRAINING) {
+            *ret = true;
+            status = host_health_note(a, work->serial, host.serial, &miss);
+        }
+        status = or_absent(status);
+    }
     return rows_end(&rows, status);
 }
 

@@ -298,5 +298,7 @@ enum status apply_host_edit(struct apply *a)
         host.scopes = edit.scopes;
     if (edit.changes & HOST_SETS_DRAINING)
         host.is_draining = edit.is_draining != 0;
+    if (host.is_draining && !before.is_draining && has_rule(a, RULE_DRAINED_HOSTS))
+        host.drained_ms = a->wall_ms;
     return write_host(a, &before, edit.changes & HOST_REMOVES ? NULL : &host);
 }

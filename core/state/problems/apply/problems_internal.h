@@ -129,6 +129,8 @@ must_use enum status problems_unblock(struct job_problems *p, const struct work 
 
 /* --- times.c --- */
 
+/* What a success leaves of a time that drained hosts lack. It becomes the run that a retry repeats on them. */
+struct problem_part part_of_drained(const struct done *done);
 must_use enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret);
 /* *ret: the time stays, because the success has left out a drained host that lacks it. */
 must_use enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done,
@@ -220,10 +222,15 @@ struct owing_hosts {
     int64_t count, failed, missed; /* a host may have failed, and then missed a time */
     int64_t missed_ms;             /* the newest time that one has missed, and why */
     enum reason missed_for;
-    int64_t ran_ms; /* the newest time that ran on a host with a row */
+    int64_t ran_ms;     /* the newest time that ran on a host with a row */
+    int64_t all_ran_ms; /* each host that lacks work has run this time, or a later one */
     char names[ERROR_TEXT_SIZE];
 };
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
+/* All hosts lacked this time. Those that were drained after it, and that the success has left out, still do. *ret:
+ * there is one. */
+must_use enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success,
+                                             int64_t due_ms, bool *ret);
 /* Whether each host that is not drained has a result for this time or a later one. */
 must_use enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bool *ret);
 /* For an autonomous job: the counts of the host that lacks most, and the first time of any. */

@@ -203,7 +203,17 @@ static bool find_drained(void *arg, const struct host_run *earlier)
     return !left->is_found && !left->status;
 }
 
-/* Each host lacks a time that had no run. The success becomes its run, so that a retry goes only to the rest. */
+struct problem_part part_of_drained(const struct done *done)
+{
+    return (struct problem_part){.count = 1,
+                                 .due_ms = done->due_ms,
+                                 .status = RUN_SUCCESS,
+                                 .reason = REASON_HOST_DRAINING,
+                                 .execution = done->execution,
+                                 .error = "drained hosts still lack it"};
+}
+
+/* Each host lacks a time that had no run. */
 enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done, bool *ret)
 {
     struct problem_time time;
@@ -221,14 +231,7 @@ enum status times_keep_for_drained(struct job_problems *p, struct problem *probl
     *ret = left.is_found;
     if (or_absent(status) || had_run || !left.is_found)
         return or_absent(status) ? status : left.status;
-    const struct gap gap = {.event = EVENT_MISSED,
-                            .first_ms = done->due_ms,
-                            .part = {.count = 1,
-                                     .due_ms = done->due_ms,
-                                     .status = RUN_SUCCESS,
-                                     .reason = REASON_HOST_DRAINING,
-                                     .execution = done->execution,
-                                     .error = "drained hosts still lack it"}};
+    const struct gap gap = {.event = EVENT_MISSED, .first_ms = done->due_ms, .part = part_of_drained(done)};
     status = times_add(p, problem, &gap);
     return status && status != STATUS_TOO_MANY ? status : problem_settle(p, problem);
 }

@@ -223,7 +223,8 @@ enum status problem_follow_hosts(struct job_problems *p, struct problem *problem
         return problem_close(p, &before);
     const bool lacks_miss =
         problem->missed.count == 0 && (adds_misses || problem->failed.count > 0) && hosts.failed == 0;
-    const bool has_newer_miss = adds_misses && hosts.missed_ms > problem->last_ms;
+    const bool is_outdated = problem->whole_ms == 0 && hosts.failed == 0 && hosts.all_ran_ms >= problem->last_ms;
+    const bool has_newer_miss = (adds_misses || is_outdated) && hosts.missed_ms > problem->last_ms;
     if (hosts.missed > 0 && (lacks_miss || has_newer_miss)) {
         const struct gap gap = {
             .event = EVENT_MISSED,
@@ -257,6 +258,28 @@ static bool is_later(const struct job_problems *p, const struct problem *problem
            id_time_ms(&done->execution) > problem->whole_ms;
 }
 
+/* The time that all hosts lacked becomes one of the hosts that the success has left out for a drain. */
+static enum status keep_for_drained(struct job_problems *p, struct problem *problem, const struct work *work,
+                                    const struct done *done, bool *ret)
+{
+    const enum growth growth = problem->failed.count == 0 ? GROWTH_NEW : GROWTH_NONE;
+    const bool is_known = problem->missed.count > 0;
+    struct owing_hosts hosts = {.missed = 0};
+    enum status status = owing_hosts_add_drained(p->a, work, &done->execution, problem->whole_ms, ret);
+    if (!status && *ret)
+        status = take_hosts(p, problem, &hosts);
+    *ret = hosts.missed > 0;
+    if (status || !*ret)
+        return status;
+    problem->whole_ms = problem->blocked.count = 0;
+    problem->missed = part_of_drained(done);
+    problem->missed.count = problem->count;
+    if (hosts.failed == 0)
+        problem->failed.count = 0;
+    status = problem_settle(p, problem);
+    return status || is_known ? status : problem_tell(p, problem, EVENT_MISSED, growth);
+}
+
 static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
                               const struct done *done)
 {
@@ -272,7 +295,12 @@ static enum status cover_work(struct job_problems *p, struct problem *problem, c
     const int64_t repeated = done->due_ms == problem->last_ms;
     if (!problem->is_triggered && !problem->is_inherited)
         p->recovery.not_repeated = problem->count - repeated;
-    if (is_later(p, problem, done))
+    const bool covers_whole = problem->whole_ms != 0 && is_later(p, problem, done);
+    bool is_kept = false;
+    if (covers_whole && work->has_hosts && problem->key.variant == 0 && !done->is_by_hand &&
+        ((status = keep_for_drained(p, problem, work, done, &is_kept)) || is_kept))
+        return status;
+    if (covers_whole)
         problem->whole_ms = 0;
     if (problem->host_count == 0)
         return problem->whole_ms == 0 ? problem_close(p, problem) : STATUS_OK;
