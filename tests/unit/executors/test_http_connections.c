@@ -242,9 +242,8 @@ static void test_timeout_after_waiting(void **state)
     struct job job = request(w->server, "/hang");
     job_set(&job, "timeout", "4000");
     uint64_t second = fake_start(w->host, &job);
-    uint64_t third = fake_start(w->host, &job); /* when it has ended, the second one is in the queue */
-    fake_cancel(w->host, third, CHRONOS_CANCEL_USER, 0);
-    (void)fake_wait(w->host, third);
+    job = request(w->other, "/echo"); /* requests reach the queue in order; a cancellation would overtake them */
+    assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
     fake_clock_step(200);
     fake_cancel(w->host, first, CHRONOS_CANCEL_USER, 0);
     const struct run_record *r = fake_wait(w->host, second);
