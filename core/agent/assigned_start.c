@@ -9,6 +9,7 @@
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
 #include "exec/attempt/run_values.h"
+#include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "state/restore/strays.h"
@@ -68,7 +69,8 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
     const struct settings *settings = &keeper->settings;
     struct supervisor_executor executors[ALLOWED_MAX];
     const char *users[ALLOWED_MAX];
-    if (settings->users.count == 0 && !settings->allows_crontab_users)
+    if (settings->users.count == 0 && !settings->allows_crontab_users &&
+        strcmp(assignment->executor, UNIT_EXECUTOR) != 0)
         return error_set(err, STATUS_FORBIDDEN, "%s allows no user", keeper->paths->settings);
     cJSON *options = cJSON_Parse(settings->options), *plugins = cJSON_Parse(settings->plugins);
     for (uint32_t i = 0; i < settings->executors.count; i++)
@@ -81,6 +83,7 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
         .plugin_directory = keeper->paths->plugins,
         .executors = executors,
         .executor_count = settings->executors.count,
+        .units = settings->units,
         .default_user = settings->users.count > 0 ? settings->users.names[0] : "",
         .users = users,
         .user_count = settings->users.count,

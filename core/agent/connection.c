@@ -7,6 +7,7 @@
 #include "agent/keeper.h"
 #include "agent/machine.h"
 #include "agent/text.h"
+#include "exec/attempt/unit.h"
 #include "lib/base/process/service_manager.h"
 #include "lib/base/system_clock.h"
 
@@ -45,6 +46,16 @@ static void list_names(const struct allowed *allowed, bool has_more, char out[PR
         (void)protocol_list_add(out, PROTOCOL_LIST_SIZE, PROTOCOL_MORE_NAMES);
 }
 
+static void list_units(const char *units, char out[PROTOCOL_LIST_SIZE])
+{
+    char name[UNIT_NAME_SIZE];
+    bool has_more = false;
+    while (protocol_list_next(&units, name, sizeof name))
+        has_more |= !protocol_list_add(out, PROTOCOL_LIST_SIZE - sizeof PROTOCOL_MORE_NAMES, name);
+    if (has_more)
+        (void)protocol_list_add(out, PROTOCOL_LIST_SIZE, PROTOCOL_MORE_NAMES);
+}
+
 void facts_collect(const struct settings *settings, bool is_paused, struct protocol_facts *ret)
 {
     char system[SYSTEM_NAME_SIZE];
@@ -57,6 +68,7 @@ void facts_collect(const struct settings *settings, bool is_paused, struct proto
         TEXT_COPY(ret->architecture, names.machine);
     list_names(&settings->executors, false, ret->executors);
     list_names(&settings->users, settings->allows_crontab_users, ret->users);
+    list_units(settings->units, ret->units);
 }
 
 /* --- the end of a link --- */

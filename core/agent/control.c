@@ -9,6 +9,7 @@
 
 #include "agent/dial.h"
 #include "agent/keeper.h"
+#include "exec/attempt/unit.h"
 #include "agent/sockets.h"
 #include "lib/base/system_clock.h"
 
@@ -110,6 +111,16 @@ static void write_link(const struct connection *connection, struct json_writer *
         json_member_int(w, "next_try_ms", connection->deadline_ms - clock_boot_ms());
 }
 
+static void write_units(const char *units, struct json_writer *w)
+{
+    char name[UNIT_NAME_SIZE];
+    json_key(w, "units");
+    json_array_begin(w);
+    while (protocol_list_next(&units, name, sizeof name))
+        json_string(w, name);
+    json_array_end(w);
+}
+
 static void write_names(const char *key, const struct allowed *list, struct json_writer *w)
 {
     json_key(w, key);
@@ -133,6 +144,7 @@ static void answer(const struct keeper *keeper, const char *error)
     json_member_int(&w, "running", keeper_running(keeper));
     write_names("users", &keeper->settings.users, &w);
     write_names("executors", &keeper->settings.executors, &w);
+    write_units(keeper->settings.units, &w);
     json_member_bool(&w, "allow_crontab_users", keeper->settings.allows_crontab_users);
     if (keeper->reload_error[0] != '\0')
         json_member_string(&w, "reload_error", keeper->reload_error);

@@ -7,6 +7,8 @@
 #include "agent/cron/ledger.h"
 #include "agent/text.h"
 #include "agent/user.h"
+#include "exec/agent_protocol/token.h"
+#include "exec/attempt/unit.h"
 #include "lib/base/file.h"
 #include "lib/base/nearest.h"
 #include "lib/base/scalar.h"
@@ -99,6 +101,26 @@ static enum status read_executors(const struct tree *value, struct settings *set
 static const char *text_of(const struct tree *value)
 {
     return value->kind == TREE_SCALAR ? value->text : "";
+}
+
+static enum status add_unit(const struct tree *item, struct settings *settings, struct error *err)
+{
+    if (!unit_name_is_valid(text_of(item)))
+        return error_set(err, STATUS_INVALID, "\"%.70s\" " UNIT_NAME_RULE, text_of(item));
+    if (!protocol_list_add(settings->units, sizeof settings->units, item->text))
+        return error_set(err, STATUS_TOO_MANY, "the limit is %d KiB of names", UNITS_SIZE >> 10);
+    return STATUS_OK;
+}
+
+static enum status read_units(const struct tree *value, struct settings *settings, struct error *err)
+{
+    settings->units[0] = '\0';
+    if (value->kind != TREE_SEQUENCE)
+        return tree_is_null(value) ? STATUS_OK : add_unit(value, settings, err);
+    for (const struct tree *item = value->first; item != NULL; item = item->next)
+        if (add_unit(item, settings, err) != STATUS_OK)
+            return err->code;
+    return STATUS_OK;
 }
 
 static enum status read_proxy(const struct tree *value, struct settings *settings, struct error *err)
@@ -197,6 +219,7 @@ static const struct key {
 } keys[] = {
     {"users", read_users},
     {"executors", read_executors},
+    {"units", read_units},
     {"proxy", read_proxy},
     {"no_proxy", read_no_proxy},
     {"max_runs", read_max_runs},
@@ -223,7 +246,7 @@ static enum status read_member(const struct tree *member, struct settings *setti
     if (near != NULL)
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
-                     "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs, "
+                     "unknown key; use users, executors, units, options, plugins, proxy, no_proxy, max_runs, "
                      "inventory, allow_adopt, allow_crontab_users, cron_root, cron_running or log_level");
 }
 

@@ -10,6 +10,7 @@
 enum {
     ALLOWED_MAX = 1000, /* users, and executors */
     ALLOWED_NAME_SIZE = 65,
+    UNITS_SIZE = 16 << 10,
     CRON_ROOT_SIZE = 512,
     SETTINGS_SIZE_MAX = 256 << 10,
     AGENT_RUNS_DEFAULT = 256,
@@ -27,6 +28,7 @@ void allowed_write(const struct allowed *list, const char *separator, struct buf
 
 struct settings {
     struct allowed users, executors;
+    char units[UNITS_SIZE];                                                /* with commas */
     char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE];                  /* "": as the environment says */
     char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
     char cron_root[CRON_ROOT_SIZE];                                        /* "": this machine's own files */

@@ -111,6 +111,8 @@ static void print_answer(const cJSON *answer)
                      json_get_text(answer, "reload_error"));
     print_names("Users", json_get(answer, "users"));
     print_names("Executors", json_get(answer, "executors"));
+    if (cJSON_GetArraySize(json_get(answer, "units")) > 0)
+        print_names("Units", json_get(answer, "units"));
     if (json_has_true(answer, "allow_crontab_users"))
         (void)puts("Jobs may also run as each user who has a crontab, except root.");
     if (json_get(answer, "autonomous") != NULL)

@@ -229,6 +229,7 @@ executors:
         self.refused("executors:\n  shell: {}\n  bash: {}\n", ("chronos.yaml:3: executors.bash: ", "executor_bash.so"))
         self.refused("executors: {webhook: {}}\n", ('chronos.yaml:1: executors.webhook: there is no executor plugin "webhook"',
                                                     "; known: shell, http"))
+        self.refused("executors: {systemd: {}}\n", "executors.systemd: needs no entry")
         self.refused("executors: {webhook: false}\n", ("chronos.yaml:1: executors.webhook: unknown key; known here are: ",
                                                        ", shell, http"))
         self.refused("plugins: {directory: /nowhere}\nexecutors: {shell: false, http: false, smtp: false, sql: {}}\n", "storage.backend: ",
@@ -436,7 +437,7 @@ class StartTest(ConfigCase):
 
     def test_without_a_file(self):
         node = self.node().start()
-        self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http"})
+        self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "systemd"})
         self.assertEqual(node.stop(), 0)
 
     def test_defaults_of_a_bare_start(self):
@@ -620,10 +621,10 @@ class StartTest(ConfigCase):
 
     def test_an_executor_that_is_left_out(self):
         node = self.node("executors: {http: false}\n").start()
-        self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell"])
+        self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "systemd"])
         answer = node.post("/api/v1/jobs", {"name": "x", "schedule": "@manually", "webhook": {"url": "http://127.0.0.1/"}})
         document = self.problem(answer, 422, "EXECUTOR_UNKNOWN")
-        message = 'this node does not have the executor "http"; known: shell, smtp; add others to executors in chronos.yaml'
+        message = 'this node does not have the executor "http"; known: shell, smtp, systemd; add others to executors in chronos.yaml'
         self.assertEqual(document["errors"], [{"field": "/webhook", "message": message}])
 
 

@@ -77,6 +77,12 @@ class OldAgents(TestCase):
         self.assertIn("the agent of web-1 is too old", str(saved["warnings"]))
         self.assertEqual(self.node.ended(self.node.trigger("asked")["id"])["status"], "success")
 
+    def test_saving_a_job_with_a_unit_warns(self):
+        self.restart_node()
+        job = {"name": "unit", "schedule": "@manually", "executor": "systemd", "config": {"unit": "a.service"}, "placement": {"hosts": ["web-*"], "all": True}}
+        self.assertIn("too old for units", str(self.api("POST", "jobs", job)["warnings"]))
+        self.assertIn('does not allow the executor "systemd"', self.node.ended(self.node.trigger("unit")["id"])["error"])
+
     def note(self, word):
         return f'echo "$CHRONOS_JOB_NAME {word} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME" >>{self.fleet.folder}/notes'
 

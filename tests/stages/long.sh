@@ -55,6 +55,10 @@ part_reboots() { # a rolling reboot of four guests under systemd
     check "a rolling reboot" full python3 -B tests/integration/reboots.py
 }
 
+part_timers() { # timers and units under a real systemd
+    check "jobs that start units" full python3 -B tests/integration/units.py
+}
+
 part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }

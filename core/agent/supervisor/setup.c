@@ -7,7 +7,10 @@
 #include "agent/supervisor/account.h"
 #include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/session.h"
+#include "agent/unit/executor.h"
+#include "exec/agent_protocol/token.h"
 #include "exec/attempt/params.h"
+#include "exec/attempt/unit.h"
 #include "exec/isolation/isolated.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
@@ -140,6 +143,23 @@ static enum status prepare_command(const struct supervisor_host *host, const str
                                                                                        : error_no_memory(err);
 }
 
+/* --- units --- */
+
+/* A valid name has no reference, so the executor gets this very text. Its schema refuses any other option. */
+static enum status prepare_unit(const struct supervisor_host *host, struct setup *setup, struct error *err)
+{
+    const char *unit = json_get_text(setup->config, "unit");
+    if (!unit_name_is_valid(unit))
+        return error_set(err, STATUS_INVALID, "unit: " UNIT_NAME_RULE);
+    if (!protocol_list_has(host->units, unit))
+        return error_set(
+            err, STATUS_FORBIDDEN,
+            "unit: this host does not allow it; add \"%s%s%s\" to %s%.200s on the host, and reload the agent",
+            host->units[0] == '\0' ? "units: [" : "", unit, host->units[0] == '\0' ? "]" : "",
+            host->units[0] == '\0' ? "" : "units in ", host->config_path);
+    return unit_executor_new(&setup->component, err);
+}
+
 /* --- other executors --- */
 
 /* A third-party plugin runs code when it is read, so that happens as the user. */
@@ -170,7 +190,9 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
 {
     static char *no_variables[1];
     const struct supervisor_executor *executor = find_executor(host, assignment->executor);
-    if (executor == NULL)
+    const bool is_unit =
+        strcmp(assignment->executor, UNIT_EXECUTOR) == 0 && (executor == NULL || executor->file == NULL);
+    if (executor == NULL && !is_unit)
         return error_set(err, STATUS_FORBIDDEN,
                          "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, and "
                          "reload the agent",
@@ -178,11 +200,14 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
     inherited = environ;
     if (geteuid() == 0)
         environ = no_variables; /* ${env:NAME} must not read what only root may */
-    ret->options = cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();
+    ret->options =
+        !is_unit && cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();
     if (ret->options == NULL)
         return error_no_memory(err);
     if (read_config(assignment, &ret->config, err) != STATUS_OK)
         return err->code;
+    if (is_unit)
+        return prepare_unit(host, ret, err);
     if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)
         return prepare_other(host, executor, assignment->team_user, ret, err);
     enum status status = prepare_command(host, assignment, ret, err);

@@ -49,6 +49,7 @@ struct supervisor_host {
     const char *plugin_directory; /* absolute */
     const struct supervisor_executor *executors;
     uint32_t executor_count;
+    const char *units; /* with commas; the executor "systemd" starts these, and needs no place in `executors` */
     /* Root: commands run as `default_user` (always allowed) or as one of `users`. Other executors run as
      * `default_user`.
      * ${file:} reads as the same user. Any other keeper runs everything as itself; a job that names another user fails.

@@ -21,30 +21,20 @@ struct field {
 #define ATTEMPT(type) FIELD(RAW, type, attempt.run), FIELD(NUMBER, type, attempt.number)
 
 static const struct field hello_fields[] = {
-    FIELD(NUMBER, protocol_hello, level),
-    FIELD(TEXT, protocol_hello, name),
-    FIELD(RAW, protocol_hello, secret),
-    FIELD(RAW, protocol_hello, machine),
-    FIELD(RAW, protocol_hello, boot_id),
-    FIELD(RAW, protocol_hello, journal_id),
-    FIELD(NUMBER, protocol_hello, now_boot_ms),
-    FIELD(BYTES, protocol_hello, open),
-    FIELD(TEXT, protocol_hello, facts.system),
-    FIELD(TEXT, protocol_hello, facts.architecture),
-    FIELD(TEXT, protocol_hello, facts.version),
-    FIELD(TEXT, protocol_hello, facts.executors),
-    FIELD(TEXT, protocol_hello, facts.users),
-    FIELD(BOOL, protocol_hello, facts.is_paused),
-    {0},
+    FIELD(NUMBER, protocol_hello, level),       FIELD(TEXT, protocol_hello, name),
+    FIELD(RAW, protocol_hello, secret),         FIELD(RAW, protocol_hello, machine),
+    FIELD(RAW, protocol_hello, boot_id),        FIELD(RAW, protocol_hello, journal_id),
+    FIELD(NUMBER, protocol_hello, now_boot_ms), FIELD(BYTES, protocol_hello, open),
+    FIELD(TEXT, protocol_hello, facts.system),  FIELD(TEXT, protocol_hello, facts.architecture),
+    FIELD(TEXT, protocol_hello, facts.version), FIELD(TEXT, protocol_hello, facts.executors),
+    FIELD(TEXT, protocol_hello, facts.users),   FIELD(BOOL, protocol_hello, facts.is_paused),
+    FIELD(TEXT, protocol_hello, facts.units),   {0},
 };
 static const struct field facts_fields[] = {
-    FIELD(TEXT, protocol_facts, system),
-    FIELD(TEXT, protocol_facts, architecture),
-    FIELD(TEXT, protocol_facts, version),
-    FIELD(TEXT, protocol_facts, executors),
-    FIELD(TEXT, protocol_facts, users),
-    FIELD(BOOL, protocol_facts, is_paused),
-    {0},
+    FIELD(TEXT, protocol_facts, system),  FIELD(TEXT, protocol_facts, architecture),
+    FIELD(TEXT, protocol_facts, version), FIELD(TEXT, protocol_facts, executors),
+    FIELD(TEXT, protocol_facts, users),   FIELD(BOOL, protocol_facts, is_paused),
+    FIELD(TEXT, protocol_facts, units),   {0},
 };
 static const struct field beat_fields[] = {
     FIELD(NUMBER, protocol_beat, now_boot_ms),

@@ -20,7 +20,7 @@ enum {
 
     PROTOCOL_NAME_SIZE = 254,
     PROTOCOL_FACT_SIZE = 64,
-    PROTOCOL_LIST_SIZE = 512, /* executors, users */
+    PROTOCOL_LIST_SIZE = 512, /* executors, users, units */
     PROTOCOL_TEXT_SIZE = 256,
     PROTOCOL_REMOVED_SIZE = 2048,
 
@@ -87,7 +87,7 @@ struct protocol_attempt {
 /* Shown to users; grants nothing. */
 struct protocol_facts {
     char system[PROTOCOL_FACT_SIZE], architecture[PROTOCOL_FACT_SIZE], version[PROTOCOL_FACT_SIZE];
-    char executors[PROTOCOL_LIST_SIZE], users[PROTOCOL_LIST_SIZE]; /* with commas */
+    char executors[PROTOCOL_LIST_SIZE], users[PROTOCOL_LIST_SIZE], units[PROTOCOL_LIST_SIZE]; /* with commas */
     bool is_paused;
 };
 

@@ -54,6 +54,8 @@ static bool has_output(const struct attempt *attempt)
 static bool skips_rest(const struct attempt *attempt)
 {
     const struct chronos_result *result = &attempt->result;
+    if (result->outcome == CHRONOS_OUTCOME_SUCCESS && strcmp(attempt->cause, VERDICT_CAUSE_NOTHING_TO_DO) == 0)
+        return true;
     if (attempt->values.size == 0 || result->exit_code < 0 || result->exit_code > UINT8_MAX ||
         result->term_signal != 0 ||
         (result->outcome != CHRONOS_OUTCOME_SUCCESS && result->outcome != CHRONOS_OUTCOME_FAILED))

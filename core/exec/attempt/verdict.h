@@ -7,6 +7,8 @@
 
 enum { WRITE_OFF_MS = 5000 }; /* time after the grace period in which an executor must end a cancelled run */
 #define VERDICT_NOT_ENDED "the executor did not end the run in time"
+/* The cause of a success of a built-in executor that had nothing to do. It becomes REASON_SKIPS_REST. */
+#define VERDICT_CAUSE_NOTHING_TO_DO "condition_unmet"
 
 /* From the executor's result, from what the executor was asked to do, and from the job's `expect`. Also sets the
  * members of feature level 3. */

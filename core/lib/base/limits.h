@@ -81,7 +81,7 @@ enum {
     HOST_NAME_BYTES_MAX = 253, /* the limit of a DNS name */
     HOST_TAGS_MAX = 32,        /* of a host, each as long as that of a node; its `for` has SCOPE_TAGS_MAX bytes */
     HOST_PATTERNS_MAX = 100,   /* in `hosts` of a job, and in a token: each is compared with every host */
-    HOST_FACT_LIST_MAX = 512,  /* bytes of the executors, and of the users, that a host reports */
+    HOST_FACT_LIST_MAX = 512,  /* bytes of each list that a host reports: executors, users, units */
     /* Owner: cluster. */
     HOST_TOKENS_MAX = 1000,
     HOST_ADDRESSES_MAX = 1024,      /* bytes of the addresses at which agents reach one node */

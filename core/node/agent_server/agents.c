@@ -5,6 +5,7 @@
 
 #include "lib/base/logging.h"
 #include "node/agent_server/server_internal.h"
+#include "state/level.h"
 #include "state/tables.h"
 
 enum {
@@ -179,6 +180,8 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
 
 static void propose_facts(struct agent_server *server, struct agent *agent)
 {
+    agent->is_new_facts |= agent->are_units_held && agent->facts.units[0] != '\0' &&
+                           cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
     if (agent->is_new_facts && agent->place.queue == NULL && agent_may_change(server, agent))
         outbox_add(server, OUTBOX_PRESENCE, &agent->place);
 }

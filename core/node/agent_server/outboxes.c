@@ -5,8 +5,9 @@
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/agent_server/server_internal.h"
+#include "state/level.h"
 
-enum { PRESENCES_MAX = 256 }; /* with the longest facts, they fill half a log entry */
+enum { PRESENCES_MAX = 256 }; /* with the longest facts, they fit into a log entry */
 
 void outbox_add(struct agent_server *server, enum outbox_kind kind, struct server_place *place)
 {
@@ -63,7 +64,7 @@ static struct bytes texts_of_list(const char *list, char out[PROTOCOL_LIST_SIZE]
 }
 
 static void describe(const struct agent_server *server, struct agent *agent, struct host_presence *ret,
-                     char lists[2][PROTOCOL_LIST_SIZE])
+                     char lists[3][PROTOCOL_LIST_SIZE])
 {
     *ret = (struct host_presence){.kind = PRESENCE_LOST, .host = agent->serial, .link = agent->number};
     if (agent->stage == AGENT_GONE) {
@@ -82,6 +83,9 @@ static void describe(const struct agent_server *server, struct agent *agent, str
     memcpy(ret->facts.system, agent->facts.system, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.architecture, agent->facts.architecture, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.version, agent->facts.version, PROTOCOL_FACT_SIZE);
+    agent->are_units_held = cluster_feature_level(server->config.cluster) < LEVEL_POLICY;
+    if (!agent->are_units_held)
+        ret->facts.units = texts_of_list(agent->facts.units, lists[2]);
     agent->is_new_facts = false;
     if (ret->kind != PRESENCE_UP)
         return;
@@ -97,7 +101,7 @@ static void encode_presence(struct agent_server *server, struct outbox *outbox, 
 {
     struct {
         struct host_presence items[PRESENCES_MAX];
-        char lists[PRESENCES_MAX][2][PROTOCOL_LIST_SIZE];
+        char lists[PRESENCES_MAX][3][PROTOCOL_LIST_SIZE];
     } *batch = malloc(sizeof *batch);
     struct server_place *place;
     uint32_t count = 0;

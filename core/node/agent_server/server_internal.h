@@ -105,10 +105,11 @@ struct agent {
     bool is_up;                 /* the state has had its number */
     bool is_away;               /* the state knows that it has ended */
     bool is_new_facts;
-    bool needs_walk;  /* the state may have attempts that `attempts` lacks */
-    bool has_waiting; /* work that is to be looked at again within a second */
-    bool is_storing;  /* the output of one attempt */
-    uint32_t outputs; /* open in the runner */
+    bool are_units_held; /* the state lacks them, because its feature level was too low */
+    bool needs_walk;     /* the state may have attempts that `attempts` lacks */
+    bool has_waiting;    /* work that is to be looked at again within a second */
+    bool is_storing;     /* the output of one attempt */
+    uint32_t outputs;    /* open in the runner */
     uint32_t level;
     struct id incarnation;
     struct host_join identity;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "exec/attempt/unit.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/names.h"
@@ -198,6 +199,8 @@ static enum status no_such_plugin(const struct loading *loading, int32_t kind, c
     const char *near = nearest_word(id, ids.items);
     if (near != NULL && strcmp(near, id) == 0)
         return err->code;
+    if (kind == CHRONOS_KIND_EXECUTOR && strcmp(id, UNIT_EXECUTOR) == 0)
+        return error_set(err, STATUS_NOT_FOUND, "needs no entry, because only agents run it; remove this one");
     if (has_package(kind, id))
         return error_set(err, STATUS_NOT_FOUND, "%s/%s is missing; install the package chronos-executor-%s",
                          loading->config->plugins.directory, file, id);
@@ -319,6 +322,17 @@ static void sort_executors(struct plugins *plugins)
     memcpy(plugins->executor_options, options, count * sizeof options[0]);
 }
 
+/* It is not among `executors`, because the node only checks its config. */
+static void add_unit_component(struct loading *loading)
+{
+    struct plugins *plugins = &loading->plugins;
+    struct error err;
+    if (plugin_find(plugins->registry, CHRONOS_KIND_EXECUTOR, UNIT_EXECUTOR) == NULL &&
+        (unit_component_new(&plugins->unit_component, &err) != STATUS_OK ||
+         plugin_registry_add(plugins->registry, plugins->unit_component, &err) != STATUS_OK))
+        report_key(loading, "executors", &err);
+}
+
 enum status plugins_load(const struct config *config, config_report report, void *report_arg, struct plugins *ret,
                          struct error *err)
 {
@@ -333,6 +347,7 @@ enum status plugins_load(const struct config *config, config_report report, void
         cJSON_ArrayForEach(member, config->executors.options)
             load_executor(&loading, member);
         sort_executors(&loading.plugins);
+        add_unit_component(&loading);
     }
     if (loading.refused) {
         plugins_unload(&loading.plugins);
@@ -358,6 +373,8 @@ void plugins_unload(struct plugins *plugins)
     if (plugins->registry != NULL)
         plugin_registry_free(plugins->registry);
     plugins->registry = NULL;
+    unit_component_free(plugins->unit_component);
+    plugins->unit_component = NULL;
     while (plugins->isolated_count > 0)
         isolated_file_free(plugins->isolated[--plugins->isolated_count]);
 }

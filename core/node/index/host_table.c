@@ -59,7 +59,7 @@ static void add_host(struct host_table *table, const struct host_row *host)
 {
     const struct bytes name = {host->name, strlen(host->name) + 1}, token = {host->token, strlen(host->token) + 1};
     struct host_entry *entry = malloc(sizeof *entry + name.size + token.size + host->tags.size + host->scopes.size +
-                                      host->facts.executors.size + host->facts.users.size);
+                                      host->facts.executors.size + host->facts.users.size + host->facts.units.size);
     if (entry != NULL) {
         char *at = (char *)(entry + 1);
         *entry = (struct host_entry){.serial = host->serial,
@@ -75,6 +75,7 @@ static void add_host(struct host_table *table, const struct host_row *host)
         entry->scopes = keep(&at, host->scopes);
         entry->executors = keep(&at, host->facts.executors);
         entry->users = keep(&at, host->facts.users);
+        entry->units = keep(&at, host->facts.units);
         if (map_put(&table->entries, &entry->serial, sizeof entry->serial, entry, NULL) == STATUS_OK)
             return;
     }

@@ -28,7 +28,7 @@ struct host_entry {
     int64_t since_ms;
     uint64_t change; /* number of its newest change */
     const char *name, *token;
-    struct bytes tags, scopes, executors, users; /* texts */
+    struct bytes tags, scopes, executors, users, units; /* texts */
 };
 struct host_table {
     struct map entries; /* by serial */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 #include "lib/base/names.h"
@@ -190,7 +191,8 @@ static void read_when(struct parsing *p)
 static bool is_offered(const struct job_defaults *defaults, const struct plugin_component *component)
 {
     char ignored[RUN_ERROR_MAX + 1];
-    return defaults->runner == NULL || runner_health(defaults->runner, component->id, ignored) != NULL;
+    return defaults->runner == NULL || is_unit_component(component) ||
+           runner_health(defaults->runner, component->id, ignored) != NULL;
 }
 
 static void list_executors(const struct job_defaults *defaults, char out[LISTED_MAX])
@@ -677,6 +679,8 @@ static void parse(struct parsing *p)
     if (!is_elsewhere)
         read_placement(p);
     check_detaching(p);
+    if (is_unit_component(p->job->executor))
+        hosts_check_unit(&p->fields, p->config, p->defaults->feature_level);
     hosts_read_rollout(&p->fields, p->defaults->feature_level, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "node/job/fields.h"
 #include "node/job/tags.h"
@@ -223,6 +224,23 @@ void hosts_read_rollout(const struct fields *document, uint32_t feature_level, s
 }
 
 /* --- the executor's check --- */
+
+void hosts_check_unit(const struct fields *document, const cJSON *config, uint32_t feature_level)
+{
+    const struct fields options = {config, "/config", document->errors};
+    const char *unit = json_get_string(config, "unit");
+    if (feature_level < LEVEL_POLICY)
+        field_refuse(document, "executor", JOB_NEEDS_LEVEL_4);
+    else if (!job_has_hosts(document->object))
+        field_refuse(document, "executor",
+                     "\"" UNIT_EXECUTOR "\" is only for jobs on hosts; add placement.hosts (--hosts). A node's machine "
+                     "becomes a host with chronos agent join --local");
+    if (unit != NULL && !unit_name_is_valid(unit))
+        field_refuse(&options, "unit", UNIT_NAME_RULE);
+    if (field_get(document, "outputs") != NULL || field_get(document, "each") != NULL)
+        field_refuse(document, field_get(document, "each") != NULL ? "each" : "outputs",
+                     "a unit gets no values and gives none; use a command");
+}
 
 static bool is_of_machine(const char *option)
 {

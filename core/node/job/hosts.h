@@ -17,6 +17,8 @@ void hosts_read_rollout(const struct fields *document, uint32_t feature_level, s
 /* Adds the texts of a list of names and patterns to `out`, if the member is there. Reports errors. */
 void hosts_read_patterns(const struct fields *object, const char *key, struct buffer *out);
 
+/* For a job with the built-in executor "systemd". `config` may be NULL. Reports errors. */
+void hosts_check_unit(const struct fields *document, const cJSON *config, uint32_t feature_level);
 /* Removes the options that a node would compare with its own users and limits. The agent checks them. */
 void hosts_drop_machine_options(const struct plugin_component *executor, struct plugin_params *params);
 

@@ -27,6 +27,7 @@ static const struct member_field presence_fields[] = {
     INT(17, host_presence, grace_ms),
     INT(40, host_presence, facts.skew_ms),
     INT(45, host_presence, facts.restore_ms),
+    TEXTS(50, host_presence, facts.units),
 };
 static const struct member_field edit_fields[] = {
     INT(1, host_edit, host),   INT(2, host_edit, expected_version), INT(3, host_edit, changes),
@@ -102,6 +103,7 @@ void host_presence_encode(const struct host_presence *items, uint32_t count, str
         struct host_presence item = items[i];
         item.facts.executors = sound_list(item.facts.executors);
         item.facts.users = sound_list(item.facts.users);
+        item.facts.units = sound_list(item.facts.units);
         put_item(out, &item, presence_fields, COUNT(presence_fields));
     }
     end_command(out);

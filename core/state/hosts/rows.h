@@ -23,7 +23,12 @@ struct host_facts {
     int64_t skew_ms;    /* level 4: by how much its clock is ahead of its node's, in whole seconds; 0: under 2 s */
     int64_t restore_ms; /* level 4: the time of the restore since which the state has all that the host has reported */
     struct bytes executors, users; /* texts, at most HOST_FACT_LIST_MAX bytes each */
+    struct bytes units;            /* likewise; level 4 */
 };
+
+/* The executor that starts `units`. It is in no list of executors, because each agent has it from this level on. */
+#define UNIT_EXECUTOR "systemd"
+enum { UNIT_AGENT_LEVEL = 4 };
 
 /* Table `hosts`, key = serial. Serials begin at 1 and are never used again. */
 struct host_row {

@@ -85,6 +85,7 @@ enum rule {
     RULE_UNKNOWN_HOLDS_ROLLOUT = 4, /* a host whose result is unknown stops a rollout at once, as a failed one does */
     RULE_JITTER_OF_HOSTS = 4,       /* `jitter` delays a run on all hosts as a whole */
     RULE_PATTERNS_COST = 4,         /* a step looks at as many hosts, however long the patterns of its job are */
+    RULE_UNITS = 4,                 /* a host must list the executor "systemd" like any other */
     RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
     /* A rebuilt host loses its adopted jobs. They follow neither a deleted line nor the host's time zone. */
     RULE_LINES_FOLLOW = 4,

@@ -13,6 +13,7 @@
 #include "lib/base/json_get.h"
 #include "lib/sandbox/obstacles.h"
 #include "node/job/node_refusal.h"
+#include "state/hosts/rows.h"
 
 enum { LINE_BYTES_MAX = 64 * 1024 };
 
@@ -183,11 +184,25 @@ static bool is_for_job(const cJSON *job, const cJSON *host)
     return cJSON_GetArraySize(json_get(host, "for")) > 0;
 }
 
+/* NULL: the job has another executor. */
+static const char *unit_of(const cJSON *job)
+{
+    return is_text(json_get(job, "executor"), UNIT_EXECUTOR) ? json_get_string(json_get(job, "config"), "unit") : NULL;
+}
+
+/* A list that ends with "..." lacks some names. */
+static bool may_have(const cJSON *list, const char *name)
+{
+    return has_text(list, name) || has_text(list, "...");
+}
+
 static bool allows(const cJSON *job, const cJSON *host)
 {
+    if (unit_of(job) != NULL)
+        return may_have(json_get(host, "units"), unit_of(job));
     const char *user = json_get_string(json_get(job, "config"), "user");
     return has_text(json_get(host, "executors"), json_get_string(job, "executor")) &&
-           (user == NULL || !is_text(json_get(job, "executor"), "shell") || has_text(json_get(host, "users"), user));
+           (user == NULL || !is_text(json_get(job, "executor"), "shell") || may_have(json_get(host, "users"), user));
 }
 
 static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
@@ -206,6 +221,10 @@ static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
     const bool needs_each = json_has_true(json_get(job, "placement"), "all") || cJSON_GetArraySize(refusing) == count;
     if (count == 0)
         add(result, "problems", "no host matches its placement; see chronosctl host list");
+    else if (cJSON_GetArraySize(refusing) > 0 && unit_of(job) != NULL)
+        add(result, needs_each ? "problems" : "warnings",
+            "add \"units: [%s]\" to agent.yaml on %s; the agent needs version 0.4.0", unit_of(job),
+            names.size > 0 ? names.data : "many hosts");
     else if (cJSON_GetArraySize(refusing) > 0)
         add(result, needs_each ? "problems" : "warnings", "agent.yaml does not allow its user or executor on %s",
             names.size > 0 ? names.data : "many hosts");

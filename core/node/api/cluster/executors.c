@@ -2,6 +2,7 @@
  * use are in no list, but have a page of their own. */
 #include <stdio.h>
 
+#include "exec/attempt/unit.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/pagination.h"
@@ -22,7 +23,7 @@ static void write_health(struct json_writer *w, const struct api *api, const str
     (void)snprintf(abi, sizeof abi, "%u.%u", (unsigned)component->abi_major, (unsigned)component->abi_minor);
     json_member_string(w, "abi", abi);
     json_member_string(w, "isolation", component->isolated != NULL ? "process" : "in_process");
-    json_member_string(w, "health", health);
+    json_member_string(w, "health", is_unit_component(component) ? "ok" : health);
     json_member_string(w, "error", reason[0] != '\0' ? reason : NULL);
 }
 
@@ -48,7 +49,7 @@ static bool is_used(const struct api *api, const struct plugin_component *compon
 {
     char ignored[RUN_ERROR_MAX + 1];
     return component->kind == CHRONOS_KIND_EXECUTOR &&
-           runner_health(api->config.runner, component->id, ignored) != NULL;
+           (is_unit_component(component) || runner_health(api->config.runner, component->id, ignored) != NULL);
 }
 
 /* The cursor is the position in the registry, which never changes while the node runs. */

@@ -63,6 +63,7 @@ static void write_members(const struct host_row *host, struct json_writer *w)
     json_member_int(w, "feature_level", host->facts.feature_level);
     texts_write(w, "executors", host->facts.executors);
     texts_write(w, "users", host->facts.users);
+    texts_write(w, "units", host->facts.units);
     (void)host_key_text(host->public_key, key); /* NULL leaves it empty */
     json_member_string(w, "key", key);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "exec/agent_protocol/message.h"
+#include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "lib/base/turn.h"
 #include "state/hosts/match.h"
@@ -160,24 +161,39 @@ static bool has_tags(const struct host_entry *host, const struct job_spec *spec)
     return true;
 }
 
-static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
+/* Before its first link, a host has no level. */
+static enum fit fit_of_unit(const struct host_entry *host, const char *unit)
+{
+    if (host->feature_level < UNIT_AGENT_LEVEL)
+        return host->feature_level == 0 ? FIT_ALL : FIT_PLACEMENT;
+    return texts_have(host->units, unit) || texts_have(host->units, PROTOCOL_MORE_NAMES) ? FIT_ALL : FIT_EXECUTOR;
+}
+
+/* What a job needs of agent.yaml beside its executor; NULL: nothing. */
+struct needs {
+    const char *user, *unit;
+};
+
+static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, struct needs needs)
 {
     if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes) ||
         !has_tags(host, spec))
         return FIT_NONE;
+    if (needs.unit != NULL)
+        return fit_of_unit(host, needs.unit);
     if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
         return FIT_PLACEMENT;
     const bool lists_all = host->users.size > 0 && !texts_have(host->users, PROTOCOL_MORE_NAMES);
-    return user == NULL || !lists_all || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
+    return needs.user == NULL || !lists_all || texts_have(host->users, needs.user) ? FIT_ALL : FIT_EXECUTOR;
 }
 
-static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, const char *user)
+static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, struct needs needs)
 {
     const struct host_entry *host;
     enum fit best = FIT_NONE;
     const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
-        const enum fit fit = turn_slice_is_over(slice) ? FIT_ALL : fit_of(host, spec, user);
+        const enum fit fit = turn_slice_is_over(slice) ? FIT_ALL : fit_of(host, spec, needs);
         best = fit > best ? fit : best;
     }
     return best;
@@ -230,7 +246,7 @@ static void warn_of_old_agents(const struct host_table *table, const struct scop
     const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0; !turn_slice_is_over(slice) && (host = map_next(&table->entries, &cursor)) != NULL;)
         if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
-            scope_sees_host(scope, host->scopes) && fit_of(host, spec, NULL) == FIT_ALL) {
+            scope_sees_host(scope, host->scopes) && fit_of(host, spec, (struct needs){NULL, NULL}) == FIT_ALL) {
             job_warnings_add(warnings, "/executor",
                              "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user; "
                              "upgrade the agent",
@@ -247,17 +263,25 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
         warn_of_tags(api, scope, spec, warnings);
         return;
     }
-    cJSON *config =
-        strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
-    const char *user = json_get_string(config, "user");
-    const bool takes_team_user = executor_takes_team_user(spec->executor);
-    if ((config != NULL || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
+    const bool is_command = strcmp(spec->executor, "shell") == 0;
+    cJSON *config = is_command || is_unit_component(job->executor)
+                        ? document_member_parse(buffer_bytes(&job->text), "config")
+                        : NULL;
+    const char *user = json_get_string(config, "user"), *unit = json_get_string(config, "unit");
+    const bool takes_team_user = unit == NULL && executor_takes_team_user(spec->executor);
+    if ((is_command || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
     if (takes_team_user && user != NULL)
         warn_of_old_agents(&api->indexes.hosts, scope, spec, warnings);
-    const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
+    const enum fit fit = best_fit(&api->indexes.hosts, spec, (struct needs){user, unit});
     if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
         job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
+    else if (fit == FIT_PLACEMENT && unit != NULL)
+        job_warnings_add(warnings, "/executor", "the agents of the matching hosts are too old for units; upgrade them");
+    else if (fit == FIT_EXECUTOR && unit != NULL)
+        job_warnings_add(warnings, "/config/unit",
+                         "no matching host allows it; add \"units: [%s]\" to its agent.yaml, and reload the agent",
+                         unit);
     else if (fit == FIT_PLACEMENT)
         job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
     else if (fit == FIT_EXECUTOR)

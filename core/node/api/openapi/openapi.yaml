@@ -1795,6 +1795,7 @@ types:
     feature_level: integer
     executors: list of text
     users: list of text
+    units: list of text - the services that jobs may start
     key: text
     running?: integer - open runs; not in lists
     autonomous_jobs?: integer - not in lists

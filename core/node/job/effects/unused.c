@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "node/runner/job_cache.h"
 #include "state/hosts/match.h"
@@ -48,6 +49,8 @@ static void warn_on_hosts(const cJSON *input, const cJSON *stored, struct job_do
                                 json_get_given(input, "on_node_loss") != NULL &&
                                 !json_has_string(stored, "on_node_loss", "retry");
     const char *lease = json_get_string(input, "on_lease_loss");
+    if (is_unit_component(job->executor) && job->spec.rules.param_names.size > 0)
+        job_warnings_add(&job->warnings, "/params", "reach only the jobs below, because a unit gets no values");
     if (asks_for_retry && !can_move)
         job_warnings_add(&job->warnings, "/on_node_loss",
                          "\"retry\" has no effect, because only a run that can use any of several hosts is repeated");

@@ -91,10 +91,12 @@ struct batch {
     bool has_more;
 };
 
-static bool can_take_run(const struct host_row *host, const struct job_spec *plan)
+static bool can_take_run(const struct rollout *r, const struct host_row *host)
 {
+    const bool is_built_in = has_rule(r->a, RULE_UNITS) && host->facts.feature_level >= UNIT_AGENT_LEVEL &&
+                             strcmp(r->plan.executor, UNIT_EXECUTOR) == 0;
     return host_obstacle(host) == REASON_NONE &&
-           (host->facts.executors.size == 0 || texts_have(host->facts.executors, plan->executor));
+           (is_built_in || host->facts.executors.size == 0 || texts_have(host->facts.executors, r->plan.executor));
 }
 
 /* False: the batch ends before this host. */
@@ -116,7 +118,7 @@ static bool collect(struct batch *b, const struct host_row *host)
         return true;
     if (!r->row.is_all)
         r->row.skipped_for = REASON_HOST_ABSENT; /* if it finds no host */
-    if (r->row.is_all || can_take_run(host, &r->plan)) {
+    if (r->row.is_all || can_take_run(r, host)) {
         b->hosts[b->count++] = host->serial;
         b->budget -= COST_CHANGE;
     }
@@ -307,7 +309,7 @@ static enum status end_search(struct rollout *r)
         return r->a->now_ms < row->absent_until_ms && row->skipped_for != REASON_NONE ? STATUS_OK : end_without_host(r);
     }
     enum status status = load_host(r->a, best, &host);
-    if (status || !host_matches(&host, &r->plan) || !can_take_run(&host, &r->plan))
+    if (status || !host_matches(&host, &r->plan) || !can_take_run(r, &host))
         return or_absent(status);
     row->retry_ms = rollout_awaits_reports_until(r, &host);
     return row->retry_ms != 0 ? STATUS_OK : move_to(r, &host);

@@ -25,7 +25,7 @@ const OVERLAP = [
   ["replace", "Cancel the old run"],
   ["queue", "Let the new run wait"],
 ];
-const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail"};
+const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail", systemd: "A systemd unit on a host"};
 const PING = ""; // in place of an executor
 const MASK = "********";
 const PRESET = "0 4 * * *";
@@ -122,6 +122,8 @@ function Work({job, set, errorOf}) {
   const main = {shell: "command", http: "url"}[executor];
   const error = errorOf("config", "executor", "command", "webhook");
   if (executor === "kubernetes") return h(Pod, {config, error, onChange: (next) => set("config", next)});
+  if (executor === "systemd")
+    return h(Field, {label: "Unit", help: "Such as backup.service. Choose hosts that list it under units in their agent.yaml.", required: true, error, value: config.unit || "", onChange: ({target}) => set("config", {unit: target.value})});
   const help =
     executor === "shell"
       ? `Runs with /bin/sh on the ${job.placement?.hosts ? "host" : "node"}. Name secrets as variables or files; everybody who may read the job sees this text.`

@@ -29,6 +29,7 @@ const facts = (host, now) =>
     ["For", pairs(host.for) || "administrators only"],
     ["Users", host.users.join(", ")],
     ["Executors", host.executors.join(", ")],
+    ["Units", (host.units || []).join(", ")],
     ["System", [host.system, host.architecture].filter(Boolean).join(", ")],
     ["Agent", host.version],
     ["Clock skew", host.clock_skew_ms ? `${Math.abs(host.clock_skew_ms) / 1000} s ${host.clock_skew_ms > 0 ? "ahead" : "behind"}` : "under 2 s"],
