@@ -56,6 +56,13 @@ class Units(CtlCase):
         failed = wait_for(lambda: self.node.executions("backup", status="failed"), "a failure")
         self.assertIn('add "units: [backup.service]"', failed[0]["error"])
 
+    def test_an_autonomous_run_with_nothing_to_do_starts_no_job_below(self):
+        """An unmet condition takes the way of `guarded`."""
+        self.node.create(name="guarded", schedule="* * * * *", command="exit 1", guarded=True, autonomous=True, placement={"hosts": ["db-1"]})
+        self.node.create(name="below", command="true", depends_on=["guarded"])
+        self.assertEqual(wait_for(lambda: self.node.executions("guarded", status="success"), "a run")[0]["reason"], "skips_rest")
+        self.assertEqual(self.node.executions("below"), [])
+
     def test_a_list_that_is_too_long_for_the_cluster_gives_no_warning(self):
         self.allow(*(f"task-{number}.service" for number in range(100)), "backup.service")
         self.assertEqual(self.node.get("/api/v1/hosts/db-1").json["units"][-1], "...")

@@ -86,6 +86,7 @@ enum rule {
     RULE_JITTER_OF_HOSTS = 4,       /* `jitter` delays a run on all hosts as a whole */
     RULE_PATTERNS_COST = 4,         /* a step looks at as many hosts, however long the patterns of its job are */
     RULE_UNITS = 4,                 /* a host must list the executor "systemd" like any other */
+    RULE_AGENT_SKIPS_REST = 4,      /* only skip_exit_codes says that an autonomous run had nothing to do */
     RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
     /* A rebuilt host loses its adopted jobs. They follow neither a deleted line nor the host's time zone. */
     RULE_LINES_FOLLOW = 4,

@@ -21,6 +21,7 @@ struct reporting {
     bool is_live;         /* by a round that will count it for the job */
     struct attempt_record record;
     struct ledger ledger;
+    bool had_nothing_to_do; /* the reason counts only for the run, so that the ranges of the ledger stay long */
 };
 
 /* Other reasons would change how the cluster counts the result. */
@@ -84,7 +85,8 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
         return rollout_keep_attempt(r, run);
     const bool is_cancelled = report->outcome == RUN_CANCELLED && run->cancel != REASON_NONE;
     struct run_report judged = *report; /* the agent has decided the outcome */
-    const bool skips_rest = report->outcome == RUN_SUCCESS && report_skips_rest(&r->plan.rules, &judged);
+    const bool skips_rest =
+        report->outcome == RUN_SUCCESS && (p->had_nothing_to_do || report_skips_rest(&r->plan.rules, &judged));
     host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : skips_rest ? REASON_SKIPS_REST : report->reason);
     if (is_packed && (!run_status_is_failure(run->outcome) || r->row.kept_bytes >= ROLLOUT_OUTPUT_BYTES_KEPT))
         return STATUS_OK;
@@ -195,6 +197,7 @@ static enum status find_job(struct reporting *p)
 static void describe_item(struct reporting *p)
 {
     struct run_report *report = &p->item.report;
+    p->had_nothing_to_do = report->reason == REASON_SKIPS_REST && has_rule(p->a, RULE_AGENT_SKIPS_REST);
     if (p->item.kind != DUE_STARTED)
         report->reason = trusted_reason(report->outcome, report->reason);
     if ((report->started_ms > 0 || p->item.kind == DUE_STARTED) && report->started_ms < p->item.due_ms)
