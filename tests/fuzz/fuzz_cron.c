@@ -73,6 +73,7 @@ static void parse_and_use(const char *const *texts, size_t count, const struct z
     struct error err = {0};
     if (schedule_parse(texts, count, zone, options, now_ms, &schedule, &err) == STATUS_OK) {
         use_schedule(schedule);
+        CHECK(schedule_after_ms(schedule) == 0 || count == 1);
         for (size_t i = 0; i < count; i++)
             compare_days(texts[i]);
         schedule_free(schedule);

@@ -1,6 +1,7 @@
 """The table of all job fields and placements. In each cell the field has its effect, or saving the job or adding its call refuses or warns.
 
 All jobs of one plot share a world. With CHRONOS_TEST_SCALE=full, each effect is also looked for without its field, where it must be absent."""
+import itertools
 import json
 import os
 import re
@@ -146,6 +147,7 @@ TIMEOUT = Effect("10s", results, ["timeout"], command="sleep 30")
 ZONE = Effect("Asia/Kolkata", starts, [120], {"schedule": "7 6 * * *"})
 ZONE_OF_DEADLINE = Effect("Asia/Kolkata", state_of_deadline, ["missed"], {"deadline": "06:07"}, "sleep 90")
 SCHEDULE = Effect("37 * * * *", lambda job: 120 in starts(job), True)
+AFTER = Effect("@after 30s", lambda job: [round(b - a, -1) for a, b in itertools.pairwise(job.starts[-2:])], [50], command="sleep 20")
 PLACED = Effect(None, lambda job: sorted(set(job.places)), None)
 MISSED = Effect("execute_all", lambda job: len(job.starts), 3, due=(120, 180, 240), plot="outage")
 WINDOW = MISSED.but(value="3m", sees=1, beside={"missed_run_policy": "execute_all"})
@@ -162,6 +164,7 @@ TABLE = {
     "name": row(Effect(None, starts, [60], has_control=False)),  # the command writes $CHRONOS_JOB_NAME
     "description": row(Effect("for people", lambda job: job.get().json["description"], "for people")),
     "schedule": row(SCHEDULE),
+    "schedule.after": row(AFTER, autonomous=Told("refused", AFTER.value, field="schedule"), call=Told("call warned", AFTER.value, field="schedule")),
     "timezone": row(ZONE, call=ZONE_OF_DEADLINE, step=ZONE_OF_DEADLINE),
     "dst_gap": of_schedule(Effect("skip", starts, [], {"schedule": "30 2 * * *", "timezone": "Europe/Berlin"}, plot="spring")),
     "dst_overlap": of_schedule(Effect("second", starts, [60], {"schedule": "0 2 * * *", "timezone": "Europe/Berlin"}, plot="autumn")),
@@ -264,7 +267,8 @@ def merged(base, more):
 
 
 def as_fields(name, value):
-    parent, _, member = name.partition("/")
+    """A dot begins the name of a kind of value."""
+    parent, _, member = name.partition(".")[0].partition("/")
     return {} if value is None else {parent: {member: value} if member else value}
 
 
@@ -398,7 +402,7 @@ class Fields(TestCase):
         self.assertEqual(len(rows), source.count('.name = "'))
         written = {f"{parent}/{name}".lstrip("/") for parent, name, kind in rows if kind != "ANSWER"}
         maps = {parent for parent, _, _ in rows} - {"approval"}  # their members have the rows; `approval: true` has none
-        self.assertEqual(set(TABLE) - {"params/p"}, written - maps)
+        self.assertEqual(set(TABLE) - {"params/p", "schedule.after"}, written - maps)
         self.assertEqual(len(cells((Effect, Told, Elsewhere))), len(TABLE) * len(PLACES))
 
     def test_other_tests_exist(self):

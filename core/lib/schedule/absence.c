@@ -33,6 +33,7 @@ enum schedule_absence schedule_absence(const struct schedule *schedule, int64_t 
         enum schedule_absence absence = member->kind == MEMBER_CRON
                                             ? cron_absence(&member->cron, at_s + zone_offset(schedule->zone, at_s))
                                         : member->kind == MEMBER_MANUAL ? ABSENT_MANUAL
+                                        : member->kind == MEMBER_AFTER  ? ABSENT_AFTER
                                                                         : ABSENT_INTERVAL;
         closest = absence > closest ? absence : closest;
     }

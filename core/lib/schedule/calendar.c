@@ -131,6 +131,22 @@ int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone 
     return allowed ? -1 : (int)rules->exclude_count;
 }
 
+void schedule_count_from(struct schedule *schedule, int64_t from_ms, int64_t start_ms,
+                         const struct calendar_rules *rules)
+{
+    enum { HOPS_MAX = 1000 }; /* then the first time is a refused one, and the search continues when that is due */
+    struct every *after = &schedule->members[0].every;
+    assert(after->kind == MEMBER_AFTER);
+    from_ms = from_ms < INSTANT_MS_MIN ? INSTANT_MS_MIN : from_ms > INSTANT_MS_MAX ? INSTANT_MS_MAX : from_ms;
+    int64_t first_ms = start_ms > 0 && start_ms > from_ms ? start_ms : from_ms + after->interval_ms, until_ms;
+    for (int i = 0;
+         i < HOPS_MAX && first_ms <= INSTANT_MS_MAX &&
+         calendar_rules_refuse(rules, schedule->zone, first_ms, &until_ms) >= 0 && until_ms <= first_ms + SEARCH_MS;
+         i++)
+        first_ms = until_ms;
+    after->anchor_ms = first_ms - after->interval_ms;
+}
+
 enum due_time_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
                                              int64_t from_ms, int64_t *ret_ms)
 {

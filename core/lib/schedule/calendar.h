@@ -37,6 +37,12 @@ struct calendar_rules {
 int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
                           int64_t *ret_until_ms);
 
+/* Sets the first time of @after: its duration after from_ms, or start_ms if that is after from_ms. If the rules refuse
+ * that time, it is the next instant that they allow, because fixed steps could miss the allowed hours for ever. No
+ * other thread may read the schedule during the call. */
+void schedule_count_from(struct schedule *schedule, int64_t from_ms, int64_t start_ms,
+                         const struct calendar_rules *rules);
+
 enum due_time_search {
     DUE_TIME_FOUND,
     DUE_TIME_NONE,    /* within SCHEDULE_YEARS_MAX years of the first due time */

@@ -315,6 +315,10 @@ static void append_member(const union member *member, struct buffer *out)
         duration_format(member->every.interval_ms, interval_text);
         buffer_appendf(out, "every %s", interval_text);
         break;
+    case MEMBER_AFTER:
+        duration_format(member->every.interval_ms, interval_text);
+        buffer_appendf(out, "%s after the end of the last run", interval_text);
+        break;
     case MEMBER_AT:
         time_format(member->at.at_ms, at_text);
         buffer_appendf(out, "once at %s", at_text);

@@ -14,7 +14,7 @@ bool schedule_repeats_hourly(const struct schedule *schedule)
         const union member *member = &schedule->members[i];
         const struct cron *cron = &member->cron;
         const struct repeat *repeat = &member->repeat;
-        if (member->kind == MEMBER_EVERY && member->every.interval_ms <= HOUR_MS)
+        if (member->kind == MEMBER_AFTER || (member->kind == MEMBER_EVERY && member->every.interval_ms <= HOUR_MS))
             return true;
         if (member->kind == MEMBER_REPEAT && repeat->months == 0 && repeat->days == 0 && repeat->elapsed_ms <= HOUR_MS)
             return true;

@@ -138,6 +138,7 @@ static bool member_next(const struct schedule *schedule, const union member *mem
         found = cron_next(schedule, &member->cron, from_ms, &next);
         break;
     case MEMBER_EVERY:
+    case MEMBER_AFTER:
         found = every_next(&member->every, from_ms, &next);
         break;
     case MEMBER_AT:
@@ -276,6 +277,11 @@ bool schedule_has_picked(const struct schedule *schedule)
     return false;
 }
 
+int64_t schedule_after_ms(const struct schedule *schedule)
+{
+    return schedule->members[0].kind == MEMBER_AFTER ? schedule->members[0].every.interval_ms : 0;
+}
+
 const struct zone *schedule_zone(const struct schedule *schedule)
 {
     return schedule->zone;
@@ -326,8 +332,9 @@ static enum status check_member(const struct schedule *schedule, const union mem
     }
     if (member->kind == MEMBER_REPEAT)
         return error_set(err, STATUS_INVALID, "the repeating interval has no instant after now (%s)", now_text);
-    if (member->kind == MEMBER_EVERY)
-        return error_set(err, STATUS_INVALID, "@every: no instant is left before the year 10000");
+    if (member->kind != MEMBER_CRON)
+        return error_set(err, STATUS_INVALID, "%s: no instant is left before the year 10000",
+                         member->kind == MEMBER_EVERY ? "@every" : "@after");
     if (days_beyond_months(&member->cron, &day))
         return error_set(err, STATUS_INVALID, "day-of-month: none of the months has a day %d", day);
     return error_set(err, STATUS_INVALID, "day-of-month, month, day-of-week: no day matches within %d years after %s",

@@ -1,8 +1,8 @@
 /* Computes when a job is due: cron expressions, intervals and single times. Pure functions: no clock, no I/O, no
  * global. docs/reference/schedules.md describes the syntax.
  *
- * A schedule does not change except for its zone, and several threads may read it. Times are int64 milliseconds
- * since 1970 UTC. */
+ * A schedule does not change except for its zone and the times of @after, and several threads may read it. Times are
+ * int64 milliseconds since 1970 UTC. */
 #ifndef CHRONOS_LIB_SCHEDULE_SCHEDULE_H
 #define CHRONOS_LIB_SCHEDULE_SCHEDULE_H
 
@@ -69,6 +69,10 @@ bool schedule_has_end(const struct schedule *schedule);    /* only @at and R<n>/
 bool schedule_is_repeat(const struct schedule *schedule);  /* only R<n>/ */
 bool schedule_has_picked(const struct schedule *schedule); /* contains H: each job has its own values */
 
+/* The duration of @after, which is always the only member; 0: another schedule. Its times are those of @every, until
+ * schedule_count_from (calendar.h) moves them. Only the first one is certain: the others come if that gets no run. */
+int64_t schedule_after_ms(const struct schedule *schedule);
+
 /* The last instant before before_ms, at most SCHEDULE_YEARS_MAX years earlier. False: there is none. */
 bool schedule_previous(const struct schedule *schedule, int64_t before_ms, int64_t *ret_ms);
 
@@ -76,6 +80,7 @@ bool schedule_previous(const struct schedule *schedule, int64_t before_ms, int64
  * CLOCK: all fields match, but the zone's clock shows this time twice. */
 enum schedule_absence {
     ABSENT_MANUAL,
+    ABSENT_AFTER,
     ABSENT_INTERVAL,
     ABSENT_MONTH,
     ABSENT_DAY,
@@ -87,7 +92,7 @@ enum schedule_absence {
 enum schedule_absence schedule_absence(const struct schedule *schedule, int64_t at_ms);
 
 /* Whether a member is due more than once in an hour, or in every hour: @every up to 1h; cron with several minutes or
- * seconds, or with all hours. Days and months do not matter. */
+ * seconds, or with all hours. Days and months do not matter. Also each @after: it has no time that could repeat. */
 bool schedule_repeats_hourly(const struct schedule *schedule);
 /* If the anchor of @every is so far after from_ms that the job would not be due for long: an earlier anchor with the
  * same times. INT64_MAX: the schedule's own anchor is fine. */

@@ -6,7 +6,7 @@
 
 #include "lib/schedule/schedule.h"
 
-enum member_kind { MEMBER_CRON, MEMBER_EVERY, MEMBER_AT, MEMBER_MANUAL, MEMBER_REPEAT };
+enum member_kind { MEMBER_CRON, MEMBER_EVERY, MEMBER_AT, MEMBER_MANUAL, MEMBER_REPEAT, MEMBER_AFTER };
 
 enum {
     CRON_SECONDS_GIVEN = 1,   /* the text has six fields */
@@ -40,6 +40,7 @@ struct cron {
     uint64_t nth_weekdays;     /* bit (k - 1) * 7 + weekday: n#k; k of 6 is nL */
 };
 
+/* Also of @after. */
 struct every {
     uint8_t kind;
     int64_t interval_ms, anchor_ms;

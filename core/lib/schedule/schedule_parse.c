@@ -15,7 +15,7 @@ static const struct {
     {"@YEARLY", "0 0 1 1 *"}, {"@ANNUALLY", "0 0 1 1 *"}, {"@MONTHLY", "0 0 1 * *"},
     {"@WEEKLY", "0 0 * * 0"}, {"@DAILY", "0 0 * * *"},    {"@MIDNIGHT", "0 0 * * *"},
     {"@HOURLY", "0 * * * *"}, {"@EVERY", NULL},           {"@AT", NULL},
-    {"@MANUALLY", NULL},      {"@REBOOT", NULL},
+    {"@MANUALLY", NULL},      {"@REBOOT", NULL},          {"@AFTER", NULL},
 };
 enum { MACRO_COUNT = sizeof macros / sizeof macros[0] };
 
@@ -60,27 +60,28 @@ static enum status unknown_macro(const char *text, size_t size, struct error *er
     if (nearest[0] == '\0')
         return error_set(err, STATUS_INVALID,
                          "\"%s\" is not a known macro; there are @yearly @annually @monthly "
-                         "@weekly @daily @midnight @hourly @every @at @manually",
+                         "@weekly @daily @midnight @hourly @every @after @at @manually",
                          shown);
     return error_set(err, STATUS_INVALID, "\"%s\" is not a known macro (nearest: %s)", shown, nearest);
 }
 
-static enum status parse_every(const char *text, size_t size, int64_t anchor_ms, bool from_anchor, union member *ret,
-                               struct error *err)
+static enum status parse_interval(enum member_kind kind, const char *text, size_t size, int64_t anchor_ms,
+                                  bool from_anchor, union member *ret, struct error *err)
 {
+    const char *name = kind == MEMBER_EVERY ? "@every" : "@after";
     int64_t interval_ms;
     enum status s;
     if (size == 0)
-        return error_set(err, STATUS_INVALID, "@every: a duration is missing, as in \"@every 1h30m\"");
+        return error_set(err, STATUS_INVALID, "%s: a duration is missing, as in \"%s 1h30m\"", name, name);
     s = duration_parse(text, size, &interval_ms, err);
     if (s != STATUS_OK)
-        return error_wrap(err, "@every");
+        return error_wrap(err, "%s", name);
     if (interval_ms < SCHEDULE_EVERY_MS_MIN)
-        return error_set(err, STATUS_INVALID, "@every: the shortest interval is 1s");
+        return error_set(err, STATUS_INVALID, "%s: the shortest interval is 1s", name);
     if (interval_ms > (int64_t)SCHEDULE_EVERY_DAYS_MAX * 86400000)
-        return error_set(err, STATUS_INVALID, "@every: the longest interval is 10 years (%dd)",
+        return error_set(err, STATUS_INVALID, "%s: the longest interval is 10 years (%dd)", name,
                          SCHEDULE_EVERY_DAYS_MAX);
-    ret->every = (struct every){MEMBER_EVERY, interval_ms, from_anchor ? anchor_ms - interval_ms : anchor_ms};
+    ret->every = (struct every){(uint8_t)kind, interval_ms, from_anchor ? anchor_ms - interval_ms : anchor_ms};
     return STATUS_OK;
 }
 
@@ -111,7 +112,9 @@ static enum status parse_macro(const char *text, size_t size, int64_t anchor_ms,
     if (text_is(text, word, "@REBOOT") && !options.allows_reboot)
         return error_set(err, STATUS_INVALID, "@reboot needs a job on hosts with autonomous: true");
     if (text_is(text, word, "@EVERY"))
-        return parse_every(text + rest, size - rest, anchor_ms, options.from_anchor, ret, err);
+        return parse_interval(MEMBER_EVERY, text + rest, size - rest, anchor_ms, options.from_anchor, ret, err);
+    if (text_is(text, word, "@AFTER"))
+        return parse_interval(MEMBER_AFTER, text + rest, size - rest, anchor_ms, options.from_anchor, ret, err);
     if (text_is(text, word, "@AT"))
         return parse_at(text + rest, size - rest, ret, err);
     for (size_t i = 0; i < MACRO_COUNT; i++) {
@@ -185,6 +188,8 @@ enum status schedule_parse(const char *const *texts, size_t text_count, const st
     schedule->dst_overlap = (uint8_t)options.dst_overlap;
     for (size_t i = 0; i < text_count; i++) {
         enum status s = parse_member(texts[i], anchor_ms, options, &schedule->members[i], err);
+        if (s == STATUS_OK && text_count > 1 && schedule->members[i].kind == MEMBER_AFTER)
+            s = error_set(err, STATUS_INVALID, "@after must be the only schedule of a job");
         if (s != STATUS_OK) {
             schedule_free(schedule);
             return text_count > 1 ? error_wrap(err, "schedule %zu", i + 1) : s;

@@ -227,6 +227,8 @@ bool due_time_walk_on(struct due_time_walk *walk, uint32_t *budget)
             if (walk_refused(walk, due_time_ms, limit_ms))
                 continue;
             walk_missed(walk, due_time_ms);
+            if (walk->rules.ends_at_run && walk->kept_count > 0)
+                return true;
             if (walk->expired.count == GAP_COUNT_MAX && !walk->expired.at_least)
                 skip_expired(walk);
             if (walk->dropped.count == GAP_COUNT_MAX && walk->reach_ms == 0)
@@ -287,6 +289,8 @@ int64_t due_time_walk_end(struct due_time_walk *walk, uint32_t most, bool is_old
                           const struct due_time_sink *sink)
 {
     int64_t last_ms = walk->at_ms;
+    if (walk->rules.ends_at_run)
+        most = 1;
     const uint32_t caught = walk->kept_count < most ? walk->kept_count : most;
     const uint32_t on_time = caught == walk->kept_count ? count_on_time(walk, most - caught, &last_ms) : 0;
     if (!is_oldest_first)

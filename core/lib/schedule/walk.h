@@ -25,6 +25,7 @@ struct due_time_rules {
     void *arg;
     uint32_t parts;                          /* schedules and calendars; a due time of many costs more of the budget */
     uint32_t keep;                           /* missed due times that run */
+    bool ends_at_run;                        /* @after: the due times that follow a run depend on its end */
     int64_t misfire_threshold_ms, window_ms; /* window 0: unlimited */
     int64_t restored_ms;                     /* 0: no restore */
     uint64_t restored_count_max;

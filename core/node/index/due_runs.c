@@ -5,7 +5,8 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
-#include "lib/schedule/schedule.h"
+#include "lib/schedule/calendar.h"
+#include "state/jobs/selection.h"
 #include "state/tables.h"
 
 #define MINUTE_MS INT64_C(60000)
@@ -26,6 +27,7 @@ struct pattern {
 };
 
 struct counting {
+    struct state_view *view;
     const struct due_span *span;
     bool (*wants)(void *arg, uint64_t serial);
     void *arg;
@@ -101,7 +103,7 @@ static bool write_key(const struct job_spec *spec, struct buffer *out)
     buffer_clear(out);
     for (uint32_t i = 0; i < spec->schedule_count; i++) {
         const char *text = spec->schedules[i];
-        if (strncmp(text, "@every", 6) == 0 || text[0] == 'R' || has_own_values(text))
+        if (strncmp(text, "@every", 6) == 0 || spec_counts_from_end(spec) || text[0] == 'R' || has_own_values(text))
             return false;
         buffer_append(out, text, strlen(text) + 1);
     }
@@ -141,10 +143,14 @@ static enum status count_job(struct counting *c, const struct job_spec *spec)
         return STATUS_OK;
     if (write_key(spec, &c->key))
         return add_pattern(c, spec);
-    if (spec_compile(c->zones, spec, &schedule, &ignored) == STATUS_OK) {
-        count_due_times(c, schedule, spec->rules.start_ms, spec->rules.end_ms, 1);
-        schedule_free(schedule);
-    }
+    if (spec_compile(c->zones, spec, &schedule, &ignored) != STATUS_OK)
+        return STATUS_OK;
+    struct job_marks marks; /* the estimate for @after: as if runs took no time */
+    if (schedule_after_ms(schedule) > 0 && state_get_marks(c->view, spec->serial, &marks, &ignored) == STATUS_OK)
+        schedule_count_from(schedule, marks.mark_ms, spec->rules.start_ms,
+                            &(struct calendar_rules){.exclude_count = 0});
+    count_due_times(c, schedule, spec->rules.start_ms, spec->rules.end_ms, 1);
+    schedule_free(schedule);
     return STATUS_OK;
 }
 
@@ -165,7 +171,7 @@ enum status due_runs_count(struct state_view *view, struct zone_loader zones, co
                            bool (*wants)(void *arg, uint64_t serial), void *arg, struct minutes *minutes,
                            struct error *err)
 {
-    struct counting c = {.span = span, .wants = wants, .arg = arg, .minutes = minutes, .err = err};
+    struct counting c = {.view = view, .span = span, .wants = wants, .arg = arg, .minutes = minutes, .err = err};
     enum status status = zone_table_new(zones, &c.zones, err);
     if (status != STATUS_OK)
         return status;

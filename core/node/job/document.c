@@ -686,6 +686,9 @@ static void parse(struct parsing *p)
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->defaults->feature_level, p->job, &p->out);
     read_every_run_counts(p);
+    const bool counts_from_end = p->schedule != NULL && schedule_after_ms(p->schedule) > 0;
+    if (counts_from_end)
+        schedule_check_after(&p->fields, &p->job->spec);
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->defaults->feature_level, p->job, &p->out);
     expect_read(&p->fields, &p->job->spec, &p->out);
     json_object_end(&p->out);
@@ -696,8 +699,10 @@ static void parse(struct parsing *p)
         deadline_warn(&p->fields, p->defaults, p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
-        warn_of_spread(p);
-        warn_of_dropped_times(p);
+        if (!counts_from_end) { /* its runs never overlap */
+            warn_of_spread(p);
+            warn_of_dropped_times(p);
+        }
         references_warn_of_required(p->defaults, p->input, p->job);
         conditions_warn(p->defaults, p->input, p->job);
         config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);

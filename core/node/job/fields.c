@@ -43,7 +43,7 @@ const struct job_field job_fields[] = {
     {.name = "schedule", OWN("text or list of texts, required"),
      FLAG("schedule", "EXPR", "\"0 9 * * 1-5\", \"@every 5m\", \"@daily\", ...; repeatable"),
      .flag.is_repeatable = true,
-     .help = "When the job runs: a cron expression, `@daily`, `@every 5m`, `@at TIME`, `R/START/PERIOD` or "
+     .help = "When the job runs: a cron expression, `@daily`, `@every 5m`, `@after 5m`, `@at TIME`, `R/START/PERIOD` or "
              "`@manually`; for an autonomous job also `@reboot`. A list has at most 16. A job with `depends_on` or `ping.every` needs none."},
     {.name = "timezone", OWN("time zone"), .standard = "scheduler.timezone",
      FLAG("timezone", "ZONE", "such as Europe/Berlin (default: scheduler.timezone of the server)"),

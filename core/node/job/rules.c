@@ -246,13 +246,15 @@ const char *rules_refuse(const struct rules_calendars *calendars, const struct z
 }
 
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                           const struct schedule *schedule, const struct job_spec *spec)
+                           struct schedule *schedule, const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
     struct rules_calendars found;
     rules_find_calendars(defaults->scheduler, rules, &found);
     const struct calendar_rules calendars = calendar_rules_of(&found);
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;
+    if (schedule_after_ms(schedule) > 0)
+        schedule_count_from(schedule, defaults->now_ms, rules->start_ms, &calendars);
     bool is_bounded = rules->start_ms != 0 || rules->end_ms != 0;
     if ((!is_bounded && calendars.exclude_count + calendars.only_count == 0) || schedule_is_manual(schedule) ||
         is_unchanged(stored, document->object, spec->timezone))

@@ -10,9 +10,10 @@
  * that is replaced; NULL: a new job. Reports errors. */
 void rules_read(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                 struct job_document *job, struct json_writer *out);
-/* Refuses bounds and calendars that leave no due time of the schedule, unless they are as before. */
+/* Refuses bounds and calendars that leave no due time of the schedule, unless they are as before. @after then counts
+ * from now. */
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                           const struct schedule *schedule, const struct job_spec *spec);
+                           struct schedule *schedule, const struct job_spec *spec);
 
 /* The calendars of a job, as they are now. Borrowed from the scheduler and the rules. */
 struct rules_calendars {

@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "node/job/document.h"
+#include "state/level.h"
 
 enum { KEY_SIZE = 32, LINT_MAX = 16, SENTENCE_MAX = 4 * JOB_SCHEDULE_TEXT_MAX };
 
@@ -128,6 +129,8 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
             field_errors_add(fields->errors, pointer, "%s", err.message);
         if (member != NULL && defaults->feature_level < 2)
             check_level(fields, pointer, member);
+        if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_after_ms(member) > 0)
+            field_errors_add(fields->errors, pointer, "@after " JOB_NEEDS_LEVEL_4);
         if (from->count == 1)
             return member; /* the only member */
         complete = complete && member != NULL;
@@ -138,6 +141,23 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
     if (schedule_parse(from->texts, from->count, zone, options, anchor_ms, &schedule, &err) != STATUS_OK)
         field_refuse(fields, "schedule", "%s", err.message);
     return schedule;
+}
+
+void schedule_check_after(const struct fields *document, const struct job_spec *spec)
+{
+    if (spec->rules.cron_entry.size > 0)
+        field_refuse(document, "schedule", "an adopted job cannot have @after; use @every");
+    else if (spec->rules.is_autonomous)
+        field_refuse(
+            document, "schedule",
+            "@after needs the cluster, and an autonomous job runs without it; use @every, or remove autonomous");
+    else if (spec->rules.ping_grace_ms > 0)
+        field_refuse(
+            document, "schedule",
+            "@after cannot be combined with ping; use ping.every (--ping-every), which counts from the last ping");
+    else if (spec->missed_policy == MISSED_POLICY_EXECUTE_ALL)
+        field_refuse(document, "missed_run_policy",
+                     "@after has only one due time at once; use \"execute_one\" or \"ignore\"");
 }
 
 struct schedule *job_document_schedule(const cJSON *object, const struct job_defaults *defaults,

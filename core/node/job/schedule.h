@@ -31,4 +31,7 @@ void schedule_write_times(struct json_writer *w, const char *key, const struct s
 void schedule_write_next(struct json_writer *w, const char *key, const struct schedule *schedule, int64_t from_ms,
                          int64_t count);
 
+/* Refuses the fields that a job with @after cannot have. */
+void schedule_check_after(const struct fields *document, const struct job_spec *spec);
+
 #endif

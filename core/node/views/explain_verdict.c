@@ -486,6 +486,7 @@ static void say_schedule(struct verdict *verdict, const struct era *era, int64_t
 {
     static const char *const excluded[] = {
         [ABSENT_MANUAL] = "The job has no schedule (@manually).",
+        [ABSENT_AFTER] = "The job has no run or known due time then. It counts from the end of its last run (@after).",
         [ABSENT_INTERVAL] = "The interval of the schedule has no time then.",
         [ABSENT_MONTH] = "The schedule leaves out this month.",
         [ABSENT_DAY] = "The schedule leaves out this day.",

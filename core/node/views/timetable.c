@@ -103,6 +103,27 @@ static int64_t time_of(const cJSON *document, const char *key)
     return json_get_time(document, key, &ms) ? ms : 0;
 }
 
+static struct calendar_rules rules_of(const struct era_calendars *calendars)
+{
+    const struct calendar *const *all = (const struct calendar *const *)calendars->calendars;
+    return (struct calendar_rules){.exclude = all,
+                                   .only = all + calendars->rules.exclude_count,
+                                   .exclude_count = calendars->rules.exclude_count,
+                                   .only_count = calendars->rules.only_count};
+}
+
+static enum status count_from_mark(struct timetable *timetable, struct era *era, struct error *err)
+{
+    struct era_calendars calendars;
+    const enum status status = era_calendars_open(timetable, era, &calendars, err);
+    if (status != STATUS_OK)
+        return status;
+    const struct calendar_rules rules = rules_of(&calendars);
+    schedule_count_from(era->schedule, timetable->marks.mark_ms, era->start_ms, &rules);
+    era_calendars_close(&calendars);
+    return STATUS_OK;
+}
+
 enum status era_compile(struct timetable *timetable, struct era *era, struct error *err)
 {
     struct field_errors errors = {.count = 0};
@@ -120,10 +141,10 @@ enum status era_compile(struct timetable *timetable, struct era *era, struct err
     from.options.allows_reboot = true;
     from.options.from_anchor = era->start_ms > 0; /* as scheduler_compile */
     enum status status = zone_table_get(timetable->zones, from.timezone, &zone, err);
-    return status != STATUS_OK
-               ? status
-               : schedule_parse(from.texts, from.count, zone, from.options,
+    if (status == STATUS_OK)
+        status = schedule_parse(from.texts, from.count, zone, from.options,
                                 era->start_ms > 0 ? era->start_ms : timetable->spec.anchor_ms, &era->schedule, err);
+    return status != STATUS_OK || schedule_after_ms(era->schedule) == 0 ? status : count_from_mark(timetable, era, err);
 }
 
 bool era_next(const struct era *era, int64_t from_ms, int64_t *ret_ms)
@@ -157,7 +178,7 @@ bool timetable_before(struct timetable *timetable, int64_t at_ms, int64_t *ret_m
     for (uint32_t i = timetable->era_count; i-- > 0;) {
         struct era *era = &timetable->eras[i];
         int64_t found_ms, first_ms = era->from_ms;
-        if (at_ms <= era->from_ms || !has_due_times(timetable, era))
+        if (at_ms <= era->from_ms || !has_due_times(timetable, era) || schedule_after_ms(era->schedule) > 0)
             continue;
         int64_t before_ms = at_ms < era_end(era) ? at_ms : era_end(era);
         first_ms = era->start_ms > first_ms ? era->start_ms : first_ms;
@@ -169,6 +190,34 @@ bool timetable_before(struct timetable *timetable, int64_t at_ms, int64_t *ret_m
     return false;
 }
 
+/* The first dropped due time after from_ms, of a job whose dropped times are step_ms apart. */
+static bool next_dropped(struct timetable *timetable, int64_t step_ms, int64_t from_ms, int64_t *ret_ms)
+{
+    const uint64_t serial = timetable->job.serial;
+    struct dropped_range range;
+    struct error ignored; /* the list of missed times reports a damaged row */
+    struct rows rows =
+        rows_backward(timetable->view, KEY(&ranges_table, serial), KEY(&ranges_table, serial, from_ms), &ignored);
+    if (rows_first(&rows, &range) == STATUS_OK && range.last_ms > from_ms) {
+        const int64_t next_ms = from_ms + step_ms - (from_ms - range.first_ms) % step_ms;
+        *ret_ms = next_ms < range.last_ms ? next_ms : range.last_ms;
+        return true;
+    }
+    rows = rows_from(timetable->view, KEY(&ranges_table, serial), KEY(&ranges_table, serial, from_ms + 1), &ignored);
+    if (rows_first(&rows, &range) != STATUS_OK)
+        return false;
+    *ret_ms = range.first_ms;
+    return true;
+}
+
+/* Besides the times of its runs, @after has only those that were dropped, and the next one. */
+static bool next_known(struct timetable *timetable, const struct era *era, int64_t from_ms, int64_t *ret_ms)
+{
+    if (next_dropped(timetable, schedule_after_ms(era->schedule), from_ms, ret_ms))
+        return true;
+    return timetable->marks.active == 0 && era_next(era, timetable->marks.mark_ms, ret_ms) && *ret_ms > from_ms;
+}
+
 bool timetable_after(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms)
 {
     for (uint32_t i = 0; i < timetable->era_count; i++) {
@@ -176,7 +225,9 @@ bool timetable_after(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms
         int64_t found_ms, from_ms = at_ms > era->from_ms ? at_ms : era->from_ms;
         if (at_ms >= era->until_ms || !has_due_times(timetable, era))
             continue;
-        if (!era_next(era, from_ms, &found_ms) || found_ms >= era_end(era))
+        const bool is_found = schedule_after_ms(era->schedule) > 0 ? next_known(timetable, era, from_ms, &found_ms)
+                                                                   : era_next(era, from_ms, &found_ms);
+        if (!is_found || found_ms >= era_end(era))
             continue;
         *ret_ms = found_ms;
         return true;
@@ -253,11 +304,7 @@ void era_calendars_close(struct era_calendars *calendars)
 
 const char *era_calendars_refuse(const struct era_calendars *calendars, int64_t at_ms)
 {
-    const struct calendar *const *all = (const struct calendar *const *)calendars->calendars;
-    const struct calendar_rules rules = {.exclude = all,
-                                         .only = all + calendars->rules.exclude_count,
-                                         .exclude_count = calendars->rules.exclude_count,
-                                         .only_count = calendars->rules.only_count};
+    const struct calendar_rules rules = rules_of(calendars);
     int64_t ignored;
     int refused = calendar_rules_refuse(&rules, calendars->zone, at_ms, &ignored);
     return refused < 0 ? NULL : calendars->names[refused];

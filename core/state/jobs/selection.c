@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "state/rows/members.h"
 
@@ -172,4 +173,11 @@ struct bytes document_behind_name(struct bytes document)
 bool spec_has_schedule(const struct job_spec *spec)
 {
     return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
+}
+
+bool spec_counts_from_end(const struct job_spec *spec)
+{
+    static const char after[] = "@after";
+    const char *text = spec->schedule_count == 1 ? spec->schedules[0] : "";
+    return strncasecmp(text + strspn(text, " \t"), after, sizeof after - 1) == 0;
 }

@@ -14,7 +14,8 @@ cJSON *document_member_parse(struct bytes document, const char *key);
 struct bytes document_member_text(struct bytes document, const char *key);
 /* A stored job without its name, with which it begins. */
 struct bytes document_behind_name(struct bytes document);
-bool spec_has_schedule(const struct job_spec *spec); /* other than @manually */
+bool spec_has_schedule(const struct job_spec *spec);    /* other than @manually */
+bool spec_counts_from_end(const struct job_spec *spec); /* its schedule is @after */
 
 struct job_label {
     char name[JOB_NAME_TEXT_SIZE]; /* "": there is no such job */

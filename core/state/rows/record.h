@@ -251,7 +251,8 @@ enum {
     MARKS_HAS_COPIES = 256,        /* level 3: it is autonomous, or agents may have decided times after its mark */
     MARKS_AWAITS_HANDOVER = 512,   /* level 3: no due time is decided until old copies are dropped */
     MARKS_HAS_USUAL = 1024,        /* level 3: it has rows of state/unusual/ */
-    MARKS_FLAGS_ALL = 2047
+    MARKS_COUNTS_FROM_END = 2048,  /* level 4, @after: the end of a run moves the mark; none is due while one is open */
+    MARKS_FLAGS_ALL = 4095
 };
 #define METRICS_TAG "metrics=true" /* the metrics of these jobs come before those of others */
 enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_TAGGED = 80, JOB_MARKS_SIZE_MAX = 82 };

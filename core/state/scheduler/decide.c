@@ -82,6 +82,7 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
         .parts = parts_of(job),
         .keep =
             is_autonomous(job) ? awaited_times(s, job) : missed_policy_keeps(job->missed_policy, job->catchup_limit),
+        .ends_at_run = job_counts_from_end(job),
         .misfire_threshold_ms = s->config.misfire_threshold_ms,
         .window_ms = is_autonomous(job) ? 0 : job->catchup_window_ms,
         .restored_ms = restore_holds_due_times(s, job, now_ms) ? now_ms : s->restored_ms, /* an edit cannot wait */

@@ -187,6 +187,20 @@ bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
            calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
 }
 
+void job_aim(struct scheduler *s, struct job *job)
+{
+    static const struct calendar_rules none = {.exclude_count = 0};
+    struct rules *rules = job->rules;
+    if (job_counts_from_end(job)) {
+        schedule_count_from(job->schedule, job->mark_ms, rules != NULL ? rules->given.start_ms : 0,
+                            rules != NULL ? calendars_of(s, rules) : &none);
+        if (rules != NULL)
+            rules->searched = (struct long_search){.from_ms = INT64_MAX};
+    }
+    if (job->schedule == NULL || !job_next_due_time(job, job->mark_ms, &job->next_ms))
+        job->next_ms = INT64_MAX;
+}
+
 static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *due_time_ms)
 {
     const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
@@ -254,6 +268,19 @@ static void remove_resource(struct scheduler *s, enum resource_kind kind, const 
         lock->capacity = 1;
 }
 
+/* The due time of @after waits for the calendars. */
+static void follow_calendar(struct scheduler *s, const char *name)
+{
+    struct job *job;
+    for (uint32_t cursor = 0; (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
+        if (job->rules == NULL || !job_counts_from_end(job) ||
+            (!texts_have(job->rules->given.exclude, name) && !texts_have(job->rules->given.only, name)))
+            continue;
+        job_aim(s, job);
+        scheduler_queue_job(s, job);
+    }
+}
+
 enum status resource_changed(struct scheduler *s, struct bytes change)
 {
     struct reader r = reader_of(change.data, change.size);
@@ -273,6 +300,8 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
         remove_resource(s, kind, name);
     else if ((status = row_decode(&resources_table, row, &resource, &err)) == STATUS_OK)
         status = put_resource(s, kind, name, &resource);
+    if (kind == RESOURCE_CALENDAR)
+        follow_calendar(s, name);
     s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
     s->walk.job = NULL;                      /* it has judged due times by what stood before */
     return status;

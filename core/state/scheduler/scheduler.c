@@ -41,8 +41,8 @@ void scheduler_dequeue_job(struct scheduler *s, struct job *job)
 
 void scheduler_queue_job(struct scheduler *s, struct job *job)
 {
-    bool may_decide =
-        job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight && !job->awaits_handover;
+    bool may_decide = job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight &&
+                      !job->awaits_handover && !job_awaits_end(job);
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
     if (due_ms != job->due.key)
         leave_due_time(s, job);
@@ -162,10 +162,10 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     job->asks = marks->asking > 0;
     job->active = marks->active - marks->asking;
     job->waiting = (uint16_t)(marks->waiting - marks->asking); /* 16 bits, as in the row */
-    if (moved)
+    if (moved || job_awaits_end(job))
         stop_walk(s, job);
-    if ((moved || job->next_ms == 0) && (job->schedule == NULL || !job_next_due_time(job, job->mark_ms, &job->next_ms)))
-        job->next_ms = INT64_MAX;
+    if (moved || job->next_ms == 0)
+        job_aim(s, job);
     scheduler_queue_job(s, job);
     scheduler_attend(s, job);
     calls_follow_job(s, job->serial);
@@ -810,7 +810,7 @@ enum status scheduler_due(struct scheduler *s, uint64_t serial, int64_t now_ms, 
     if (job->in_flight || s->walk.job == job)
         return STATUS_BUSY;
     *ret = false;
-    if (!job->enabled || job->schedule == NULL || job->awaits_handover || job->next_ms > now_ms)
+    if (!job->enabled || job->schedule == NULL || job->awaits_handover || job_awaits_end(job) || job->next_ms > now_ms)
         return STATUS_OK;
     return due_times_due_now(s, job, now_ms, ret_decision, ret);
 }
@@ -823,7 +823,7 @@ struct id scheduler_new_id(struct scheduler *s, int64_t now_ms)
 bool scheduler_job_next(struct scheduler *s, uint64_t serial, int64_t *ret_ms)
 {
     struct job *job = scheduler_job(s, serial);
-    if (job == NULL || !job->enabled || job->schedule == NULL || job->next_ms == INT64_MAX)
+    if (job == NULL || !job->enabled || job->schedule == NULL || job->next_ms == INT64_MAX || job_awaits_end(job))
         return false;
     *ret_ms = job->next_ms;
     return !job_is_filtered(s, job) || job_next_running(s, job, job->next_ms, ret_ms);

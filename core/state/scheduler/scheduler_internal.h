@@ -443,6 +443,15 @@ static inline bool job_next_due_time(const struct job *job, int64_t from_ms, int
     return job->rules == NULL ? schedule_next(job->schedule, from_ms, ret_ms)
                               : rules_next_due_time(job, from_ms, ret_ms);
 }
+static inline bool job_counts_from_end(const struct job *job)
+{
+    return job->schedule != NULL && schedule_after_ms(job->schedule) > 0;
+}
+/* It has no due time until its open runs have ended. */
+static inline bool job_awaits_end(const struct job *job)
+{
+    return (job->active > 0 || job->asks) && job_counts_from_end(job);
+}
 bool job_has_end(const struct job *job); /* a due time can be the last one */
 /* All due times are over, but the job is still enabled: an edit took the last one. */
 bool job_has_ended(const struct job *job);
@@ -477,6 +486,7 @@ must_use enum status paused_name_changed(struct scheduler *s, struct bytes chang
 struct pause_sweep;
 /* As pause_sweep_begin, for times from `from_ms` on. */
 void job_sweep_begin(struct scheduler *s, uint64_t serial, int64_t from_ms, struct pause_sweep *ret);
+void job_aim(struct scheduler *s, struct job *job); /* sets `next_ms` from the mark, from which @after counts */
 /* The first due time from due_time_ms on that is neither refused nor paused. */
 bool job_next_running(struct scheduler *s, struct job *job, int64_t due_time_ms, int64_t *ret_ms);
 struct lock *lock_find(struct scheduler *s, const char *name); /* NULL: no memory */

@@ -20,8 +20,7 @@ static void zone_changed(void *arg, const struct zone *before, const struct zone
         schedule_set_zone(job->schedule, after);
         if (s->walk.job == job)
             s->walk.job = NULL;
-        if (!job_next_due_time(job, job->mark_ms, &job->next_ms))
-            job->next_ms = INT64_MAX;
+        job_aim(s, job);
         scheduler_queue_job(s, job);
     }
     resources_rezone(s, before, after);

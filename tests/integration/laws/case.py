@@ -10,6 +10,7 @@
 
 Add a field in laws/features.py, an operation in laws/operations.py. laws/search.py lists the laws.
 Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
+From 100 on, seeds 101, 105, 107, 111 and so on have a job with `@after`.
 Seeds 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """
 import json
@@ -26,6 +27,7 @@ def setting(name, default):
 class Laws:
     """For a TestCase that sets new_world and seeds."""
     laws = set(search.LAWS)
+    more_seeds = ()
     kept_steps = ()  # files in this folder; each has failed once. A seed gives other steps with each new operation
 
     def play(self, steps, origin):
@@ -38,7 +40,7 @@ class Laws:
         if path := setting("LAWS_STEPS", None):
             return self.play(json.loads(Path(path).read_text()), path)
         first = int(setting("TEST_SEED", 1))
-        seeds = [*range(first, first + int(setting("TEST_SEEDS", self.seeds)))]
+        seeds = [*range(first, first + int(setting("TEST_SEEDS", self.seeds))), *(() if setting("TEST_SEED", None) else self.more_seeds)]
         for name in () if setting("TEST_SEED", None) else self.kept_steps:
             self.play(json.loads(Path(__file__).with_name(name).read_text()), name)
         for seed in seeds:

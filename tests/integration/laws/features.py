@@ -12,7 +12,7 @@ from laws.clock import HOUR_S, MONDAY
 from laws.commands import HOSTS
 from laws.hosts import LABELS, hosts_with, takers
 from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
-from laws.world import ONCE, SCHEDULES
+from laws.world import AFTER, AFTER_S, ONCE, SCHEDULES
 
 REST_S = 2
 AUTOMATIC = ("schedule", "catchup", "dependency")
@@ -61,6 +61,7 @@ def draw_on_all_hosts(random):
 def check_fields(world):
     for job in world.jobs.values():
         yield from check_tagged(job)
+        yield from check_chain(world, job) if job.fields.get("schedule") == AFTER else ()
     for job in world.unedited():
         for name, value in job.fields.items():
             if name not in job.warnings:
@@ -131,13 +132,27 @@ def commands_get_the_parameter(world, job, params):
 @feature("missed_run_policy", 0.15, "ignore", "execute_all")
 @feature("catchup_window", 0.2, "1m")
 def each_due_time_has_a_run(world, job, _):
-    for tick in (tick for tick in world.ticks if tick.step == world.step):
+    """check_chain judges `@after`."""
+    for tick in (tick for tick in world.ticks if tick.step == world.step and job.fields.get("schedule") != AFTER):
         then = tick.jobs[job.key]
         is_dropped = tick.was_outage and (job.fields.get("missed_run_policy") == "ignore" or "catchup_window" in job.fields)
         is_due = then.is_active and then.is_scheduled_at(tick.time) and not then.left_out_by(tick.time) and not is_dropped
         has_run = any(run["key"] == job.key and run["time"] == tick.time and run["trigger"] in ("schedule", "catchup") for run in world.runs.values())
         if is_due != has_run:
             yield f"it has {'a' if has_run else 'no'} run for {rfc3339(tick.time)}"
+
+
+def check_chain(world, job):
+    """With `@after`, a job has an open run or a next run, and is never due sooner after the end of a run."""
+    runs = [run for run in world.runs.values() if run["key"] == job.key]
+    is_open, next_run = len(runs) > len(world.history(job.key)), job.shown["next_run"]
+    is_free = job.is_active and not job.fields.keys() & {"exclude", "only", "start_at", "end_at"}
+    if next_run if is_open else is_free and not (next_run and instant(next_run) <= world.clock.now() + AFTER_S + 1):
+        yield f"{job.name} has {'an' if is_open else 'no'} open run, and the next run {next_run}"
+    for due, other in itertools.product(runs, world.history(job.key)):
+        is_own = due["step"] == world.step > job.changed_step and due["trigger"] in ("schedule", "catchup") and "start_at" not in job.fields
+        if is_own and has_attempts(other) and other["time"] != due["time"] and 0 < due["time"] - instant(other["completed_at"]) < AFTER_S - 1:
+            yield f"{due['id']} was due too soon after the end of {other['id']}"
 
 
 @feature("placement", 0.35, *["all"] * 4, *ALL_MATCHING_HOSTS, {"hosts": ["host-*"]}, {"hosts": ["host-*"], **LABELS}, {"hosts": [HOSTS[0]]})

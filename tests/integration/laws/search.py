@@ -22,13 +22,14 @@ from laws.pictures import check_rename
 from laws.pipeline_operations import draw_pipeline, region
 from laws.pipelines import check_pipeline
 from laws.records import check_records
-from laws.world import Violation
+from laws.world import AFTER, Violation
 
 # In the order of checking: the last two send changes.
 LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts,
         11: check_records, 7: check_export, 6: check_apply}
 EVENTUAL = {1, 2, 10, 11}  # metrics, messages and the output of hosts follow a moment after the runs, and a node needs time to attach
 STEPS = 24
+AFTER_FROM_SEED = 100
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
 performed = collections.Counter()
@@ -59,6 +60,8 @@ def draw_sequence(seed):
         jobs[favourite]["fields"] |= draw_on_all_hosts(numbers)
     if seed % 6 == 2:
         jobs[favourite]["fields"] = make_autonomous(numbers, jobs[favourite]["fields"])
+    if seed >= AFTER_FROM_SEED and seed % 6 in (3, 5):
+        jobs[favourite]["fields"]["schedule"] = AFTER
     for key in keys[seed % 2::2]:
         jobs[key]["fields"] |= {} if "ping" in jobs[key]["fields"] else {"params": region(key, is_distinct=key != favourite)}
     steps += [{"do": "create", **job} for job in jobs.values()]

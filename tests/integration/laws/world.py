@@ -16,6 +16,8 @@ from laws.stage import MARKERS, Stage, await_feature_level
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
 SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
 ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
+AFTER_S = 9 * MINUTE_S  # so a job with this schedule catches up at each of these minutes
+AFTER = f"@after {AFTER_S}s"
 CALENDARS = {"always": range(60), "of-ops": range(60), "half-past": range(30, 35)}  # minutes of each hour
 PING_REPETITION_S = 10
 REBOOT_AFTER_S = 3  # time for a rollout to go on by mistake

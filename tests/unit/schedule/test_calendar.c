@@ -192,6 +192,41 @@ static void test_search_finds_what_a_walk_finds(void **state)
     }
 }
 
+static void test_after_is_due_at_the_first_allowed_instant(void **state)
+{
+    enum { MINUTE_MS = 60000 }; /* random calendars change at full minutes */
+    static const char *const macros[] = {"@after ", " @AFTER\t", "@After  "};
+    struct random random;
+    (void)state;
+    random_seed(&random, 3);
+    for (int round = 0; round < 90; round++) {
+        struct calendar *calendars[2] = {random_calendar(&random), random_calendar(&random)};
+        const struct calendar *const *all = (const struct calendar *const *)calendars;
+        const struct calendar_rules rules = {
+            .exclude = all, .exclude_count = round % 2, .only = all + 1, .only_count = round % 5 == 0};
+        const int minutes = 1 + (int)random_below(&random, 3000);
+        const int64_t end = instant_of("2027-03-20T00:00:00Z") + (int64_t)random_below(&random, 20000) * MINUTE_MS;
+        const int64_t start = round % 4 == 0 ? end + ((int64_t)random_below(&random, 100) - 50) * MINUTE_MS : 0;
+        int64_t expected = start > end ? start : end + minutes * MINUTE_MS, found, ignored;
+        char text[32];
+        (void)snprintf(text, sizeof text, "%s%dm", macros[round % 3], minutes);
+        struct schedule *schedule = schedule_of(text, "Europe/Berlin", defaults);
+        assert_int_equal(schedule_after_ms(schedule), minutes * MINUTE_MS);
+        schedule_count_from(schedule, end, start, &rules);
+        assert_true(schedule_next(schedule, 0, &found) && found >= expected);
+        for (int i = 0; i < 5000 && expected < found; i++, expected += MINUTE_MS)
+            assert_true(calendar_rules_refuse(&rules, schedule_zone(schedule), expected, &ignored) >= 0);
+        if (rules.only_count == 0) /* `only` may hold none */
+            assert_true(calendar_rules_refuse(&rules, schedule_zone(schedule), found, &ignored) < 0);
+        assert_true(schedule_next(schedule, found, &expected) && expected == found + minutes * MINUTE_MS);
+        schedule_count_from(schedule, INT64_MAX, start, &rules);
+        assert_false(schedule_next(schedule, 0, &found));
+        schedule_free(schedule);
+        calendar_free(calendars[0]);
+        calendar_free(calendars[1]);
+    }
+}
+
 static void test_a_search_ends(void **state)
 {
     struct calendar *every_day = calendar_of("{\"weekly\": [{\"from\": \"00:00\", \"to\": \"24:00\"}]}", NULL);
@@ -255,6 +290,7 @@ int main(void)
         cmocka_unit_test(test_refusals_name_the_member),
         cmocka_unit_test(test_answers_hold_until_they_say),
         cmocka_unit_test(test_search_finds_what_a_walk_finds),
+        cmocka_unit_test(test_after_is_due_at_the_first_allowed_instant),
         cmocka_unit_test(test_a_search_ends),
         cmocka_unit_test(test_a_search_has_a_budget),
         cmocka_unit_test(test_a_cursor_finds_the_same_times_with_fewer_steps),

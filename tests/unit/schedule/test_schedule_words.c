@@ -60,6 +60,7 @@ static void test_times(void **state)
         {"0 9,17 * * *", "at 09:00 and 17:00 every day"},
         {"15 30 2 * * *", "at 02:30:15 every day"},
         {"@every 1h30m", "every 1h30m"},
+        {"@after 90m", "1h30m after the end of the last run"},
         {"@at 2027-01-01T00:00:00+01:00", "once at 2026-12-31T23:00:00.000Z"},
         {"@manually", "only when triggered"},
         {"@hourly", "every hour"},

@@ -4,7 +4,7 @@ import itertools
 
 from harness import instant, rfc3339
 
-from work_law import calls, moves
+from work_law import after, calls, moves
 from work_law.journal import Span
 from work_law.law import ABOUT_WORK, MOMENT_S, is_about, shows
 from work_law.ledger import MAYBE, NO, YES, Work
@@ -279,6 +279,8 @@ def perform(story, function, *arguments):
         return False
     story.note(f"{function.__name__} {text}")
     performed[function.__name__] += 1
+    if after.applies(story):
+        after.follow(story)
     story.wait(1)
     return True
 

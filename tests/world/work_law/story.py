@@ -8,7 +8,7 @@ from world import START, Agent, Node, listens
 from agents import token
 from harness import instant, rfc3339, wait_for
 from laws.inbox import Inbox
-from work_law import calls, law
+from work_law import after, calls, law
 from work_law.journal import Journal, Span
 from work_law.ledger import Job, Ledger, Work
 
@@ -77,6 +77,8 @@ class Story(contextlib.ExitStack):
         self.jobs.update({job.key: job for job in calls.draw_step(self.call_numbers, self.first)} if self.kind == "a call" else {})
         if seed >= SETS_FROM_SEED and seed // len(KINDS) % 2 == 0 and "autonomous" not in self.first.fields:
             add_sets(self.numbers, self.first)
+        after.draw(self)
+        self.announced = None  # the next run of `@after`
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
@@ -152,6 +154,8 @@ class Story(contextlib.ExitStack):
         known = len(self.journal.attempts)
         self.journal.read(self.now)
         calls.follow_rounds(self, self.journal.attempts[known:])
+        if after.applies(self):
+            return after.follow(self)
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:
             for region in self.regions({}):
                 self.ask(self.first, "schedule", time, region)

@@ -45,6 +45,16 @@ static void append_excluded(struct invocation *invocation, const cJSON *answer)
     }
 }
 
+static void append_after_run(struct invocation *invocation, const cJSON *answer)
+{
+    const char *duration = json_get_string(answer, "after_run");
+    if (duration == NULL)
+        return;
+    buffer_append_string(&invocation->out, "  ");
+    text_append_safe(&invocation->out, duration, strlen(duration), TEXT_ONE_LINE);
+    buffer_append_string(&invocation->out, " after the end of each run\n");
+}
+
 int append_upcoming(struct invocation *invocation, const char *reference)
 {
     cJSON *answer;
@@ -52,8 +62,10 @@ int append_upcoming(struct invocation *invocation, const char *reference)
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *instants = json_get(answer, "upcoming");
-    buffer_append_string(&invocation->out, cJSON_GetArraySize(instants) > 0 ? "upcoming:\n" : "upcoming:          -\n");
+    const bool has_lines = cJSON_GetArraySize(instants) > 0 || json_get(answer, "after_run") != NULL;
+    buffer_append_string(&invocation->out, has_lines ? "upcoming:\n" : "upcoming:          -\n");
     append_instants(invocation, answer, "upcoming");
+    append_after_run(invocation, answer);
     append_excluded(invocation, answer);
     cJSON_Delete(answer);
     return EXIT_CODE_OK;
@@ -74,11 +86,13 @@ static int run_job_upcoming(struct invocation *invocation)
     } else {
         if (cJSON_IsFalse(json_get(answer, "enabled")))
             complain(NULL, "the job is disabled: this is when it would run");
-        if (cJSON_GetArraySize(instants) == 0 && json_get(answer, "excluded") == NULL)
+        if (cJSON_GetArraySize(instants) == 0 && json_get(answer, "excluded") == NULL &&
+            json_get(answer, "after_run") == NULL)
             complain(NULL, json_has_true(answer, "at_boot")
                                ? "the job runs at each boot of its hosts, and when it is triggered"
                                : "the job has no further due times; it runs only when it is triggered");
         append_instants(invocation, answer, "upcoming");
+        append_after_run(invocation, answer);
         append_excluded(invocation, answer);
     }
     cJSON_Delete(answer);

@@ -498,6 +498,9 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
         status = error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
     if (status == STATUS_OK)
         status = era_compile(&timetable, newest, err);
+    if (status == STATUS_OK && schedule_after_ms(newest->schedule) > 0)
+        status = error_set(err, STATUS_CONFLICT,
+                           "the schedule @after has no fixed times to fill; trigger the job, or replay a run");
     if (status == STATUS_OK)
         status = era_calendars_open(&timetable, newest, &calendars, err);
     if (status == STATUS_OK)

@@ -13,7 +13,7 @@
 
 enum { VALIDATE_MAX = 256 * 1024, NEXT_DEFAULT = 5 };
 
-static void write_answer(struct buffer *out, const struct schedule *schedule, int64_t from_ms, int64_t count)
+static void write_answer(struct buffer *out, struct schedule *schedule, int64_t from_ms, int64_t count)
 {
     struct json_writer writer = json_writer_on(out), *w = &writer;
     struct buffer words;
@@ -24,6 +24,10 @@ static void write_answer(struct buffer *out, const struct schedule *schedule, in
     json_key(w, "description");
     json_string_bytes(w, words.data, words.size);
     json_member_string(w, "timezone", zone_name(schedule_zone(schedule)));
+    if (schedule_after_ms(schedule) > 0 && count > 0) { /* later times depend on the runs */
+        schedule_count_from(schedule, from_ms, 0, &(struct calendar_rules){.exclude_count = 0});
+        count = 1;
+    }
     schedule_write_next(w, "next", schedule, from_ms, count);
     json_object_end(w);
     buffer_deinit(&words);

@@ -85,6 +85,13 @@ static bool find_due_times(struct upcoming *u)
     return !has_more;
 }
 
+/* Of @after only one time is known, and none while a run is open. */
+static bool find_next(struct upcoming *u)
+{
+    u->count = scheduler_job_next(u->scheduler, u->spec->serial, &u->due_times[0]) && u->due_times[0] > u->from_ms;
+    return true;
+}
+
 static void write_upcoming(struct json_writer *w, const struct upcoming *u)
 {
     char text[ID_TEXT_SIZE];
@@ -97,6 +104,8 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
     schedule_write_times(w, "upcoming", u->schedule, u->due_times, u->count);
     if (schedule_has_reboot(u->schedule))
         json_member_bool(w, "at_boot", true);
+    if (schedule_after_ms(u->schedule) > 0)
+        json_member_duration(w, "after_run", schedule_after_ms(u->schedule));
     if (u->excluded_count > 0) { /* clients of version 0.1 do not know it */
         json_key(w, "excluded");
         json_array_begin(w);
@@ -135,7 +144,7 @@ static enum status search(struct api *api, struct state_view *view, struct upcom
     u->spec = &spec;
     u->schedule = schedule;
     rules_find_calendars(u->scheduler, &spec.rules, &u->calendars);
-    if (find_due_times(u))
+    if (schedule_after_ms(schedule) > 0 ? find_next(u) : find_due_times(u))
         write_upcoming(&w, u);
     u->spec = NULL;
     schedule_free(schedule);

@@ -1341,6 +1341,7 @@ types:
     upcoming: list of time
     upcoming_local: list of time
     at_boot?: boolean - the schedule has @reboot
+    after_run?: duration - of the schedule @after; `upcoming` has at most one time, and none while the job is disabled or has an open run
     excluded?: list of Excluded - the first `count` times that a calendar or a pause excludes; of an endless range, the first time
   Excluded:
     time: time

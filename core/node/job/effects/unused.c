@@ -7,6 +7,7 @@
 #include "lib/base/json_get.h"
 #include "node/runner/job_cache.h"
 #include "state/hosts/match.h"
+#include "state/jobs/selection.h"
 #include "state/rows/members.h"
 
 /* A stored job has a value for each field with a default, so only another value counts as set. */
@@ -114,6 +115,9 @@ void unused_warn_of_calls(const struct config *config, const struct job_spec *sp
                      {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0},
                      {"/every_run_counts", rules->every_run_counts != 0}, {"/each", rules->set_count > 0}),
             "does not apply to calls", warnings);
+    if (spec_counts_from_end(spec))
+        job_warnings_add(warnings, "/schedule",
+                         "@after also counts from the end of a call, so calls delay the schedule");
     if (uses_outputs(rules))
         job_warnings_add(warnings, "/config", "uses outputs of other jobs, and a call has none, so it will fail");
 }

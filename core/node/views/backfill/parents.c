@@ -37,7 +37,7 @@ static enum status take_if_slower(struct past_parent *parent, struct state_view 
     struct era *era = &timetable.eras[timetable.era_count - 1];
     status = era_compile(&timetable, era, err);
     const int64_t period_ms = status ? 0 : period_of(era, plan->from_ms - 1);
-    if (status || (parent->era != NULL && period_ms <= parent->period_ms)) {
+    if (status || schedule_after_ms(era->schedule) > 0 || (parent->era != NULL && period_ms <= parent->period_ms)) {
         timetable_close(&timetable);
         return status;
     }

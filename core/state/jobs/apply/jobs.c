@@ -5,6 +5,7 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/copies/apply/copies.h"
+#include "state/jobs/selection.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
@@ -240,6 +241,12 @@ static void follow_tags(const struct apply *a, const struct job_put *put, struct
     marks->flags = (uint16_t)((marks->flags & ~MARKS_IS_MEASURED) | (is_measured ? MARKS_IS_MEASURED : 0));
 }
 
+static void follow_schedule(const struct apply *a, const struct job_spec *spec, struct job_marks *marks)
+{
+    const bool counts_from_end = has_rule(a, RULE_AFTER) && spec_counts_from_end(spec);
+    marks->flags = (uint16_t)((marks->flags & ~MARKS_COUNTS_FROM_END) | (counts_from_end ? MARKS_COUNTS_FROM_END : 0));
+}
+
 /* --- JOB_PUT --- */
 
 static enum status put_new_job(struct apply *a, struct job_put *put)
@@ -259,6 +266,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     a->result->version = row.version;
     sign_row(a, &row);
     follow_tags(a, put, &marks);
+    follow_schedule(a, &put->spec, &marks);
     enum status status = settle_edit(a, NULL, &put->spec, &marks);
     if (!status)
         status = copies_follow_edit(a, NULL, &put->spec, &marks, false);
@@ -396,6 +404,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     sign_row(a, &row);
     keep_disabled(a, &job->row, &row);
     follow_tags(a, put, &job->marks);
+    follow_schedule(a, &put->spec, &job->marks);
     status = settle_strikes(a, job, &put->spec);
     if (!status)
         status = settle_new_version(a, job, &put->spec);

@@ -19,6 +19,8 @@
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
+    if ((marks->flags & MARKS_COUNTS_FROM_END) != 0 && marks->active > 0)
+        return false; /* another run has begun since the leader decided */
     return decision->serial == spec->serial && decision->job_version == spec->version && spec->enabled &&
            (marks->flags & MARKS_AWAITS_HANDOVER) == 0 && decision->from_mark_ms == marks->mark_ms &&
            decision->to_mark_ms >= decision->from_mark_ms;

@@ -78,6 +78,8 @@ static enum status leave_open(struct apply *a, const struct open_run *run, struc
     }
     marks->active--;
     marks->waiting -= waited;
+    if ((marks->flags & MARKS_COUNTS_FROM_END) != 0) /* by the leader's clock: that of a node or host may be wrong */
+        marks->mark_ms = later(marks->mark_ms, a->wall_ms);
     if (id_compare(&marks->waiting_run, &run->execution) == 0)
         marks->waiting_run = (struct id){{0}};
     enum status status = asked ? approval_end_wait(a, run, marks) : STATUS_OK;

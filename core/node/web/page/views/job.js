@@ -298,6 +298,12 @@ function Upcoming({job, now}) {
   const {data} = useApi(`jobs/${job.name}/upcoming?count=5`, {topics: ["job", "cluster", "run"]});
   const schedule = [].concat(job.schedule || []).join(", ");
   if (!hasSchedule(job)) return h("section", null, h("h2", null, "Next run"), h("p", {className: "quiet"}, `${capital(after(job) || "only when triggered")}.`));
+  if (data?.after_run)
+    return h("section", null,
+      h("h2", null, "Next run"),
+      h(NextTimes, {times: data.upcoming, timezone: job.timezone, now}),
+      h("p", {className: "quiet"}, `The job is due ${data.after_run} after the end of each run.`),
+    );
   return h("section", null,
     h("h2", null, job.enabled ? "Next five times" : "Next times, once it is enabled"),
     data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : data.at_boot ? "At each boot of a host." : "No run is scheduled."),

@@ -48,6 +48,7 @@ function nextRun(job, now) {
   const next = job.next_run && Date.parse(job.next_run);
   if (next) return h(Fragment, null, when(next, now), " ", h(Below, null, coming(next, now)));
   if (job.health.state === "paused") return "after the pause";
+  if (/^\s*@after/i.test(job.schedule)) return "counts from the end of this run";
   return hasSchedule(job) ? "no further time" : "";
 }
 
