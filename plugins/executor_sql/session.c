@@ -1,41 +1,17 @@
-#include "sql_job.h"
+#include "session.h"
 
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <libpq-fe.h>
-
 #include "../run_params.h"
 #include "authorities.h"
-#include "columns.h"
 #include "hosts.h"
-#include "rows.h"
 
 enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024 };
 
-struct session {
-    const struct sql_job *job;
-    struct run_thread *thread;
-    struct run_end *end;
-    PGconn *connection;
-    struct text text;         /* rows that are not passed on yet */
-    bool is_sent;             /* the server may have the statement */
-    bool has_asked;           /* the server was asked to cancel it */
-    bool has_refused_copy;    /* see ended_early */
-    bool is_pooled;           /* a pool may give each transaction another session of the server */
-    bool skips_commit;        /* the next result is that of a COMMIT that the job has not written */
-    bool is_first_try;        /* the statement follows our COMMIT or BEGIN, and has had no result yet */
-    bool must_run_alone;      /* see refuses_transaction */
-    bool has_names;           /* those of the current result are written */
-    bool is_held;             /* the statement runs in the transaction of run_held */
-    bool has_own_transaction; /* the job's text has begun or committed one */
-    struct columns columns;
-};
-
-/* The first line; the whole text is in the output. */
-static bool finish(struct session *s, int32_t outcome, const char *why)
+bool session_end(struct session *s, int32_t outcome, const char *why)
 {
     return run_ends(s->end, outcome, "%.*s", (int)strcspn(why, "\n"), why);
 }
@@ -51,7 +27,7 @@ static bool has_state(const PGresult *result, const char *wanted)
 
 static const char active_transaction[] = "25001", invalid_termination[] = "2D000";
 
-/* Hides the warning that the job's BEGIN gets after that of run_held. */
+/* Hides the warning that the job's BEGIN gets after ours. */
 static void on_notice(void *arg, const PGresult *notice)
 {
     struct session *s = arg;
@@ -90,14 +66,14 @@ static bool wait_for(struct session *s, short events, int64_t until_ns)
     enum run_wish wish = run_wish(s->thread);
 
     if (wish != RUN_GO_ON && !s->is_sent) {
-        return finish(s, CHRONOS_OUTCOME_CANCELLED, "cancelled before the statement was sent");
+        return session_end(s, CHRONOS_OUTCOME_CANCELLED, "cancelled before the statement was sent");
     }
     if (wish != RUN_GO_ON &&
         !s->has_asked) { /* also if the grace period is 0: without it the statement keeps running */
         ask_server(s);
     }
     if (wish == RUN_FORCE) {
-        return finish(s, CHRONOS_OUTCOME_CANCELLED, "cancelled; the server did not confirm it in time");
+        return session_end(s, CHRONOS_OUTCOME_CANCELLED, "cancelled; the server did not confirm it in time");
     }
     run_wait(s->thread, PQsocket(s->connection), events, until_ns);
     return true;
@@ -162,7 +138,7 @@ static bool skip_silent(struct session *s, const char *name)
 
     (void)snprintf(line, sizeof(line), "the server at %s did not answer within connect_timeout\n", name);
     if (next == NULL) {
-        return finish(s, CHRONOS_OUTCOME_TIMEOUT, line);
+        return session_end(s, CHRONOS_OUTCOME_TIMEOUT, line);
     }
     run_say(s->thread, line);
     PQfinish(s->connection);
@@ -217,37 +193,40 @@ static bool is_connected(struct session *s)
         return run_ends(s->end, CHRONOS_OUTCOME_FAILED,
                         "%.*s; sslrootcert in url names the certificate of a private CA", (int)strcspn(why, "\n"), why);
     }
-    return finish(s, CHRONOS_OUTCOME_FAILED, why);
+    return session_end(s, CHRONOS_OUTCOME_FAILED, why);
 }
 
-static bool connect_to(struct session *s)
+bool session_connect(struct session *s)
 {
     struct chronos_error err = {.struct_size = sizeof(err)};
     char name[HOSTS_NAME_SIZE];
     enum attempt attempt;
 
     if (sql_job_check_files(s->job, run_host(s->thread), &err) != CHRONOS_OK) {
-        return finish(s, CHRONOS_OUTCOME_FAILED, err.msg);
+        return session_end(s, CHRONOS_OUTCOME_FAILED, err.msg);
     }
     PQconninfoOption *url = PQconninfoParse(s->job->url, NULL);
     int64_t limit_ns = url != NULL ? connect_limit_ns(s->job, url) : 0;
     s->connection = url != NULL ? begin_connection(s->job, url) : NULL;
     PQconninfoFree(url);
     if (s->connection == NULL) {
-        return finish(s, CHRONOS_OUTCOME_FAILED, "no memory for a connection");
+        return session_end(s, CHRONOS_OUTCOME_FAILED, "no memory for a connection");
     }
     while ((attempt = try_hosts(s, limit_ns, name)) == ATTEMPT_SILENT && skip_silent(s, name)) {
     }
-    return attempt == ATTEMPT_DONE && is_connected(s);
+    return attempt == ATTEMPT_DONE && is_connected(s) && PQsetnonblocking(s->connection, 1) == 0;
 }
 
 /* ---- Results ---- */
 
-static bool lost(struct session *s)
+bool session_lost(struct session *s)
 {
     run_say(s->thread, PQerrorMessage(s->connection));
-    return finish(s, CHRONOS_OUTCOME_LOST,
-                  "the connection ended before the server's answer; the statement may have taken effect");
+    if (!s->is_sent) {
+        return session_end(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session");
+    }
+    return session_end(s, CHRONOS_OUTCOME_LOST,
+                       "the connection ended before the server's answer; the statement may have taken effect");
 }
 
 /* The code query_canceled has several causes besides statement_timeout. */
@@ -268,11 +247,11 @@ static bool failed(struct session *s, const PGresult *result)
     char text[RUN_MESSAGE_SIZE];
 
     if (state == NULL) { /* the error is libpq's own */
-        return lost(s);
+        return session_lost(s);
     }
     (void)snprintf(text, sizeof(text), "%.400s (%s)", primary != NULL ? primary : "error", state);
     run_say(s->thread, PQresultErrorMessage(result));
-    return finish(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
+    return session_end(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
 }
 
 static bool add_rows(struct session *s, const PGresult *result)
@@ -289,7 +268,7 @@ static bool add_rows(struct session *s, const PGresult *result)
     if (s->text.size >= FLUSH_AT) {
         flush_rows(s);
     }
-    return fits || finish(s, CHRONOS_OUTCOME_LOST, "no memory for a row; the statement may have taken effect");
+    return fits || session_end(s, CHRONOS_OUTCOME_LOST, "no memory for a row; the statement may have taken effect");
 }
 
 /* COPY ... TO STDOUT. */
@@ -305,7 +284,7 @@ static bool copy_out(struct session *s)
         } else if (!wait_for(s, POLLIN, 0)) {
             return false;
         } else if (!PQconsumeInput(s->connection)) {
-            return lost(s);
+            return session_lost(s);
         }
     }
     return true; /* PQgetResult tells how it ended */
@@ -335,7 +314,7 @@ static bool take(struct session *s, const PGresult *result)
         return copy_out(s);
     case PGRES_COPY_IN:
         s->has_refused_copy = true;
-        return PQputCopyEnd(s->connection, "a job has no input to copy") == 1 || lost(s);
+        return PQputCopyEnd(s->connection, "a job has no input to copy") == 1 || session_lost(s);
     case PGRES_EMPTY_QUERY:
         return true;
     default:
@@ -353,35 +332,46 @@ static bool receive(struct session *s)
             return false;
         }
         if (!PQconsumeInput(s->connection)) {
-            return lost(s);
+            return session_lost(s);
         }
         unsent = unsent > 0 ? PQflush(s->connection) : 0;
     }
-    return unsent == 0 || lost(s);
+    return unsent == 0 || session_lost(s);
 }
 
-/* A statement such as VACUUM chronos.events names a schema, cannot read the values, and has done nothing yet. A
- * procedure that commits is refused at its first COMMIT, and the server undoes its work. */
-static bool refuses_transaction(const struct session *s, const PGresult *result)
+/* VACUUM and its kind have done nothing yet. A procedure that commits is refused at its first COMMIT, and the server
+ * undoes its work. */
+static bool refuses_transaction(const PGresult *result)
 {
-    return has_state(result, active_transaction) || (s->is_held && has_state(result, invalid_termination));
+    return has_state(result, active_transaction) || has_state(result, invalid_termination);
 }
 
-/* True for a result that only run_pooled or run_held has caused. */
+/* True for a result that the job's text has not caused. An error in one of our statements counts as the job's. */
 static bool hides(struct session *s, const PGresult *result)
 {
-    if (s->skips_commit) {
-        s->skips_commit = false;
-        return PQresultStatus(result) == PGRES_COMMAND_OK;
+    if (s->hidden > 0 && (PQresultStatus(result) == PGRES_COMMAND_OK || PQresultStatus(result) == PGRES_TUPLES_OK)) {
+        s->hidden--;
+        s->hidden_rows = PQntuples(result);
+        return true;
     }
-    bool is_refused = s->is_first_try && refuses_transaction(s, result);
+    bool is_refused = s->is_first_try && refuses_transaction(result);
     s->is_first_try = false;
     s->must_run_alone = s->must_run_alone || is_refused;
     return is_refused;
 }
 
-/* Reads every result. After an error in one of several statements the server runs none of the rest. */
-static bool read_results(struct session *s)
+static bool is_sync(const PGresult *result)
+{
+#ifdef LIBPQ_HAS_PIPELINING
+    return PQresultStatus(result) == PGRES_PIPELINE_SYNC;
+#else
+    (void)result;
+    return false;
+#endif
+}
+
+/* After an error in one of several statements the server runs none of the rest. */
+bool session_read(struct session *s)
 {
     bool good = true;
 
@@ -393,160 +383,23 @@ static bool read_results(struct session *s)
         if (result == NULL) {
             return good;
         }
+        if (is_sync(result)) {
+            s->syncs++;
+            PQclear(result);
+            return good;
+        }
         good = (hides(s, result) || take(s, result)) && good;
         PQclear(result);
         if (s->end->outcome == CHRONOS_OUTCOME_LOST || PQstatus(s->connection) == CONNECTION_BAD) {
-            return good || finish(s, CHRONOS_OUTCOME_LOST, "the connection has ended");
+            return good && session_lost(s);
         }
     }
 }
 
-/* ---- The run ---- */
-
-/* Statements read these with current_setting('chronos.idempotency_key'). They are set for the session, so that they
- * outlast a COMMIT or ROLLBACK of the job. */
-static const char set_values[] = "SELECT pg_backend_pid(), set_config('chronos.execution_id', $1, false), "
-                                 "set_config('chronos.idempotency_key', $2, false), "
-                                 "set_config('chronos.scheduled_time', $3, false), "
-                                 "set_config('chronos.fencing_number', $4, false)";
-
-/* Runs a query before the job's statement, without output. */
-static bool prepare(struct session *s, const char *query)
+void session_close(struct session *s)
 {
-    const char *const values[] = {s->job->execution_id, s->job->idempotency_key, s->job->scheduled_time,
-                                  s->job->fencing_number};
-    bool is_good = (query == set_values ? PQsendQueryParams(s->connection, query, 4, NULL, values, NULL, NULL, 0)
-                                        : PQsendQuery(s->connection, query)) == 1;
-    PGresult *result;
-
-    while (is_good && receive(s) && (result = PQgetResult(s->connection)) != NULL) {
-        if (PQresultStatus(result) == PGRES_TUPLES_OK) {
-            /* A pool makes up the process id that it tells its client. */
-            s->is_pooled = PQntuples(result) != 1 || atoi(PQgetvalue(result, 0, 0)) != PQbackendPID(s->connection);
-        } else if (PQresultStatus(result) != PGRES_COMMAND_OK) {
-            run_say(s->thread, PQresultErrorMessage(result));
-            is_good = false;
-        }
-        PQclear(result);
-    }
-    if (s->end->outcome == CHRONOS_OUTCOME_LOST) { /* before the statement: nothing has taken effect */
-        s->end->outcome = 0;
-        is_good = false;
-    }
-    return s->end->outcome == 0 && (is_good || finish(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session"));
-}
-
-/* With parameters a text has one statement; without them several, which form one transaction. */
-static bool run_text(struct session *s, const char *text, int value_count)
-{
-    int is_sent = value_count > 0 ? PQsendQueryParams(s->connection, text, value_count, NULL,
-                                                      (const char *const *)s->job->values, NULL, NULL, 0)
-                                  : PQsendQuery(s->connection, text);
-
-    if (!is_sent) {
-        return finish(s, CHRONOS_OUTCOME_FAILED, PQerrorMessage(s->connection));
-    }
-    s->is_sent = true;
-    (void)PQsetSingleRowMode(s->connection); /* memory for one row, however many there are */
-    return read_results(s);
-}
-
-/* Runs COMMIT and then `text` as one query, during which a pool cannot change the session. */
-static bool run_after_commit(struct session *s, const char *text)
-{
-    char *query = NULL;
-
-    if (asprintf(&query, "COMMIT;%s", text) < 0) {
-        return finish(s, CHRONOS_OUTCOME_FAILED, "no memory for the statement");
-    }
-    s->skips_commit = true;
-    bool is_good = run_text(s, query, 0);
-    text_free_secret(query);
-    return is_good;
-}
-
-/* BEGIN makes the pool keep the session that gets the values. A text without parameters may have transactions of its
- * own, so ours ends just before it. One with parameters is a single statement, and runs inside ours. */
-static bool run_pooled(struct session *s)
-{
-    const struct sql_job *job = s->job;
-
-    if (!prepare(s, "BEGIN") || !prepare(s, set_values)) {
-        return false;
-    }
-    if (job->value_count > 0) {
-        return run_text(s, job->statement, job->value_count) && run_after_commit(s, "");
-    }
-    s->is_first_try = true;
-    return run_after_commit(s, job->statement) && (!s->must_run_alone || run_text(s, job->statement, 0));
-}
-
-static bool needs_session(const struct session *s)
-{
-    return s->is_pooled && strcasestr(s->job->statement, "chronos.") != NULL;
-}
-
-static bool is_closed(struct session *s)
-{
-    return PQtransactionStatus(s->connection) == PQTRANS_IDLE ||
-           finish(s, CHRONOS_OUTCOME_FAILED,
-                  "the statement left a transaction open, and the server rolls it back; end it with COMMIT");
-}
-
-static bool run_statement(struct session *s)
-{
-    return (needs_session(s) ? run_pooled(s) : run_text(s, s->job->statement, s->job->value_count)) && is_closed(s);
-}
-
-/* Runs the statement in a transaction that stays open, unless the text ends it or cannot run in one. Behind a pool
- * this is a second transaction, because the text can set the isolation level only before the first query. */
-static bool run_held(struct session *s)
-{
-    if (!prepare(s, "BEGIN") || (needs_session(s) && !(prepare(s, set_values) && prepare(s, "COMMIT;BEGIN")))) {
-        return false;
-    }
-    s->is_held = s->is_first_try = true;
-    if (!run_text(s, s->job->statement, s->job->value_count)) {
-        return false;
-    }
-    if (!s->must_run_alone) {
-        return !s->has_own_transaction || is_closed(s);
-    }
-    s->is_held = s->must_run_alone = s->is_sent = false;
-    return prepare(s, "ROLLBACK") && run_statement(s);
-}
-
-/* Commits only if the outputs can be used. Otherwise the end of the connection rolls back. */
-static bool run_for_outputs(struct session *s)
-{
-    char problem[COLUMNS_PROBLEM_SIZE];
-
-    if (!run_held(s)) {
-        return false;
-    }
-    bool is_open = PQtransactionStatus(s->connection) != PQTRANS_IDLE;
-    bool is_usable = columns_check(&s->columns, run_outputs_of(s->thread), problem);
-    if (is_open && !is_usable) {
-        return run_ends(s->end, CHRONOS_OUTCOME_FAILED, "%s; the transaction is rolled back", problem);
-    }
-    if (is_open && !run_after_commit(s, "")) {
-        return false;
-    }
-    s->end->retry = CHRONOS_RETRY_NO; /* also for a success: the node can still refuse an output */
-    return is_usable || run_ends(s->end, CHRONOS_OUTCOME_FAILED,
-                                 "%s; the statement has committed, so the run is not retried", problem);
-}
-
-void session_run(void *job, struct run_thread *thread, struct run_end *ret)
-{
-    struct session s = {.job = job, .thread = thread, .end = ret};
-
-    if (connect_to(&s) && PQsetnonblocking(s.connection, 1) == 0 && prepare(&s, set_values) &&
-        (run_outputs_of(thread)->count > 0 ? run_for_outputs(&s) : run_statement(&s))) {
-        ret->outcome = CHRONOS_OUTCOME_SUCCESS;
-    }
-    flush_rows(&s);
-    (void)finish(&s, CHRONOS_OUTCOME_FAILED, "the connection cannot be used"); /* unless it has an end */
-    PQfinish(s.connection);
-    free(s.text.data);
+    flush_rows(s);
+    (void)session_end(s, CHRONOS_OUTCOME_FAILED, "the connection cannot be used"); /* unless it has an end */
+    PQfinish(s->connection);
+    free(s->text.data);
 }

@@ -4,7 +4,8 @@
 #include "../bundled.h"
 #include "sql_job.h"
 
-static const struct run_kind kind = {.name = "SQL", .copy = sql_job_new, .work = session_run, .release = sql_job_free};
+static const struct run_kind kind = {
+    .name = "SQL", .copy = sql_job_new, .work = transactions_run, .release = sql_job_free};
 
 static int32_t sql_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
 {

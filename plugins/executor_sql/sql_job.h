@@ -21,7 +21,8 @@ void sql_job_free(void *given); /* accepts NULL */
 /* Refuses a URL that names files which the host does not allow. Blocks. */
 int32_t sql_job_check_files(const struct sql_job *job, const struct chronos_host *host, struct chronos_error *err);
 
-/* session.c: connects, runs the statement, and passes its rows on. For run_kind.work; `job` is a struct sql_job. */
-void session_run(void *job, struct run_thread *thread, struct run_end *ret);
+/* transactions.c: connects, runs the statement, and passes its rows on. For run_kind.work; `job` is a struct sql_job.
+ */
+void transactions_run(void *job, struct run_thread *thread, struct run_end *ret);
 
 #endif

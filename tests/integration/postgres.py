@@ -51,9 +51,9 @@ class Postgres:
     def url(self):
         return f"postgresql://owner@127.0.0.1:{self.port}/postgres"
 
-    def ask(self, query):
+    def ask(self, query, url=None):
         """The first cell of a query, by psql."""
-        done = subprocess.run([self.programs / "psql", "-XAt", self.url, "-c", query], env={**os.environ, "PGPASSWORD": PASSWORD}, check=True,
+        done = subprocess.run([self.programs / "psql", "-XAt", url or self.url, "-c", query], env={**os.environ, "PGPASSWORD": PASSWORD}, check=True,
                               capture_output=True, text=True)
         return done.stdout.strip()
 
@@ -71,6 +71,7 @@ class PgBouncer:
         (work / "users").write_text(f'"owner" "{quoted}"\n')
         (work / "pgbouncer.ini").write_text(f"""[databases]
 postgres = host=127.0.0.1 port={self.database.port}
+statements = host=127.0.0.1 port={self.database.port} dbname=postgres pool_mode=statement
 [pgbouncer]
 listen_addr = 127.0.0.1
 listen_port = {self.port}

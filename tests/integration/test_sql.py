@@ -151,17 +151,44 @@ class SqlTest(TestCase):
             self.assertEqual((run["status"], output), ("success", "BEGIN\nINSERT 0 1\nCOMMIT\n"))
             self.assertEqual(self.database.ask("SELECT count(*) FROM t4"), str(number + 1))
 
-    def test_runs_behind_a_pool_read_their_own_values(self):
-        self.database.ask("CREATE TABLE once (key text PRIMARY KEY, run text)")
-        insert = f"INSERT INTO once VALUES (current_setting('chronos.idempotency_key'), {RUN}) ON CONFLICT DO NOTHING"
-        forms = ({"statement": insert}, {"statement": f"BEGIN; ROLLBACK; SELECT 1; {insert}"}, {"statement": f"BEGIN; COMMIT; {insert.upper()}"},
-                 {"statement": insert.replace(RUN, RUN + " || $1"), "parameters": [""]})
+    def run_all(self, name, url, forms, times):
+        """Starts all runs before it waits, so that they share the sessions of a pool."""
         for number, form in enumerate(forms):
-            self.node.create(name=f"pooled-{number}", schedule="@manually", concurrency="allow", executor="sql", retry_policy={"max_attempts": 1},
-                             config={"url": self.pool.url, "password": "${env:DATABASE_PASSWORD}", **form})
-        runs = [self.node.trigger(f"pooled-{number % 4}")["id"] for number in range(32)]
-        self.assertEqual({self.node.ended(run)["status"] for run in runs}, {"success"})
-        self.assertEqual(sorted(self.database.ask("SELECT run FROM once WHERE key = run").split()), sorted(runs))
+            config = {"url": url, "password": "${env:DATABASE_PASSWORD}", **form}
+            self.node.create(name=f"{name}-{number}", schedule="@manually", concurrency="allow", executor="sql", retry_policy={"max_attempts": 1},
+                             outputs=config.pop("outputs", []), config=config)
+        runs = [self.node.trigger(f"{name}-{number}")["id"] for _ in range(times) for number in range(len(forms))]
+        return [self.node.ended(run) for run in runs]
+
+    def test_runs_behind_a_pool_read_their_own_values(self):
+        insert = f"INSERT INTO once VALUES (current_setting('chronos.idempotency_key'), {RUN})"
+        self.database.ask(f"""CREATE TABLE once (key text PRIMARY KEY, run text); CREATE TABLE watched (); CREATE SEQUENCE starts;
+            CREATE FUNCTION note(t text DEFAULT '') RETURNS text LANGUAGE sql AS $$ {insert} RETURNING run $$;
+            CREATE FUNCTION notes() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM note(); RETURN NULL; END $$;
+            CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON watched INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION notes();
+            CREATE PROCEDURE batches(t text) LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('starts'); COMMIT; PERFORM note(); END $$""")
+        watched = "INSERT INTO watched DEFAULT VALUES"
+        forms = [{"statement": text} for text in (insert, "SELECT note()", watched, f"SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; {watched}",
+                                                  "COPY (SELECT note()) TO STDOUT", "BEGIN; ROLLBACK; SELECT note()", "SELECT 1; END; SELECT note()",
+                                                  "CALL batches(';')", "-- at night\nDO $$ BEGIN COMMIT; PERFORM note(); END $$;")]
+        forms += [{"statement": "SELECT note($1)", "parameters": [""]}, {"statement": "CALL batches($1)", "parameters": [""]},
+                  {"statement": "SELECT note() AS a", "outputs": ["a"]}, {"statement": "COMMIT; SELECT note() AS a", "outputs": ["a"]}]
+        runs = self.run_all("pooled", self.pool.url, forms, 3)
+        self.assertEqual([(run["job_name"], run["error"]) for run in runs if run["status"] != "success"], [])
+        self.assertEqual(sorted(self.database.ask("SELECT run FROM once WHERE key = run").split()), sorted(run["id"] for run in runs))
+        self.assertEqual(self.database.ask("SELECT last_value FROM starts"), "6")  # no procedure was begun twice
+
+    def test_other_clients_of_a_pool_read_no_values(self):
+        forms = [{"statement": text} for text in ("SELECT 1", "SELECT 1/0", "SELECT 1; SELECT 2", "SELECT 1; SELECT 1/0")]
+        runs = self.run_all("tidy", self.pool.url, [*forms, {"statement": "SELECT 1 AS a", "outputs": ["a"]}], 1)
+        self.assertEqual([run["status"] for run in runs], ["success", "failed", "success", "failed", "success"])
+        for _ in range(6):
+            self.assertNotIn(self.database.ask("SELECT current_setting('chronos.execution_id', true)", self.pool.url), [run["id"] for run in runs])
+
+    def test_a_pool_that_allows_no_transactions(self):
+        forms = [{"statement": f"SELECT {RUN}"}, {"statement": f"SELECT 1; SELECT {RUN}"}, {"statement": f"SELECT {RUN} || $1", "parameters": [""]}]
+        for run in self.run_all("statements", self.pool.url.removesuffix("postgres") + "statements", forms, 1):
+            self.assertEqual((run["status"], run["output"].split()[-1]), ("success", run["id"]), run)
 
     def test_results_behind_a_pool(self):
         run, output = self.run_job("pool-rows", f"SELECT {RUN} AS run", url=self.pool.url)

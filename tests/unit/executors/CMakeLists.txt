@@ -56,6 +56,8 @@ chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR
 target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt)
 chronos_unit_test(executor_progress SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
 target_include_directories(test_executor_progress PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
+chronos_unit_test(executor_sql_statement SOURCES test_sql_statement.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/statement.c)
+target_include_directories(test_executor_sql_statement PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 # These get real messages from the runner.
 if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_runner)
   chronos_unit_test(executor_http_forms SOURCES test_http_forms.c notification.c http_world.c fake_host.c http_server.c

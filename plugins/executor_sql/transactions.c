@@ -1,0 +1,256 @@
+/* Runs the statement of a job so that it reads the values of its own run, also behind a connection pool. */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "../run_params.h"
+#include "session.h"
+#include "statement.h"
+
+enum { VALUES = 4 };
+
+/* Statements read these with current_setting(). */
+static const char *const value_names[VALUES] = {"chronos.execution_id", "chronos.idempotency_key",
+                                                "chronos.scheduled_time", "chronos.fencing_number"};
+#define VALUES_OF(job) (job)->execution_id, (job)->idempotency_key, (job)->scheduled_time, (job)->fencing_number
+
+/* For the session, so that they outlast a COMMIT or ROLLBACK of the job. NULL removes a value. */
+#define SET_VALUES                                                                                                     \
+    "SELECT set_config('chronos.execution_id', $1, false), set_config('chronos.idempotency_key', $2, false), "         \
+    "set_config('chronos.scheduled_time', $3, false), set_config('chronos.fencing_number', $4, false)"
+
+/* With values a query has one statement; without them several, which form one transaction. */
+static bool send_query(struct session *s, const char *query, int count, const char *const *values)
+{
+    int is_sent = count > 0 ? PQsendQueryParams(s->connection, query, count, NULL, values, NULL, NULL, 0)
+                            : PQsendQuery(s->connection, query);
+
+    return is_sent == 1 || session_end(s, CHRONOS_OUTCOME_FAILED, PQerrorMessage(s->connection));
+}
+
+/* Runs statements of our own, without output. */
+static bool run_hidden(struct session *s, const char *query, int count, const char *const *values)
+{
+    s->hidden = INT32_MAX;
+    bool is_good = send_query(s, query, count, values) && session_read(s);
+    s->hidden = 0;
+    return is_good;
+}
+
+/* `text` ends with the job's statement. */
+static bool run_text(struct session *s, const char *text)
+{
+    if (!send_query(s, text, s->job->value_count, (const char *const *)s->job->values)) {
+        return false;
+    }
+    s->is_sent = true;
+    (void)PQsetSingleRowMode(s->connection); /* memory for one row, however many there are */
+    return session_read(s);
+}
+
+/* A pool makes up the process id that it tells its client. Its sessions serve others too, so they get no values yet. */
+static bool set_values_unless_pooled(struct session *s)
+{
+    char process[16];
+    const char *const values[] = {VALUES_OF(s->job), process};
+
+    (void)snprintf(process, sizeof(process), "%d", PQbackendPID(s->connection));
+    bool is_good = run_hidden(s, SET_VALUES " WHERE pg_backend_pid() = $5", VALUES + 1, values);
+    s->is_pooled = s->hidden_rows == 0;
+    return is_good;
+}
+
+static enum statement_kind kind_of(const struct session *s)
+{
+    const char *conforms = PQparameterStatus(s->connection, "standard_conforming_strings");
+
+    return s->job->value_count > 0
+               ? STATEMENT_SINGLE
+               : statement_kind_of(s->job->statement, conforms != NULL && strcmp(conforms, "off") == 0);
+}
+
+/* Returns the statements that set the values, between `before` and `after`; NULL: the run has ended. They use SET,
+ * because a text can set the isolation level only before the first SELECT. */
+static char *write_settings(struct session *s, const char *before, bool are_local, const char *after)
+{
+    const char *const values[] = {VALUES_OF(s->job)};
+    char *query = NULL;
+    size_t size;
+    FILE *out = open_memstream(&query, &size);
+    bool is_good = out != NULL && fprintf(out, "%s%s", before, are_local ? "" : "BEGIN;") >= 0;
+
+    for (int i = 0; is_good && i < VALUES; i++) {
+        char *literal = values[i] != NULL ? PQescapeLiteral(s->connection, values[i], strlen(values[i])) : NULL;
+        is_good = (literal != NULL || values[i] == NULL) &&
+                  fprintf(out, "SET %s%s=%s;", are_local ? "LOCAL " : "", value_names[i], literal ? literal : "''") > 0;
+        PQfreemem(literal);
+    }
+    is_good = is_good && fprintf(out, "%s%s", are_local ? "" : "COMMIT;", after) >= 0;
+    if (out == NULL || fclose(out) != 0 || !is_good) {
+        text_free_secret(query);
+        (void)session_end(s, CHRONOS_OUTCOME_FAILED, "no memory for the statement");
+        return NULL;
+    }
+    return query;
+}
+
+/* A pool cannot change the session during one query. Values that are local to a transaction leave nothing behind. */
+static bool run_after_settings(struct session *s, bool are_local)
+{
+    char *query = write_settings(s, "", are_local, s->job->statement);
+
+    s->hidden = are_local ? VALUES : VALUES + 2;
+    bool is_good = query != NULL && run_text(s, query);
+    text_free_secret(query);
+    return is_good;
+}
+
+/* Runs the statement in a transaction that stays open, unless the text ends it. If the statement cannot run in one,
+ * nothing has happened, and `must_run_alone` is set. */
+static bool run_held(struct session *s)
+{
+    const bool are_local = kind_of(s) != STATEMENT_OWN_TRANSACTIONS;
+    char *query =
+        s->is_pooled ? write_settings(s, are_local ? "BEGIN;" : "", are_local, are_local ? "" : "BEGIN") : NULL;
+    bool is_good = (query != NULL || !s->is_pooled) && run_hidden(s, query != NULL ? query : "BEGIN", 0, NULL);
+
+    free(query);
+    s->is_held = s->is_first_try = true;
+    if (!is_good || !run_text(s, s->job->statement)) {
+        return false;
+    }
+    if (s->must_run_alone) {
+        s->is_held = s->is_sent = false;
+        return run_hidden(s, "ROLLBACK", 0, NULL);
+    }
+    return true;
+}
+
+#ifdef LIBPQ_HAS_PIPELINING
+static bool read_until_sync(struct session *s, int number)
+{
+    bool is_good = true;
+
+    while (s->syncs < number && is_good) {
+        is_good = session_read(s);
+    }
+    return is_good;
+}
+
+/* The statement's result stands, whatever happens to the removal of the values. */
+static void await_removal(struct session *s)
+{
+    struct run_end *end = s->end, ignored = {.outcome = 0};
+
+    s->end = &ignored;
+    s->hidden = INT32_MAX;
+    (void)read_until_sync(s, 2);
+    s->end = end;
+}
+
+static bool queue(PGconn *c, const char *query, int count, const char *const *values)
+{
+    return PQsendQueryParams(c, query, count, NULL, values, NULL, NULL, 0) == 1;
+}
+
+/* libpq sends at each sync. The cork makes the pool get the removal together with the statement. */
+static bool send_pipeline(const struct session *s)
+{
+    const char *const values[] = {VALUES_OF(s->job)}, *const none[VALUES] = {NULL};
+    PGconn *c = s->connection;
+
+    (void)setsockopt(PQsocket(c), IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
+    bool is_sent = PQenterPipelineMode(c) && queue(c, "BEGIN", 0, NULL) && queue(c, SET_VALUES, VALUES, values) &&
+                   queue(c, "COMMIT", 0, NULL) &&
+                   queue(c, s->job->statement, s->job->value_count, (const char *const *)s->job->values) &&
+                   PQpipelineSync(c) && queue(c, SET_VALUES, VALUES, none) && PQpipelineSync(c);
+    (void)setsockopt(PQsocket(c), IPPROTO_TCP, TCP_CORK, &(int){0}, sizeof(int));
+    return is_sent;
+}
+
+/* A pool keeps the session until all of a pipeline is answered. After our COMMIT the statement is in no transaction,
+ * so it may be VACUUM, or a procedure that commits. */
+static bool run_single(struct session *s)
+{
+    s->is_sent = true;
+    bool is_good = send_pipeline(s) || session_lost(s);
+
+    for (s->hidden = 3; is_good && s->hidden > 0;) {
+        is_good = session_read(s);
+    }
+    (void)PQsetSingleRowMode(s->connection);
+    if (!is_good || !read_until_sync(s, 1)) {
+        return false;
+    }
+    await_removal(s);
+    return true;
+}
+#else
+/* libpq 13 has no pipelines, so a statement that refuses a transaction gets no values. */
+static bool run_single(struct session *s)
+{
+    if (!s->must_run_alone && !run_held(s)) {
+        return false;
+    }
+    if (!s->must_run_alone) {
+        return run_hidden(s, "COMMIT", 0, NULL);
+    }
+    return run_text(s, s->job->statement);
+}
+#endif
+
+static bool is_open(const struct session *s)
+{
+    return PQtransactionStatus(s->connection) == PQTRANS_INTRANS;
+}
+
+static bool is_closed(struct session *s)
+{
+    return !is_open(s) ||
+           session_end(s, CHRONOS_OUTCOME_FAILED,
+                       "the statement left a transaction open, and the server rolls it back; end it with COMMIT");
+}
+
+static bool run_statement(struct session *s)
+{
+    if (!s->is_pooled) {
+        return run_text(s, s->job->statement) && is_closed(s);
+    }
+    const enum statement_kind kind = kind_of(s);
+    return (kind == STATEMENT_SINGLE ? run_single(s) : run_after_settings(s, kind == STATEMENT_ONE_TRANSACTION)) &&
+           is_closed(s);
+}
+
+/* Commits only if the outputs can be used. Otherwise the end of the connection rolls back. */
+static bool run_for_outputs(struct session *s)
+{
+    char problem[COLUMNS_PROBLEM_SIZE];
+
+    if (!run_held(s) || (s->must_run_alone ? !run_statement(s) : s->has_own_transaction && !is_closed(s))) {
+        return false;
+    }
+    bool is_usable = columns_check(&s->columns, run_outputs_of(s->thread), problem);
+    if (is_open(s) && !is_usable) {
+        return run_ends(s->end, CHRONOS_OUTCOME_FAILED, "%s; the transaction is rolled back", problem);
+    }
+    if (is_open(s) && !run_hidden(s, "COMMIT", 0, NULL)) {
+        return false;
+    }
+    s->end->retry = CHRONOS_RETRY_NO; /* also for a success: the node can still refuse an output */
+    return is_usable || run_ends(s->end, CHRONOS_OUTCOME_FAILED,
+                                 "%s; the statement has committed, so the run is not retried", problem);
+}
+
+void transactions_run(void *job, struct run_thread *thread, struct run_end *ret)
+{
+    struct session s = {.job = job, .thread = thread, .end = ret};
+
+    if (session_connect(&s) && set_values_unless_pooled(&s) &&
+        (run_outputs_of(thread)->count > 0 ? run_for_outputs(&s) : run_statement(&s))) {
+        ret->outcome = CHRONOS_OUTCOME_SUCCESS;
+    }
+    session_close(&s);
+}

@@ -1,0 +1,16 @@
+/* The kind of a SQL text: any text has one, and a statement before it never makes it simpler. */
+#include <string.h>
+
+#include "check.h"
+#include "executor_sql/statement.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = strndup((const char *)data, size), *longer = NULL;
+    CHECK(text != NULL && asprintf(&longer, "SELECT 1;%s", text) > 0);
+    for (int has_escapes = 0; has_escapes < 2; has_escapes++)
+        CHECK(statement_kind_of(longer, has_escapes) >= statement_kind_of(text, has_escapes));
+    free(longer);
+    free(text);
+    return 0;
+}
