@@ -17,6 +17,7 @@ const READ = [
 ];
 const REFUSED = [
   ["a: 1\nschedule: */5 * * * *", /line 2: put the schedule in quotes: "\*\/5/],
+  ["placement: {hosts: [*], all: true}", /put the value in quotes: "\*"/],
   ["a: @daily", /quotes: "@daily"/],
   ["a:\n\tb: 1", /line 2: a tab/],
   ["a: 1\na: 2", /line 2: the key "a" is repeated/],

@@ -112,17 +112,33 @@ static const struct lookalike *find_false_space(const struct reader *reader, siz
     return found;
 }
 
-/* "*" begins an alias, "@" and "`" are reserved, "%" begins a directive. Schedules and templates begin with them, and
- * people forget the quotes. */
+/* In [ ] or { }, a value ends before the next comma or bracket. */
+static struct bytes value_at(const struct reader *reader, const yaml_mark_t *mark, bool *ret_is_schedule)
+{
+    struct bytes value = rest_of_line(reader, mark);
+    const char *line = line_begin(reader, mark->line), *text = value.data;
+    const size_t before = (size_t)(text - line);
+    const bool is_in_brackets = memchr(line, '[', before) != NULL || memchr(line, '{', before) != NULL;
+    *ret_is_schedule = value.size > 2 && text[0] == '*' && (text[1] == '/' || (text[1] == ' ' && !is_in_brackets));
+    *ret_is_schedule |= !is_in_brackets && memmem(line, before, "schedule:", strlen("schedule:")) != NULL;
+    for (size_t i = 0; is_in_brackets && i < value.size; i++)
+        if (text[i] == ',' || text[i] == ']' || text[i] == '}')
+            value.size = i;
+    return value;
+}
+
+/* "*" begins an alias, "@" and "`" are reserved, "%" begins a directive. Schedules, patterns and templates begin with
+ * them, and people forget the quotes. */
 void yaml_refuse_indicator(struct reader *reader, const yaml_mark_t *mark)
 {
-    struct bytes rest = rest_of_line(reader, mark);
+    bool is_schedule;
+    struct bytes rest = value_at(reader, mark, &is_schedule);
     struct shown value = yaml_quoted(reader, rest.data, rest.size);
     char first = rest.size > 0 ? *(const char *)rest.data : '*';
-    if (first == '*')
+    if (is_schedule && first == '*')
         (void)yaml_fault(reader, STATUS_MALFORMED, mark,
                          "quote the schedule: \"%s\" (a plain * begins an alias in YAML)", value.text);
-    else if (first == '@')
+    else if (is_schedule && first == '@')
         (void)yaml_fault(reader, STATUS_MALFORMED, mark, "quote the schedule: \"%s\" (YAML reserves a plain @)",
                          value.text);
     else

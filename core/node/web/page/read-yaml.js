@@ -148,7 +148,8 @@ class Reader {
   }
 
   refuse(text) {
-    if (/^[*@]/.test(text)) this.fail(`put the schedule in quotes: "${text}"`);
+    const isSchedule = /^\*[ /]./.test(text) || /^[\s-]*schedule:/.test(this.lines[this.row]);
+    if (/^[*@]/.test(text)) this.fail(`put the ${isSchedule ? "schedule" : "value"} in quotes: "${text}"`);
     if (/^[&!%`]|^[-?:,](?:\s|$)/.test(text)) this.fail(`a value cannot begin with "${text[0]}"; put it in quotes`);
   }
 

@@ -122,7 +122,11 @@ static void test_schedules_without_quotes(void **state)
                    "jobs.yaml:3:5: quote the schedule: \"*/5 * * * *\"");
     assert_refused("schedule: @daily\n", "jobs.yaml:1:11: quote the schedule: \"@daily\"");
     assert_refused("a: *b\n", "put a text that begins with * in quotes");
-    assert_refused("*b : a\n", "1:1: quote");
+    assert_refused("*b : a\n", "1:1: a plain value cannot begin with \"*\"");
+    assert_refused("placement: {hosts: [*], all: true}\n",
+                   "1:21: a plain value cannot begin with \"*\"; put it in quotes: \"*\"");
+    assert_refused("hosts:\n  - *.example.org\n", "put it in quotes: \"*.example.org\"");
+    assert_refused("notify: [@ops, b]\n", "put it in quotes: \"@ops\"");
     assert_refused("a: `b`\n", "cannot begin with \"`\"; put it in quotes: \"`b`\"");
     assert_refused("a: %b\n", "cannot begin with \"%\"");
 }
