@@ -357,6 +357,7 @@ static bool hides(struct session *s, const PGresult *result)
     bool is_refused = s->is_first_try && refuses_transaction(result);
     s->is_first_try = false;
     s->must_run_alone = s->must_run_alone || is_refused;
+    s->wants_commit = s->wants_commit || (is_refused && has_state(result, invalid_termination));
     return is_refused;
 }
 

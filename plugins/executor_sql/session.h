@@ -23,6 +23,7 @@ struct session {
     bool is_pooled;           /* a pool may give each transaction another session of the server */
     bool is_first_try;        /* the statement follows our BEGIN, and has had no result yet */
     bool must_run_alone;      /* see refuses_transaction */
+    bool wants_commit;        /* that is because a procedure commits */
     bool has_names;           /* those of the current result are written */
     bool is_held;             /* the statement runs in a transaction that we have begun */
     bool has_own_transaction; /* the job's text has begun or committed one */

@@ -189,16 +189,31 @@ static bool run_single(struct session *s)
     return true;
 }
 #else
-/* libpq 13 has no pipelines, so a statement that refuses a transaction gets no values. */
+static bool reads_no_values(struct session *s)
+{
+    static const char query[] = "SELECT FROM (SELECT prosrc FROM pg_proc UNION ALL SELECT $1) texts WHERE prosrc ~* "
+                                "'chronos[.](execution_id|idempotency_key|scheduled_time|fencing_number)' LIMIT 1";
+
+    return run_hidden(s, query, 1, (const char *const[]){s->job->statement}) &&
+           (s->hidden_rows == 0 ||
+            session_end(s, CHRONOS_OUTCOME_FAILED,
+                        "behind a pool, a procedure that commits needs libpq 14 to read chronos.* values; "
+                        "connect to the database directly"));
+}
+
+/* libpq 13 has no pipelines, so a statement that refuses a transaction gets any session, and no values. */
 static bool run_single(struct session *s)
 {
-    if (!s->must_run_alone && !run_held(s)) {
-        return false;
+    if (!s->must_run_alone) {
+        s->is_first_try = true;
+        if (s->job->value_count == 0 ? !run_after_settings(s, true) : !run_held(s)) {
+            return false;
+        }
     }
     if (!s->must_run_alone) {
-        return run_hidden(s, "COMMIT", 0, NULL);
+        return !s->is_held || run_hidden(s, "COMMIT", 0, NULL);
     }
-    return run_text(s, s->job->statement);
+    return (!s->wants_commit || reads_no_values(s)) && run_text(s, s->job->statement);
 }
 #endif
 
