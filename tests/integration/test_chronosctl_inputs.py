@@ -35,6 +35,13 @@ class Inputs(CtlCase):
             self.assertEqual(self.out("job", "apply", "-f", again).count('" unchanged'), 3)
             self.out("job", "diff", "-f", again)
 
+    def test_a_mistake_in_a_parent_is_the_only_one_named(self):
+        path = self.file("steps.yaml", '- {name: extract, schedule: "0 25 * * *", command: "true"}\n- {name: load, depends_on: [extract], command: "true"}\n')
+        for command in (["apply"], ["apply", "--dry-run"], ["diff"], ["import"]):
+            first, second = self.err("job", *command, "-f", path, code=REFUSED).splitlines()[:2]
+            self.assertIn('job "extract": schedule:', first)
+            self.assertIn('job "load": left out, because it needs the job "extract"', second)
+
     def test_a_date_means_the_same_in_a_patch_and_a_flag(self):
         self.out("job", "create", "--name", "a", "--schedule", "@daily", "--timezone", "Asia/Tokyo", "--command", "true", "--end-at", "2090-01-07")
         by_flag = self.job("a")["end_at"]

@@ -27,6 +27,7 @@ struct manifest_item {
     char *label;       /* `jobs.yaml:12: job "x"`, for messages */
     /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
     bool is_coming;
+    bool is_refused;  /* the server does not have it, and would not create it */
     bool is_changing; /* the same if the server has another version of it */
     bool is_new;      /* job apply has created it, or would */
     bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
@@ -74,6 +75,8 @@ enum manifest_cut {
     MANIFEST_CUT_PARENTS = 4,  /* all of depends_on */
 };
 bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts);
+/* The first refused item that `item` needs; NULL: none. */
+const struct manifest_item *manifest_find_refused(const struct manifest *manifest, const struct manifest_item *item);
 /* A copy of the item without these references; NULL: it has none. Free it. NO_MEMORY. */
 must_use enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item,
                                              unsigned cuts, cJSON **ret, struct error *err);

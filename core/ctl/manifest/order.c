@@ -177,6 +177,20 @@ bool manifest_refers_to(const struct manifest *manifest, const struct manifest_i
     return false;
 }
 
+const struct manifest_item *manifest_find_refused(const struct manifest *manifest, const struct manifest_item *item)
+{
+    for (enum kind kind = 0; kind < KIND_IN_FILES && item->kind == KIND_JOB; kind++)
+        for (const char *const *field = references_to(kind); *field != NULL; field++) {
+            const cJSON *reference, *member = json_get(item->json, *field);
+            JOB_FILE_EACH_REFERENCE(reference, member) {
+                const struct manifest_item *needed = find(manifest, kind, job_file_reference_name(reference));
+                if (needed != NULL && needed->is_refused)
+                    return needed;
+            }
+        }
+    return NULL;
+}
+
 enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts,
                                     cJSON **ret, struct error *err)
 {

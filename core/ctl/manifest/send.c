@@ -226,3 +226,14 @@ int manifest_send_json(struct invocation *invocation, const struct item_request 
     response_deinit(&response);
     return code;
 }
+
+bool manifest_leave_out(const struct manifest *manifest, struct manifest_item *item)
+{
+    const struct manifest_item *needed = item->has_cycle ? NULL : manifest_find_refused(manifest, item);
+    if (needed == NULL)
+        return false;
+    complain(item->label, "left out, because it needs the %s \"%s\"; correct that first", kinds[needed->kind].noun,
+             json_get_string(needed->json, "name"));
+    item->is_refused = true;
+    return true;
+}

@@ -23,5 +23,7 @@ must_use enum status manifest_send(struct invocation *invocation, const struct i
 /* As rest_json. */
 int manifest_send_json(struct invocation *invocation, const struct item_request *what, cJSON **ret, char ret_etag[128],
                        bool *ret_is_cut);
+/* True: `item` needs a refused item, and that was reported. The server would only say that there is no such item. */
+bool manifest_leave_out(const struct manifest *manifest, struct manifest_item *item);
 
 #endif

@@ -70,6 +70,7 @@ static int create(struct invocation *invocation, const struct applying *applying
     if (manifest_send(invocation, &what, &response, &is_cut, &err) != STATUS_OK)
         return complain_error(item->label, &err);
     int code = read_answer(invocation, applying, &response, &answer);
+    item->is_refused = response.status == 400 || response.status == 422;
     response_deinit(&response);
     if (code != EXIT_CODE_OK)
         return code;
@@ -210,6 +211,8 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
                  item->kind == KIND_VARIABLE ? " and \"_\"" : ", \".\", \"_\" and \"-\"");
         return EXIT_CODE_REFUSED;
     }
+    if (manifest_leave_out(manifest, item))
+        return EXIT_CODE_REFUSED;
     for (int i = 1; i <= APPLY_TRIES && again && code == EXIT_CODE_OK; i++) {
         again = false;
         code = apply_try(invocation, &applying, i == APPLY_TRIES, &again);

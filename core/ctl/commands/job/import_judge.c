@@ -43,7 +43,9 @@ static int try_out(struct import *import, size_t at, const char *method, const c
                                       .is_restored = true};
     *ret = (struct trial){.wanted = NULL};
     import_clear_progress(import);
-    int code = manifest_send_json(import->invocation, &what, &ret->wanted, ret->same_as, &ret->is_cut);
+    int code = manifest_leave_out(&import->manifest, &import->manifest.items[at])
+                   ? EXIT_CODE_REFUSED
+                   : manifest_send_json(import->invocation, &what, &ret->wanted, ret->same_as, &ret->is_cut);
     if (code != EXIT_CODE_OK)
         import->items[at].fate = FATE_FAIL;
     else
@@ -76,6 +78,7 @@ static int judge_absent(struct import *import, size_t at, const char *path)
     item->fate = FATE_CREATE;
     bool is_job = job->kind == KIND_JOB;
     int code = try_out(import, at, is_job ? "POST" : "PUT", is_job ? "/api/v1/jobs" : path, &trial);
+    import->manifest.items[at].is_refused = item->fate == FATE_FAIL;
     warn_once(import, at, json_get(trial.wanted, "warnings"));
     cJSON_Delete(trial.wanted);
     return code;
