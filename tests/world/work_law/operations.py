@@ -1,6 +1,7 @@
 """What people and machines do in a story. An operation returns a text for the diary, or None if it had nothing to do."""
 import collections
 import itertools
+from dataclasses import replace
 
 from harness import instant, rfc3339
 
@@ -144,6 +145,10 @@ def dismiss(story):
     for work in (work for work in story.ledger.work if shows(story.ledger, problem, work)):
         is_in_others = work in story.in_progress or [other for other in story.problems if is_about(other, work)] != [problem]
         work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
+    since = instant(problem["since"])
+    for work in (work for work in story.in_progress if problem["kind"] == "work" and work.time < since and story.ledger.failures(work)):
+        if is_about(problem, replace(work, time=since)):  # it would be in the problem if its run had ended on the other hosts
+            work.dismissed = max(work.dismissed, MAYBE)
     story.look()
     for work in (work for work in story.in_progress if work.job.id == problem["job_id"]):  # the problem may have grown since the list
         if any(one.result == "failed" and one.ended.end > story.now - MOMENT_S for one in story.ledger.attempts(work)):
