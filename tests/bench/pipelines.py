@@ -86,13 +86,18 @@ def leader_of(options, nodes):
         yield trio.leader()
 
 
+def chain_step_s(node, count, rounds):
+    """Yields the time of a step in each round."""
+    create(node, [{"name": f"s{i}", "command": "true", **({"depends_on": [f"s{i - 1}"]} if i else {"schedule": "@manually"})} for i in range(count)])
+    run_round(node, "s0", f"s{count - 1}")  # warms up
+    for _ in range(rounds):
+        yield run_round(node, "s0", f"s{count - 1}")[1] / count
+
+
 def chain(options, scale, nodes=1):
     count = round(100 * scale)
     with leader_of(options, nodes) as node:
-        create(node, [{"name": f"s{i}", "command": "true", **({"depends_on": [f"s{i - 1}"]} if i else {"schedule": "@manually"})}
-                      for i in range(count)])
-        run_round(node, "s0", f"s{count - 1}")  # warms up
-        pairs = [(run_round(node, "s0", f"s{count - 1}")[1] / count, shell_loop_s()) for _ in range(options.rounds)]
+        pairs = [(step, shell_loop_s()) for step in chain_step_s(node, count, options.rounds)]
     ratio, aim = median(step / loop for step, loop in pairs), 2 if nodes == 1 else 4
     yield {"steps": count, "step_ms": round(median(p[0] for p in pairs) * 1000, 2),
            "loop_ms": round(median(p[1] for p in pairs) * 1000, 2), "ratio": round(ratio, 2), "aim": aim, "met": ratio <= aim}

@@ -380,6 +380,7 @@ http {{
         {https}
         default_type application/json;
         location / {{ return 200 '{document}'; }}
+        location = /requests {{ stub_status; }}
         location = /ready {{ return 200 'ready'; }}
     }}
 }}
@@ -398,3 +399,7 @@ http {{
 
     def ready(self):
         return self.answers("/ready") == 200
+
+    def requests(self):
+        """All that have arrived, this one too."""
+        return int(self.request("GET", "/requests")[1].splitlines()[2].split()[2])
