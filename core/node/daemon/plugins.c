@@ -326,11 +326,14 @@ static void sort_executors(struct plugins *plugins)
 static void add_unit_component(struct loading *loading)
 {
     struct plugins *plugins = &loading->plugins;
+    struct plugin_component *component = NULL; /* the registry frees each one that is not isolated */
     struct error err;
     if (plugin_find(plugins->registry, CHRONOS_KIND_EXECUTOR, UNIT_EXECUTOR) == NULL &&
-        (unit_component_new(&plugins->unit_component, &err) != STATUS_OK ||
-         plugin_registry_add(plugins->registry, plugins->unit_component, &err) != STATUS_OK))
+        (unit_component_new(&component, &err) != STATUS_OK ||
+         plugin_registry_add(plugins->registry, component, &err) != STATUS_OK)) {
+        unit_component_free(component);
         report_key(loading, "executors", &err);
+    }
 }
 
 enum status plugins_load(const struct config *config, config_report report, void *report_arg, struct plugins *ret,
@@ -373,8 +376,6 @@ void plugins_unload(struct plugins *plugins)
     if (plugins->registry != NULL)
         plugin_registry_free(plugins->registry);
     plugins->registry = NULL;
-    unit_component_free(plugins->unit_component);
-    plugins->unit_component = NULL;
     while (plugins->isolated_count > 0)
         isolated_file_free(plugins->isolated[--plugins->isolated_count]);
 }

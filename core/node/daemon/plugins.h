@@ -11,7 +11,6 @@ enum { EXECUTORS_MAX = 32, ISOLATED_MAX = CONFIG_LIST_MAX + EXECUTORS_MAX };
 
 struct plugins {
     struct plugin_registry *registry;
-    struct plugin_component *unit_component; /* NULL: a plugin has its id */
     const struct plugin_component *backend;
     const struct plugin_component *executors[EXECUTORS_MAX];
     const cJSON *executor_options[EXECUTORS_MAX]; /* borrowed from the configuration */
