@@ -25,8 +25,8 @@ COPY packaging/container/chronos.yaml /etc/chronos/chronos.yaml
 USER 10001:10001
 WORKDIR /var/lib/chronos
 VOLUME /var/lib/chronos
-# The API; links between nodes.
-EXPOSE 8080 7000
+# The API; links between nodes; agents.
+EXPOSE 8080 7000 7100
 STOPSIGNAL SIGTERM
 # The image has no curl, so bash sends the request. The start can take long, because the node reads and checks all its data. With HTTPS the node answers 400.
 HEALTHCHECK --interval=10s --timeout=3s --start-period=10m CMD ["/bin/bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /live HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && read -r answer <&3 && [[ $answer == *' 200 '* || $answer == *' 400 '* ]]"]

@@ -8,7 +8,7 @@ cluster:
 
 server:
   http:
-    address: 0.0.0.0:8080
+    address: "[::]:8080"
 
 auth:
   # A node with peers does not start without this file. packaging/container/README.md says how to make it.

@@ -2,7 +2,7 @@
 cluster:
   data_dir: /var/lib/chronos
   raft:
-    address: 0.0.0.0:7000
+    address: "[::]:7000"
     # The three nodes of `peers` found a cluster once all reach each other and none has data.
     bootstrap_expect: 3
     tls:
@@ -12,7 +12,7 @@ cluster:
 
 server:
   http:
-    address: 0.0.0.0:8080
+    address: "[::]:8080"
   # If you raise this, raise terminationGracePeriodSeconds in statefulset.yaml by the same time.
   shutdown_timeout: 30s
 

@@ -1,9 +1,12 @@
 """The chart packaging/helm, the manifests packaging/kubernetes, and the steps of docs/operation/kubernetes.md."""
+import ctypes
+import errno
 import hashlib
 import re
 import secrets
 import shutil
 import socket
+import struct
 import subprocess
 import time
 import unittest
@@ -17,6 +20,8 @@ from chart import CHART, IMAGE, MANIFESTS, PODS, Calls, Installation, by_name, h
 from harness import BUILD, ENDED, ROOT, instant, wait_for
 
 EXECUTOR = {"executor": {"namespaces": ["jobs"]}, "commands": {"enabled": False}}
+OF_A_POD = {"CHRONOS_CLUSTER_NODE_ID": "chronos-4", "CHRONOS_CLUSTER_RAFT_ADVERTISE": "chronos-4.chronos-nodes:7000",
+            "CHRONOS_CLUSTER_RAFT_PEERS": ",".join(f"{pod}.chronos-nodes:7000" for pod in PODS)}
 EVERYTHING = {
     "replicas": 5, "shutdownSeconds": 600, "commands": {"enabled": False},
     "executor": {"namespaces": ["chart-a"], "serviceAccounts": ["default", "chart-a/reports"], "options": {"default_start_timeout": "2m"},
@@ -126,6 +131,15 @@ class Templates(unittest.TestCase):
         self.assertEqual(pod_spec(objects)["containers"][0]["readinessProbe"]["httpGet"]["scheme"], "HTTPS")
 
 
+def refuse_ipv6():
+    """As a kernel without IPv6, on x86-64: a seccomp filter fails socket(AF_INET6, ...) with EAFNOSUPPORT."""
+    load, unless, answer = 0x20, 0x15, 0x06
+    steps = [(load, 0, 0, 0), (unless, 0, 3, 41), (load, 0, 0, 16), (unless, 0, 1, socket.AF_INET6),
+             (answer, 0, 0, 0x50000 | errno.EAFNOSUPPORT), (answer, 0, 0, 0x7fff0000)]
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+    assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
+
+
 class Releases(unittest.TestCase):
     """With the API server alone."""
 
@@ -145,11 +159,28 @@ class Releases(unittest.TestCase):
                 path.chmod(0o440)
         text = chronos.cluster.get(f"/api/v1/namespaces/{chronos.namespace}/configmaps/chronos-config")["data"]["chronos.yaml"]
         (folder / "chronos.yaml").write_text(text.replace("/etc/chronos", str(folder)))
-        done = subprocess.run([BUILD / "bin/chronos", "config", "validate", "-f", folder / "chronos.yaml"], capture_output=True, text=True, env={
-            "CHRONOS_CLUSTER_NODE_ID": "chronos-4", "CHRONOS_CLUSTER_RAFT_ADVERTISE": "chronos-4.chronos-nodes:7000",
-            "CHRONOS_CLUSTER_RAFT_PEERS": ",".join(f"{pod}.chronos-nodes:7000" for pod in PODS)})
+        done = subprocess.run([BUILD / "bin/chronos", "config", "validate", "-f", folder / "chronos.yaml"], capture_output=True, text=True, env=OF_A_POD)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return yaml.safe_load(text)
+
+    @kube.long
+    def test_the_ports_with_and_without_ipv6(self):
+        chronos = self.installation("chart-ports")
+        chronos.install({"agents": EVERYTHING["agents"]})
+        self.validate(chronos)
+        folder = chronos.cluster.work / chronos.namespace
+
+        def accepts(host, port):
+            with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET) as client:
+                return client.connect_ex((host, port)) == 0
+        for kernel, hosts in ((None, ["::1", "127.0.0.1"]), (refuse_ipv6, ["127.0.0.1"])):
+            with subprocess.Popen([BUILD / "bin/chronos", "--config", folder / "chronos.yaml", "--data-dir", folder / "data"], env=OF_A_POD,
+                                  preexec_fn=kernel, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
+                try:
+                    wait_for(lambda: node.poll() is not None or all(accepts(host, port) for host in hosts for port in (7000, 7100, 8080)), "the ports")
+                    self.assertEqual((node.poll(), accepts("::1", 8080)), (None, kernel is None))
+                finally:
+                    node.kill()
 
     def test_all_values_together(self):
         chronos = self.installation("chart-all")

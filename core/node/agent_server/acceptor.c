@@ -73,7 +73,9 @@ static void describe_peer(struct arrival *arrival, const struct sockaddr_storage
     socklen_t peer_size = sizeof peer;
     if (name->ss_family != AF_UNIX) {
         (void)getnameinfo((const struct sockaddr *)name, size, arrival->peer, sizeof arrival->peer, NULL, 0,
-                          NI_NUMERICHOST); /* otherwise the text stays empty */
+                          NI_NUMERICHOST);             /* otherwise the text stays empty */
+        if (strncmp(arrival->peer, "::ffff:", 7) == 0) /* a caller with IPv4 at [::] */
+            memmove(arrival->peer, arrival->peer + 7, strlen(arrival->peer + 7) + 1);
         return;
     }
     strcpy(arrival->peer, "local");

@@ -1,9 +1,11 @@
 #include "node/config/values.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "lib/auth/provider_url.h"
@@ -340,6 +342,18 @@ static const char *check_address(const char *text, uint32_t flags, struct addres
                : "the host must be an IP address, as in 10.0.0.1:7000 or [::1]:7000";
 }
 
+/* So one file with [::] fits machines with IPv6, and those whose kernel has none. */
+static bool means_all_of_ipv4(const struct address *address)
+{
+    if (address->kind != ADDRESS_IPV6 || strcmp(address->host, "::") != 0)
+        return address->kind == ADDRESS_NO_HOST;
+    const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool lacks_ipv6 = fd < 0 && errno == EAFNOSUPPORT;
+    if (fd >= 0)
+        (void)close(fd); /* it was not used */
+    return lacks_ipv6;
+}
+
 char *value_address(struct loader *loader, const char *key, const struct tree *value, const char *text, uint32_t flags)
 {
     struct address address;
@@ -349,7 +363,7 @@ char *value_address(struct loader *loader, const char *key, const struct tree *v
         return NULL;
     }
     char *copy = NULL;
-    if (address.kind != ADDRESS_NO_HOST)
+    if (!means_all_of_ipv4(&address))
         copy = strdup(text);
     else if (asprintf(&copy, "0.0.0.0:%u", (unsigned)address.port) < 0)
         copy = NULL;

@@ -45,7 +45,7 @@ labels:
 cluster:
   data_dir: /var/lib/chronos
   raft:
-    address: 0.0.0.0:7000
+    address: "[::]:7000"
     bootstrap_expect: 3
     tls:
       cert_file: /etc/chronos/tls/tls.crt
@@ -53,7 +53,7 @@ cluster:
       ca_file: /etc/chronos/tls/ca.crt
 server:
   http:
-    address: 0.0.0.0:8080
+    address: "[::]:8080"
   shutdown_timeout: {{ int .Values.shutdownSeconds }}s
 auth:
   tokens_file: /etc/chronos/tokens/tokens
@@ -63,7 +63,7 @@ secrets:
 {{- end }}
 {{- if .Values.agents.enabled }}
 agents:
-  address: 0.0.0.0:7100
+  address: "[::]:7100"
   public_address: {{ .Values.agents.publicAddress | quote }}
 {{- end }}
 {{- if or (include "chronos.jobNamespaces" .) (not .Values.commands.enabled) }}
