@@ -14,14 +14,15 @@ enum {
     REPEAT_MS_PER_ATTEMPT = 30 /* so that all attempts together repeat at most 33 steps a second */
 };
 
-struct attempt *attempt_new(struct site *site, const struct chronos_run *run, cJSON *template, int64_t start_timeout_ms)
+struct attempt *attempt_new(struct site *site, const struct chronos_run *run, cJSON *template,
+                            const struct manifest_options *options, int64_t start_timeout_ms)
 {
     struct attempt *attempt = calloc(1, sizeof(*attempt));
 
     if (attempt == NULL) {
         return NULL;
     }
-    if (!manifest_init(&attempt->manifest, run, template) || !run_outputs_init(&attempt->outputs, run)) {
+    if (!manifest_init(&attempt->manifest, run, template, options) || !run_outputs_init(&attempt->outputs, run)) {
         attempt_free(attempt);
         return NULL;
     }
@@ -90,6 +91,21 @@ void attempt_enter(struct attempt *attempt, enum phase phase)
     stop_step(attempt);
     attempt->phase = phase;
     attempt->repeats = 0;
+}
+
+void attempt_commit(struct attempt *attempt)
+{
+    const struct site *site = attempt->site;
+    char text[HANDLE_TEXT_SIZE];
+    const uint32_t version = handle_write(&attempt->handle, text);
+    const struct chronos_bytes bytes = {.data = text, .size = strlen(text)};
+
+    attempt_enter(attempt, PHASE_COMMIT);
+    attempt_waits(attempt, "", "");
+    if (site->detach->commit(site->host, attempt->token, version, &bytes) != CHRONOS_OK) {
+        verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, NULL, "the node cannot store the Kubernetes Job's UID");
+        attempt_complete(attempt);
+    }
 }
 
 /* --- reasons --- */
@@ -169,6 +185,14 @@ void attempt_set_interrupted(struct attempt *attempt, int32_t outcome, const cha
 }
 
 /* --- requests --- */
+
+/* Writers of the same quota can also meet a conflict. */
+bool answer_is_about_quota(const struct answer *answer)
+{
+    return strcmp(answer->reason, "Conflict") == 0 ||
+           (answer->status == 403 && (strstr(answer->message, "exceeded quota") != NULL ||
+                                      strstr(answer->message, "status unknown for quota") != NULL));
+}
 
 static void on_trouble(void *arg, const char *why)
 {

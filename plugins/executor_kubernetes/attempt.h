@@ -3,6 +3,8 @@
  *
  *     CREATE -> COMMIT -> RESUME -> RUN -> LOGS       launch.c: up to RUN. follow.c: from RUN on
  *               ATTACH ---^---------^  \-> STOP -> LOGS
+ *
+ * With a queue, RUN visits COMMIT and RESUME once more, for the pod (gate.c).
  */
 #ifndef EXECUTOR_KUBERNETES_ATTEMPT_H
 #define EXECUTOR_KUBERNETES_ATTEMPT_H
@@ -24,6 +26,7 @@ struct site {
     const struct chronos_detach_host *detach;
     struct client *client;
     size_t attempt_count;
+    int64_t silent_until_ms;                 /* a dry run has had no answer */
     void (*forget)(struct attempt *attempt); /* called before an attempt is freed */
 };
 
@@ -31,7 +34,7 @@ enum phase {
     PHASE_CREATE, /* creates the suspended Kubernetes Job */
     PHASE_COMMIT, /* waits until the handle is committed */
     PHASE_ATTACH, /* reads what the previous node has left */
-    PHASE_RESUME, /* creates the Secret, and resumes */
+    PHASE_RESUME, /* creates the Secret, and resumes; or opens the pod's gate */
     PHASE_RUN,    /* follows the pod */
     PHASE_STOP,   /* has a verdict; stores it, deletes the Kubernetes Job, and waits until it and its pods are gone */
     PHASE_LOGS    /* has a verdict; reads the rest of the logs */
@@ -69,6 +72,7 @@ struct attempt {
     char last_wait[SENTENCE_SIZE]; /* the reason before a deletion began */
 
     enum job_state job;
+    bool is_job_suspended;                              /* at the last check */
     char pod_name[OBJECT_NAME_SIZE], pod_uid[UID_SIZE]; /* "": no pod so far */
     struct pod_view pod;
     bool is_pod_gone;
@@ -97,7 +101,7 @@ struct attempt {
 
 /* [any thread] Changes `template`, which comes from config_template(). NULL: out of memory. */
 struct attempt *attempt_new(struct site *site, const struct chronos_run *run, cJSON *template,
-                            int64_t start_timeout_ms);
+                            const struct manifest_options *options, int64_t start_timeout_ms);
 void attempt_free(struct attempt *attempt);     /* leaves Kubernetes as it is, and tells the host nothing */
 void attempt_complete(struct attempt *attempt); /* gives the verdict to the host, and frees the attempt */
 /* [any thread] The same for a run without an attempt. */
@@ -105,6 +109,8 @@ void site_complete(const struct site *site, uint64_t token, const struct verdict
 
 /* Stops the request and the step timer, and enters the phase. */
 void attempt_enter(struct attempt *attempt, enum phase phase);
+/* Enters COMMIT with the present handle. If the host refuses it, completes the attempt. */
+void attempt_commit(struct attempt *attempt);
 /* Replaces the request and the step timer. Without memory, also for `body`, calls `again` with the attempt later. */
 void attempt_ask(struct attempt *attempt, enum request_method method, const char *path, const char *body,
                  void (*on_answer)(struct attempt *, const struct answer *), void (*again)(void *));
@@ -125,5 +131,7 @@ static inline bool answer_is_ok(const struct answer *answer)
 {
     return answer->status >= 200 && answer->status < 300;
 }
+
+bool answer_is_about_quota(const struct answer *answer);
 
 #endif

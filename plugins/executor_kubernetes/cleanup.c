@@ -38,7 +38,7 @@ static void delete_if_orphan(struct sweep *sweep, const cJSON *job)
     struct handle handle;
 
     if (created_ms == 0 || sweep->first_look_ms - created_ms < ORPHAN_AGE_MS ||
-        !cJSON_IsTrue(json_at(job, "spec.suspend"))) {
+        !(cJSON_IsTrue(json_at(job, "spec.suspend")) || has_gate(json_at(job, "spec.template")))) {
         return;
     }
     sweep->has_found = true;

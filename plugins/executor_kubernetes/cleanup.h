@@ -10,8 +10,9 @@ enum { ORPHAN_AGE_MS = 3600 * 1000 };
 void cleanup_delete(struct site *site, const struct handle *handle, const char *resource_version);
 
 /* A node that dies before its handle is committed leaves a suspended Kubernetes Job, for which neither the deadline nor
- * the time to live counts. The sweep deletes those of ORPHAN_AGE_MS, one namespace after the other.
- * It looks twice, so that after an outage of Chronos or of the API server an attempt can resume or claim its own. */
+ * the time to live counts; if a queue resumes it, its pod stays at the gate. The sweep deletes those of ORPHAN_AGE_MS,
+ * one namespace after the other. It looks twice, so that after an outage of Chronos or of the API server an attempt can
+ * resume or claim its own. */
 struct sweep {
     struct site *site;
     const cJSON *namespaces, *current;

@@ -7,6 +7,7 @@
 #include "client/request.h"
 #include "forms.h"
 #include "json_build.h"
+#include "labels.h"
 #include "rules.h"
 
 #define refuse(err, ...) (plugin_error(err, CHRONOS_INVALID, 0, __VA_ARGS__) == CHRONOS_OK)
@@ -48,7 +49,7 @@ cJSON *template_main_container(const cJSON *template, const struct chronos_run *
 
 /* --- single options --- */
 
-static bool is_user(const char *text)
+bool is_user(const char *text)
 {
     return strcmp(text, "image") == 0 ||
            (strlen(text) <= 10 && strspn(text, "0123456789") == strlen(text) && strtoll(text, NULL, 10) <= INT32_MAX);
@@ -70,6 +71,10 @@ static bool check_param(const struct chronos_param *param, struct chronos_error 
         return is_variable_name(param->key) ||
                refuse(err, "env: \"%.80s\" is not the name of a variable; use letters, digits and _", param->key);
     }
+    if (param_is(param, "labels")) {
+        const char *problem = label_problem(param->key, text_has_secret(text) ? "" : text);
+        return problem == NULL || refuse(err, "labels: \"%.80s\" %s", param->key, problem);
+    }
     if (text_has_secret(text)) {
         return (param->type != CHRONOS_OPTION_JSON && !param_is(param, "container")) ||
                refuse(err, "%s: references are not resolved here; put the reference into env, and use that variable",
@@ -79,7 +84,7 @@ static bool check_param(const struct chronos_param *param, struct chronos_error 
         (param_is(param, "service_account") && !is_object_name(text))) {
         return refuse(err, "%s: \"%.80s\" is not a name in Kubernetes; use a-z, 0-9 and -", param->name, text);
     }
-    return !param_is(param, "user") || is_user(text) || refuse(err, "user: write a user id such as 1000, or \"image\"");
+    return !param_is(param, "user") || is_user(text) || refuse(err, "user: " USER_FORM);
 }
 
 static bool check_params(const struct chronos_run *run, struct chronos_error *err)
@@ -121,6 +126,16 @@ int32_t config_check_secrets(const struct chronos_run *run, struct chronos_error
         }
     }
     return CHRONOS_OK;
+}
+
+bool config_is_resolved(const struct chronos_run *run)
+{
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (!param_is(&run->params[i], "env") && text_has_secret(param_text(&run->params[i]))) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* --- the short form --- */
@@ -177,8 +192,8 @@ static bool add_security(cJSON *container, const char *user)
 {
     cJSON *context =
         cJSON_Parse("{\"allowPrivilegeEscalation\":false,\"seccompProfile\":{\"type\":\"RuntimeDefault\"}}");
-    const bool is_of_image = user != NULL && strcmp(user, "image") == 0;
-    const double id = user != NULL ? strtod(user, NULL) : 65534;
+    const bool is_of_image = strcmp(user, "image") == 0;
+    const double id = strtod(user, NULL);
 
     return json_put(container, "securityContext", context) &&
            (is_of_image || (json_put(context, "runAsUser", cJSON_CreateNumber(id)) &&
@@ -192,14 +207,15 @@ static const char *pull_policy(const char *pull)
     return strcmp(pull, "always") == 0 ? "Always" : strcmp(pull, "never") == 0 ? "Never" : "IfNotPresent";
 }
 
-static cJSON *short_template(const struct chronos_run *run, struct chronos_error *err)
+static cJSON *short_template(const struct chronos_run *run, const char *default_user, struct chronos_error *err)
 {
     cJSON *template = cJSON_Parse("{\"spec\":{\"containers\":[{\"name\":\"main\"}]}}");
     cJSON *spec = json_member(template, "spec"), *container = template_main_container(template, run);
     const char *account = run_param_text(run, "service_account"), *pull = run_param_text(run, "pull");
+    const char *user = run_param_text(run, "user");
     const bool has_base = json_put_text(container, "image", run_param_text(run, "image")) &&
                           (pull == NULL || json_put_text(container, "imagePullPolicy", pull_policy(pull))) &&
-                          add_security(container, run_param_text(run, "user")) &&
+                          add_security(container, user != NULL ? user : default_user) &&
                           (account != NULL ? json_put_text(spec, "serviceAccountName", account)
                                            : json_put(spec, "automountServiceAccountToken", cJSON_CreateFalse()));
 
@@ -252,7 +268,7 @@ static bool check_template(const cJSON *template, const struct chronos_run *run,
             refuse(err, "container: pod_template has no container \"%.80s\"", run_param_text(run, "container")));
 }
 
-cJSON *config_template(const struct chronos_run *run, struct chronos_error *err)
+cJSON *config_template(const struct chronos_run *run, const char *default_user, struct chronos_error *err)
 {
     const char *text = run_param_text(run, "pod_template");
 
@@ -260,7 +276,7 @@ cJSON *config_template(const struct chronos_run *run, struct chronos_error *err)
         return NULL;
     }
     if (text == NULL) {
-        return short_template(run, err);
+        return short_template(run, default_user, err);
     }
     cJSON *template = cJSON_Parse(text);
     return json_if(check_template(template, run, err), template);

@@ -5,7 +5,7 @@
 
 #include "json_build.h"
 
-static const char *const causes[] = {"start_timeout", "second_pod", "refused"};
+static const char *const causes[] = {"start_timeout", "second_pod", "refused", "evicted"};
 
 /* The host masks a result, but not a handle. Kubernetes may quote a value of the Secret. */
 static const char *storable_message(const struct attempt *attempt)
@@ -23,12 +23,14 @@ static const char *storable_message(const struct attempt *attempt)
 bool decision_commit(const struct attempt *attempt)
 {
     const struct site *site = attempt->site;
+    struct handle of_job = attempt->handle;
     char handle[HANDLE_TEXT_SIZE], text[CHRONOS_HANDLE_MAX];
 
     if (attempt->verdict.outcome != CHRONOS_OUTCOME_FAILED) {
         return false;
     }
-    handle_write(&attempt->handle, handle);
+    of_job.pod[0] = '\0'; /* the deletion needs none */
+    (void)handle_write(&of_job, handle);
     (void)snprintf(text, sizeof(text), "%s\n%.32s\n%.511s", handle, attempt->verdict.cause, storable_message(attempt));
     const struct chronos_bytes bytes = {.data = text, .size = strlen(text)};
     return site->detach->commit(site->host, attempt->token, HANDLE_VERSION_DECIDED, &bytes) == CHRONOS_OK;

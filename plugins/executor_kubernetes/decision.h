@@ -9,7 +9,7 @@ enum { HANDLE_VERSION_DECIDED = 2 };
 
 /* True: committed() will come. False: the verdict is no such failure, or the host refuses. */
 bool decision_commit(const struct attempt *attempt);
-/* Reads a handle of either version. The outcome is 0 if it has no decision. False: it cannot be read. */
+/* Reads a handle of any version. The outcome is 0 if it has no decision. False: it cannot be read. */
 bool decision_read(struct handle *ret_handle, struct verdict *ret_verdict, uint32_t version,
                    const struct chronos_bytes *bytes);
 

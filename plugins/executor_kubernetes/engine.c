@@ -1,5 +1,6 @@
 #include "engine.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -24,6 +25,7 @@ struct engine {
     struct attempt *attempts;
     struct attempt *mailbox, **mailbox_end; /* those with mail, in order */
     struct release *releases;
+    struct dry_run *dry_runs;
 };
 
 /* Under the lock. */
@@ -118,6 +120,19 @@ static void delete_released(struct engine *engine)
     }
 }
 
+static void begin_dry_runs(struct engine *engine)
+{
+    (void)pthread_mutex_lock(&engine->lock);
+    struct dry_run *dry = engine->dry_runs;
+    engine->dry_runs = NULL;
+    (void)pthread_mutex_unlock(&engine->lock);
+    while (dry != NULL) {
+        struct dry_run *next = dry->next;
+        dry_run_begin(dry, &engine->site);
+        dry = next;
+    }
+}
+
 static void on_wake(void *arg)
 {
     struct engine *engine = arg;
@@ -127,6 +142,7 @@ static void on_wake(void *arg)
         deliver(engine, attempt, mail);
     }
     delete_released(engine);
+    begin_dry_runs(engine);
     if (engine->sweep.site == NULL) {
         sweep_start(&engine->sweep, &engine->site, engine->namespaces);
     }
@@ -220,4 +236,17 @@ void engine_release(struct engine *engine, const struct handle *handle)
     engine->releases = release;
     (void)pthread_mutex_unlock(&engine->lock);
     client_wake(engine->site.client);
+}
+
+void engine_dry_run(struct engine *engine, struct dry_run *dry)
+{
+    (void)sem_init(&dry->is_done, 0, 0); /* cannot fail with these values */
+    (void)pthread_mutex_lock(&engine->lock);
+    dry->next = engine->dry_runs;
+    engine->dry_runs = dry;
+    (void)pthread_mutex_unlock(&engine->lock);
+    client_wake(engine->site.client);
+    while (sem_wait(&dry->is_done) != 0 && errno == EINTR) {
+    }
+    (void)sem_destroy(&dry->is_done);
 }

@@ -3,6 +3,7 @@
 #define EXECUTOR_KUBERNETES_ENGINE_H
 
 #include "attempt.h"
+#include "dry_run.h"
 
 struct engine;
 
@@ -17,5 +18,6 @@ struct site *engine_site(struct engine *engine);
 void engine_add(struct engine *engine, struct attempt *attempt);         /* takes it; its handle is set */
 void engine_post(struct engine *engine, uint64_t token, unsigned mail);  /* ignores an unknown token */
 void engine_release(struct engine *engine, const struct handle *handle); /* without memory, the time to live does it */
+void engine_dry_run(struct engine *engine, struct dry_run *dry);         /* returns when it is done */
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "decision.h"
+#include "gate.h"
 #include "json_build.h"
 #include "logs.h"
 
@@ -160,6 +161,14 @@ static bool is_job_over(const struct attempt *attempt)
     return attempt->job >= JOB_COMPLETE;
 }
 
+/* The queue may have resumed the Kubernetes Job again. But a pod that ends for any other reason ends that, too. */
+static bool was_job_suspended(const struct attempt *attempt)
+{
+    return attempt->job == JOB_ACTIVE &&
+           (attempt->is_job_suspended ||
+            (attempt->handle.is_queued && (attempt->is_pod_gone || attempt->pod.is_untracked)));
+}
+
 /* Only the Kubernetes Job tells why a pod was deleted, or how a pod ended that this node has not seen. */
 static void judge_by_job(struct attempt *attempt)
 {
@@ -180,6 +189,11 @@ static void judge_by_job(struct attempt *attempt)
     } else if (attempt->job >= JOB_DELETING) {
         verdict_set(verdict, CHRONOS_OUTCOME_LOST, "job_missing", "the Kubernetes Job %s/%s was deleted",
                     attempt->handle.space, attempt->handle.name);
+    } else if (was_job_suspended(attempt)) {
+        verdict_set(verdict, CHRONOS_OUTCOME_FAILED, "evicted",
+                    "the Kubernetes Job was suspended, which ended its pod; %s",
+                    attempt->handle.is_queued ? "its queue has evicted it"
+                                              : "if a queue did that, set executors.kubernetes.queue");
     } else {
         verdict_set(verdict, CHRONOS_OUTCOME_FAILED, "pod_deleted",
                     has_pod(attempt) ? "the pod was deleted before it ended"
@@ -200,10 +214,14 @@ static void finish(struct attempt *attempt)
     if (!has_own_result(attempt)) {
         judge_by_job(attempt);
     }
-    if (!has_pod(attempt) && (attempt->has_past || attempt->job == JOB_COMPLETE)) {
+    if (attempt->pod_name[0] == '\0' && (attempt->has_past || attempt->job == JOB_COMPLETE)) {
         logs_mark_lost(attempt, "the pod is gone");
     }
-    logs_finish(attempt);
+    if (!has_own_result(attempt) && verdict_is(&attempt->verdict, "evicted")) {
+        follow_stop(attempt); /* the Kubernetes Job would get another pod, and never end */
+    } else {
+        logs_finish(attempt);
+    }
 }
 
 /* --- pods --- */
@@ -218,6 +236,13 @@ bool follow_owns(const struct attempt *attempt, const cJSON *pod)
 static bool is_second(const struct attempt *attempt, const cJSON *pod)
 {
     return has_pod(attempt) && strcmp(attempt->pod_uid, json_text_at(pod, "metadata.uid")) != 0;
+}
+
+/* It never runs: its gate stays. */
+static bool is_spare(const struct attempt *attempt, const cJSON *pod)
+{
+    return has_gate(pod) &&
+           (has_pod(attempt) ? is_second(attempt, pod) : json_at(pod, "metadata.deletionTimestamp") != NULL);
 }
 
 static void note_pod(struct attempt *attempt, const cJSON *pod)
@@ -274,6 +299,9 @@ void follow_pod(struct attempt *attempt, const cJSON *pod, bool is_deleted)
         attempt->has_missed_event = true;
         return;
     }
+    if (is_spare(attempt, pod)) {
+        return;
+    }
     if (is_second(attempt, pod)) {
         if (attempt->phase != PHASE_STOP && !attempt->is_delete_accepted) {
             stop_for_second_pod(attempt, pod);
@@ -290,7 +318,7 @@ void follow_pod(struct attempt *attempt, const cJSON *pod, bool is_deleted)
         check(attempt);
     } else if (attempt->phase == PHASE_RUN && has_own_result(attempt) && !attempt->has_past) {
         finish(attempt);
-    } else if (attempt->phase == PHASE_RUN && is_pod_over(attempt)) {
+    } else if (attempt->phase == PHASE_RUN && (is_pod_over(attempt) || attempt->pod.has_gate)) {
         check_with_pods(attempt);
     } else if (attempt->phase == PHASE_RUN) {
         show_pod(attempt);
@@ -321,18 +349,14 @@ static bool is_readable(struct attempt *attempt, const struct answer *answer)
     return false;
 }
 
-/* Without the right to list events, the attempt only lacks the reason. */
-static void on_events(struct attempt *attempt, const struct answer *answer)
+static void wait_for_pod(struct attempt *attempt, const char *what, const char *message)
 {
-    const char *message = events_newest(answer->json);
+    char refusal[SENTENCE_SIZE];
 
-    end_trouble(attempt);
-    if (has_pod(attempt)) {
-        return;
-    }
-    attempt_waits(attempt, WAITS_FOR_POD, message);
+    attempt_waits(attempt, what, message);
     if (refusal_is_final(message)) {
-        verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, "refused", "Kubernetes refused the pod: %s", message);
+        refusal_explain("pod", message, refusal);
+        verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, "refused", "%s", refusal);
         follow_stop(attempt);
     } else if (has_limit_passed(attempt)) {
         attempt_set_start_timeout(attempt);
@@ -342,10 +366,23 @@ static void on_events(struct attempt *attempt, const struct answer *answer)
     }
 }
 
+/* Without the right to list events, the attempt only lacks the reason. */
+static void on_events(struct attempt *attempt, const struct answer *answer)
+{
+    end_trouble(attempt);
+    if (!has_pod(attempt)) {
+        wait_for_pod(attempt, WAITS_FOR_POD, events_newest(answer->json));
+    }
+}
+
 static void read_events(struct attempt *attempt)
 {
     char path[API_PATH_SIZE];
 
+    if (attempt->is_job_suspended) {
+        wait_for_pod(attempt, WAITS_FOR_QUEUE, "");
+        return;
+    }
     (void)snprintf(path, sizeof(path),
                    "/api/v1/namespaces/%s/events?fieldSelector=reason%%3DFailedCreate,involvedObject.uid%%3D%s",
                    attempt->handle.space, attempt->handle.uid);
@@ -364,6 +401,10 @@ static void conclude(struct attempt *attempt)
         set_limit(attempt, LIMIT_NONE, 0);
     }
     attempt->has_past = false;
+    if (attempt->pod.has_gate && !attempt->is_cancelled) {
+        gate_pass(attempt);
+        return;
+    }
     show_pod(attempt);
     if (attempt->is_cancelled) {
         stop_as_cancelled(attempt);
@@ -387,7 +428,7 @@ static size_t note_pods(struct attempt *attempt, const cJSON *list, const cJSON 
     bool is_listed = false;
 
     cJSON_ArrayForEach(pod, json_member(list, "items")) {
-        if (!follow_owns(attempt, pod)) {
+        if (!follow_owns(attempt, pod) || is_spare(attempt, pod)) {
             continue;
         }
         const char *phase = json_text_at(pod, "status.phase");
@@ -444,6 +485,7 @@ static void on_job(struct attempt *attempt, const struct answer *answer)
         return;
     }
     attempt->job = job_judge(answer->json, attempt->handle.uid);
+    attempt->is_job_suspended = cJSON_IsTrue(json_at(answer->json, "spec.suspend"));
     if (attempt->phase == PHASE_STOP && attempt->job != JOB_MISSING) {
         attempt_repeat(attempt, check);
     } else if (attempt->wants_pods || is_job_over(attempt)) {

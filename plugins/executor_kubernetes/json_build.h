@@ -28,6 +28,19 @@ static inline bool json_put_text(cJSON *object, const char *name, const char *te
     return json_put(object, name, cJSON_CreateString(text));
 }
 
+/* Copies each member of `from`, which may be NULL. */
+static inline bool json_put_all(cJSON *object, const cJSON *from)
+{
+    const cJSON *item;
+
+    cJSON_ArrayForEach(item, from) {
+        if (!json_put(object, item->string, cJSON_Duplicate(item, true))) {
+            return false;
+        }
+    }
+    return object != NULL;
+}
+
 /* Takes `item`, also if it fails. */
 static inline bool json_append(cJSON *list, cJSON *item)
 {

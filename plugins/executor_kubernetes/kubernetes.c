@@ -10,6 +10,8 @@
 
 struct kubernetes {
     struct rules rules;
+    struct manifest_options manifests;
+    const char *default_user; /* borrowed from the host */
     int64_t start_timeout_ms;
     struct engine *engine;
     struct credentials_source source; /* borrowed from the host */
@@ -21,32 +23,66 @@ static bool has_credentials(const struct kubernetes *kubernetes, char why[CLIENT
 {
     struct credentials credentials;
 
-    if (!credentials_load(&kubernetes->source, &credentials, why)) {
+    if (!credentials_load(&kubernetes->source, &credentials, why, NULL)) {
         return false;
     }
     credentials_deinit(&credentials);
     return true;
 }
 
-/* Names from references are not known yet. */
-static bool runs_here(const struct kubernetes *kubernetes, const struct chronos_run *run, const cJSON *template,
+/* Returns the namespace. NULL: see `err`. */
+static const char *admit(const struct kubernetes *kubernetes, const struct chronos_run *run, const cJSON *template,
+                         struct chronos_error *err)
+{
+    const char *team = CHRONOS_HAS(run, struct chronos_run, team) ? run->team : NULL;
+
+    return labels_admit(&kubernetes->manifests.labels, run, err)
+               ? rules_admit(&kubernetes->rules, team, run_param_text(run, "namespace"), template_account(template),
+                             err)
+               : NULL;
+}
+
+static bool is_accepted_by_server(const struct kubernetes *kubernetes, const struct chronos_run *run, cJSON *template,
+                                  const char *space, struct chronos_error *err)
+{
+    struct manifest manifest;
+    struct dry_run dry = {.space = space, .timeout_ms = (int64_t)(run->timeout_ns / 1000000)};
+    const bool fits =
+        manifest_init(&manifest, run, template, &kubernetes->manifests) && dry_run_prepare(&dry, &manifest);
+
+    if (fits) {
+        engine_dry_run(kubernetes->engine, &dry);
+    }
+    dry_run_deinit(&dry);
+    manifest_deinit(&manifest);
+    if (!fits) {
+        return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes Job") == CHRONOS_OK;
+    }
+    return dry.refusal[0] == '\0' || plugin_error(err, CHRONOS_INVALID, 0, "%s", dry.refusal) == CHRONOS_OK;
+}
+
+/* Values of references are not known yet. */
+static bool runs_here(const struct kubernetes *kubernetes, const struct chronos_run *run, cJSON *template,
                       struct chronos_error *err)
 {
-    const char *space = run_param_text(run, "namespace"), *account = template_account(template);
-    const bool is_known = (space == NULL || !text_has_secret(space)) && !text_has_secret(account);
+    const char *wanted = run_param_text(run, "namespace"), *space = NULL;
+    const bool is_known = (wanted == NULL || !text_has_secret(wanted)) && !text_has_secret(template_account(template));
     char why[CLIENT_WHY_SIZE];
 
-    return (!is_known || rules_admit(&kubernetes->rules, run->team, space, account, err) != NULL) &&
-           (has_credentials(kubernetes, why) || plugin_error(err, CHRONOS_INVALID, 0, "%s", why) == CHRONOS_OK);
+    return (!is_known || (space = admit(kubernetes, run, template, err)) != NULL) &&
+           (has_credentials(kubernetes, why) || plugin_error(err, CHRONOS_INVALID, 0, "%s", why) == CHRONOS_OK) &&
+           (run->timeout_ns == 0 || space == NULL || !config_is_resolved(run) ||
+            is_accepted_by_server(kubernetes, run, template, space, err));
 }
 
 /* The lists of this node do not decide for the others, so they count only in a check, whose refusal is a warning. */
 static int32_t kubernetes_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
 {
-    cJSON *template = config_template(run, err);
+    const struct kubernetes *kubernetes = self;
+    cJSON *template = config_template(run, kubernetes->default_user, err);
     const bool is_check = run->trigger != NULL && strcmp(run->trigger, "check") == 0;
     const int32_t status =
-        template != NULL && (!is_check || runs_here(self, run, template, err)) ? CHRONOS_OK : err->code;
+        template != NULL && (!is_check || runs_here(kubernetes, run, template, err)) ? CHRONOS_OK : err->code;
 
     cJSON_Delete(template);
     return status;
@@ -62,8 +98,8 @@ static int32_t add_attempt(const struct kubernetes *kubernetes, const struct chr
     if (site->detach == NULL) {
         return plugin_error(err, CHRONOS_INVALID, 0, "this host cannot keep attempts that outlive their node");
     }
-    struct attempt *attempt =
-        attempt_new(site, run, template, timeout != NULL ? strtoll(timeout, NULL, 10) : kubernetes->start_timeout_ms);
+    struct attempt *attempt = attempt_new(site, run, template, &kubernetes->manifests,
+                                          timeout != NULL ? strtoll(timeout, NULL, 10) : kubernetes->start_timeout_ms);
     if (attempt == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes Job");
     }
@@ -81,11 +117,9 @@ static int32_t add_attempt(const struct kubernetes *kubernetes, const struct chr
 static int32_t kubernetes_start(void *self, const struct chronos_run *run, struct chronos_error *err)
 {
     const struct kubernetes *kubernetes = self;
-    const char *team = CHRONOS_HAS(run, struct chronos_run, team) ? run->team : NULL;
-    cJSON *template = config_check_secrets(run, err) == CHRONOS_OK ? config_template(run, err) : NULL;
-    const char *space = template != NULL ? rules_admit(&kubernetes->rules, team, run_param_text(run, "namespace"),
-                                                       template_account(template), err)
-                                         : NULL;
+    cJSON *template =
+        config_check_secrets(run, err) == CHRONOS_OK ? config_template(run, kubernetes->default_user, err) : NULL;
+    const char *space = template != NULL ? admit(kubernetes, run, template, err) : NULL;
     int32_t status = CHRONOS_OK;
 
     if (space != NULL) {
@@ -107,14 +141,16 @@ static int32_t kubernetes_start(void *self, const struct chronos_run *run, struc
 static int32_t kubernetes_attach(void *self, const struct chronos_run *run, uint32_t version,
                                  const struct chronos_bytes *bytes, struct chronos_error *err)
 {
+    const struct kubernetes *kubernetes = self;
     struct handle handle;
     struct verdict decided;
 
     if (!decision_read(&handle, &decided, version, bytes)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "this version cannot read the handle of the Kubernetes Job");
     }
-    cJSON *template = config_template(run, err);
-    const int32_t status = template != NULL ? add_attempt(self, run, template, &handle, &decided, err) : err->code;
+    cJSON *template = config_template(run, kubernetes->default_user, err);
+    const int32_t status =
+        template != NULL ? add_attempt(kubernetes, run, template, &handle, &decided, err) : err->code;
     cJSON_Delete(template);
     return status;
 }
@@ -154,29 +190,48 @@ static struct credentials_source source_of(const struct chronos_host *host)
 
     (void)host->ops->config_string(host, "kubeconfig", &source.kubeconfig);
     (void)host->ops->config_string(host, "context", &source.context);
+    (void)host->ops->config_int(host, "exec_timeout", &source.exec_timeout_ms);
     return source;
 }
 
-static bool load_rules(struct rules *rules, const struct chronos_host *host, chronos_refuse refuse, void *arg)
+/* Call unload_options in every case. */
+static bool load_options(struct kubernetes *kubernetes, const struct chronos_host *host, chronos_refuse refuse,
+                         void *arg)
 {
-    const struct credentials_source source = source_of(host);
     char *own = credentials_own_namespace(NULL);
-    const bool is_valid = rules_load(rules, host, own, refuse, arg);
+    bool is_valid = rules_load(&kubernetes->rules, host, own, refuse, arg);
+    int32_t has_queue = 0;
 
     free(own);
-    if (source.context != NULL && source.kubeconfig == NULL) {
+    is_valid = node_labels_load(&kubernetes->manifests.labels, host, refuse, arg) && is_valid;
+    kubernetes->source = source_of(host);
+    (void)host->ops->config_bool(host, "queue", &has_queue);
+    kubernetes->manifests.has_queue = has_queue != 0;
+    (void)host->ops->config_int(host, "default_start_timeout", &kubernetes->start_timeout_ms);
+    if (host->ops->config_string(host, "default_user", &kubernetes->default_user) != CHRONOS_OK ||
+        !is_user(kubernetes->default_user)) {
+        refuse(arg, "default_user", USER_FORM);
+        is_valid = false;
+    }
+    if (kubernetes->source.context != NULL && kubernetes->source.kubeconfig == NULL) {
         refuse(arg, "context", "names a context of kubeconfig, which is not set");
         return false;
     }
     return is_valid;
 }
 
+static void unload_options(struct kubernetes *kubernetes)
+{
+    rules_deinit(&kubernetes->rules);
+    node_labels_deinit(&kubernetes->manifests.labels);
+}
+
 static void kubernetes_check(const struct chronos_host *host, chronos_refuse refuse, void *arg)
 {
-    struct rules rules;
+    struct kubernetes kubernetes = {.engine = NULL};
 
-    (void)load_rules(&rules, host, refuse, arg);
-    rules_deinit(&rules);
+    (void)load_options(&kubernetes, host, refuse, arg);
+    unload_options(&kubernetes);
 }
 
 static void keep_refusal(void *err, const char *option, const char *sentence)
@@ -190,7 +245,7 @@ static void warn_of_credentials(const struct chronos_host *host, const struct ku
     char why[CLIENT_WHY_SIZE];
 
     if (!has_credentials(kubernetes, why)) {
-        plugin_log(host, CHRONOS_LOG_WARN, "runs wait until the node can log in to Kubernetes: %s", why);
+        plugin_log(host, CHRONOS_LOG_WARN, "no run starts until the node can log in to Kubernetes: %s", why);
     }
 }
 
@@ -206,29 +261,27 @@ static void kubernetes_destroy(void *self)
     if (kubernetes->engine != NULL) {
         engine_stop(kubernetes->engine);
     }
-    rules_deinit(&kubernetes->rules);
+    unload_options(kubernetes);
     free(kubernetes);
 }
 
 static int32_t kubernetes_create(const struct chronos_host *host, void **self, struct chronos_error *err)
 {
-    const struct credentials_source source = source_of(host);
     struct kubernetes *kubernetes = calloc(1, sizeof(*kubernetes));
 
     if (kubernetes == NULL) {
         return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes executor");
     }
-    if (!load_rules(&kubernetes->rules, host, keep_refusal, err)) {
+    if (!load_options(kubernetes, host, keep_refusal, err)) {
         kubernetes_destroy(kubernetes);
         return CHRONOS_INVALID;
     }
     int64_t followed_logs = 0;
     (void)host->ops->config_int(host, "max_followed_logs", &followed_logs);
-    (void)host->ops->config_int(host, "default_start_timeout", &kubernetes->start_timeout_ms);
-    kubernetes->source = source;
     warn_of_credentials(host, kubernetes);
     rules_find_gaps(&kubernetes->rules, warn_of_gap, host);
-    kubernetes->engine = engine_start(host, &source, (unsigned)followed_logs, kubernetes->rules.all_namespaces);
+    kubernetes->engine =
+        engine_start(host, &kubernetes->source, (unsigned)followed_logs, kubernetes->rules.all_namespaces);
     if (kubernetes->engine == NULL) {
         kubernetes_destroy(kubernetes);
         return plugin_error(err, CHRONOS_NOMEM, 0, "no thread for the Kubernetes executor");
@@ -261,8 +314,10 @@ static const struct chronos_executor_ops kubernetes_ops = {
 
 static const struct chronos_option kubernetes_options[] = {
     {"kubeconfig", CHRONOS_OPTION_STRING, 0, NULL, "1..4095",
-     "File with a token or a client certificate. Default: the service account of the node's pod."},
+     "File with a token, a client certificate or a credential plugin. Default: the service account of the node's pod."},
     {"context", CHRONOS_OPTION_STRING, 0, NULL, "1..512", "Context in kubeconfig. Default: its current one."},
+    {"exec_timeout", CHRONOS_OPTION_DURATION, 0, "30s", "1s..10m",
+     "How long the credential plugin of kubeconfig may run."},
     {"namespaces", CHRONOS_OPTION_STRING, CHRONOS_OPTION_LIST, NULL, "0..256",
      "Namespaces that jobs may use. The first is the default."},
     {"service_accounts", CHRONOS_OPTION_STRING, CHRONOS_OPTION_LIST, NULL, "0..1024",
@@ -270,6 +325,11 @@ static const struct chronos_option kubernetes_options[] = {
     {"teams", CHRONOS_OPTION_JSON, 0, NULL, NULL, "Own namespaces and service_accounts for the jobs of each team."},
     {"own_namespace", CHRONOS_OPTION_STRING, 0, NULL, "1..63", "Namespace of Chronos, in which jobs never run."},
     {"default_start_timeout", CHRONOS_OPTION_DURATION, 0, "10m", "1s..168h", "start_timeout of jobs that set none."},
+    {"default_user", CHRONOS_OPTION_STRING, 0, "65534", "1..10",
+     "user of jobs that set none. OpenShift needs \"image\"."},
+    {"default_labels", CHRONOS_OPTION_JSON, 0, NULL, NULL, "Labels of each Kubernetes Job, unless the job sets them."},
+    {"fixed_labels", CHRONOS_OPTION_JSON, 0, NULL, NULL, "Labels of each Kubernetes Job, which no job can change."},
+    {"queue", CHRONOS_OPTION_BOOL, 0, "false", NULL, "A queue such as Kueue resumes each Kubernetes Job."},
     {"max_followed_logs", CHRONOS_OPTION_INT, 0, "64", "1..10000",
      "Logs that the node follows at once. It fetches the others at the end."},
     {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
@@ -284,7 +344,8 @@ static const struct chronos_option kubernetes_options[] = {
     {"service_account", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..253",
      "Service account of the pod. Without it, the pod gets no token."},
     {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..10",
-     "User and group id in the container, or \"image\". Default: 65534."},
+     "User and group id in the container, or \"image\". Default: that of the node, usually 65534."},
+    {"labels", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP, NULL, "0..64", "Labels of the Kubernetes Job."},
     {"pull", CHRONOS_OPTION_ENUM, PER_JOB, NULL, "missing|always|never", "When the kubelet pulls the image."},
     {"start_timeout", CHRONOS_OPTION_DURATION, PER_JOB, NULL, "1s..168h", "How long the pod may wait until it runs."},
     {"pod_template", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "metadata and spec of the pod, instead of image."},

@@ -54,21 +54,11 @@ static void wait_for_quota(struct attempt *attempt, void (*step)(void *))
     give_up(attempt);
 }
 
-/* Writers of the same quota can also meet a conflict. */
-static bool is_about_quota(const struct answer *answer)
-{
-    return strcmp(answer->reason, "Conflict") == 0 ||
-           (answer->status == 403 && (strstr(answer->message, "exceeded quota") != NULL ||
-                                      strstr(answer->message, "status unknown for quota") != NULL));
-}
-
 /* --- CREATE --- */
 
 static void commit(struct attempt *attempt, const cJSON *job)
 {
-    const struct site *site = attempt->site;
     struct handle *handle = &attempt->handle;
-    char text[HANDLE_TEXT_SIZE];
     const char *uid = json_text_at(job, "metadata.uid");
 
     if (uid[0] == '\0' || !handle_set(handle, handle->space, handle->name, uid)) {
@@ -80,15 +70,9 @@ static void commit(struct attempt *attempt, const cJSON *job)
         end_unstarted(attempt);
         return;
     }
-    attempt_enter(attempt, PHASE_COMMIT);
-    attempt_waits(attempt, "", "");
+    handle->is_queued = has_gate(json_at(job, "spec.template")); /* another node may have created it */
     attempt->job = job_judge(job, uid);
-    handle_write(handle, text);
-    const struct chronos_bytes bytes = {.data = text, .size = strlen(text)};
-    if (site->detach->commit(site->host, attempt->token, HANDLE_VERSION, &bytes) != CHRONOS_OK) {
-        verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, NULL, "the node cannot store the Kubernetes Job's UID");
-        attempt_complete(attempt);
-    }
+    attempt_commit(attempt);
 }
 
 static void on_existing(struct attempt *attempt, const struct answer *answer)
@@ -114,7 +98,7 @@ static void on_created(struct attempt *attempt, const struct answer *answer)
     attempt_trouble(attempt, NULL);
     if (answer_is_ok(answer)) {
         commit(attempt, answer->json);
-    } else if (answer->status == 409 || is_about_quota(answer)) {
+    } else if (answer->status == 409 || answer_is_about_quota(answer)) {
         attempt_waits(attempt, WAITS_FOR_POD, answer->message);
         handle_path(&attempt->handle, path);
         attempt_ask(attempt, REQUEST_GET, path, NULL, on_existing, create_job);
@@ -144,7 +128,7 @@ static void on_resumed(struct attempt *attempt, const struct answer *answer)
 
     attempt_trouble(attempt, NULL);
     if (answer_is_ok(answer) || is_other_job) {
-        follow_begin(attempt, 0, is_other_job || answer->was_repeated);
+        follow_begin(attempt, 0, is_other_job || answer->was_repeated || attempt->handle.is_queued);
     } else if (answer->status == 409) {
         attempt_repeat(attempt, resume_job);
     } else {
@@ -188,7 +172,7 @@ static void on_secret(struct attempt *attempt, const struct answer *answer)
     attempt_trouble(attempt, NULL);
     if (answer_is_ok(answer) || strcmp(answer->reason, "AlreadyExists") == 0) {
         resume_job(attempt);
-    } else if (is_about_quota(answer)) {
+    } else if (answer_is_about_quota(answer)) {
         attempt_waits(attempt, WAITS_FOR_POD, answer->message);
         if (attempt->is_claimed) {
             wait_for_quota(attempt, create_secret);
@@ -259,12 +243,20 @@ static void read_job(void *arg)
 void launch_begin(struct attempt *attempt)
 {
     const bool has_job = attempt->handle.uid[0] != '\0';
+    char why[CLIENT_WHY_SIZE];
 
     attempt_begin_quiet(attempt);
     if (attempt->verdict.outcome != 0) {
         follow_decided(attempt);
         return;
     }
+    if (!has_job && client_is_misconfigured(attempt->site->client, why)) {
+        verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, "refused", "the node cannot log in to Kubernetes: %s",
+                    why);
+        attempt_complete(attempt);
+        return;
+    }
+    memcpy(attempt->pod_uid, attempt->handle.pod, sizeof(attempt->pod_uid));
     attempt_enter(attempt, has_job ? PHASE_ATTACH : PHASE_CREATE);
     (has_job ? read_job : create_job)(attempt);
 }

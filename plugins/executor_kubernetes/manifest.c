@@ -15,9 +15,11 @@ enum { NAME_PREFIX_MAX = 30, TIME_TO_LIVE_S = 7 * 24 * 3600 };
 
 /* --- handles --- */
 
-void handle_write(const struct handle *handle, char out[HANDLE_TEXT_SIZE])
+uint32_t handle_write(const struct handle *handle, char out[HANDLE_TEXT_SIZE])
 {
-    (void)snprintf(out, HANDLE_TEXT_SIZE, "%s %s %s", handle->space, handle->name, handle->uid);
+    (void)snprintf(out, HANDLE_TEXT_SIZE, "%s %s %s%s%s", handle->space, handle->name, handle->uid,
+                   handle->pod[0] != '\0' ? " " : "", handle->pod);
+    return handle->is_queued ? HANDLE_VERSION_QUEUED : HANDLE_VERSION;
 }
 
 bool handle_set(struct handle *ret, const char *space, const char *name, const char *uid)
@@ -37,13 +39,20 @@ bool handle_set(struct handle *ret, const char *space, const char *name, const c
 bool handle_read(struct handle *ret, uint32_t version, const struct chronos_bytes *bytes)
 {
     char text[HANDLE_TEXT_SIZE] = "", *rest = text;
+    const bool is_queued = version == HANDLE_VERSION_QUEUED;
 
-    if (version != HANDLE_VERSION || bytes->size == 0 || bytes->size >= sizeof(text)) {
+    if ((version != HANDLE_VERSION && !is_queued) || bytes->size == 0 || bytes->size >= sizeof(text)) {
         return false;
     }
     memcpy(text, bytes->data, (size_t)bytes->size);
-    const char *space = strsep(&rest, " "), *name = strsep(&rest, " ");
-    return rest != NULL && rest[0] != '\0' && handle_set(ret, space, name, rest);
+    const char *space = strsep(&rest, " "), *name = strsep(&rest, " "), *uid = strsep(&rest, " "), *pod = rest;
+    if (uid == NULL || uid[0] == '\0' || (pod != NULL && (!is_queued || !is_namespace_name(pod))) ||
+        !handle_set(ret, space, name, uid)) {
+        return false;
+    }
+    ret->is_queued = is_queued;
+    (void)snprintf(ret->pod, sizeof(ret->pod), "%s", pod != NULL ? pod : "");
+    return true;
 }
 
 void handle_path(const struct handle *handle, char out[API_PATH_SIZE])
@@ -129,7 +138,7 @@ static bool add_labels(cJSON *object, const struct chronos_run *run)
 
 static bool add_own_labels(cJSON *object, const struct chronos_run *run)
 {
-    return add_labels(object, run) && json_put_text(labels_of(object), "app.kubernetes.io/managed-by", "chronos");
+    return add_labels(object, run) && json_put_text(labels_of(object), LABEL_MANAGER, "chronos");
 }
 
 /* --- the environment --- */
@@ -257,6 +266,23 @@ static bool complete_template(cJSON *template, const struct chronos_run *run, co
     return fits;
 }
 
+static bool add_gate(cJSON *spec)
+{
+    return (cJSON_IsArray(json_member(spec, "schedulingGates")) ||
+            json_put(spec, "schedulingGates", cJSON_CreateArray())) &&
+           add_entry(json_member(spec, "schedulingGates"), GATE_NAME) != NULL;
+}
+
+/* Without a template of its own, a job has no other way to label its pod. */
+static bool apply_labels(cJSON *template, const struct chronos_run *run, const cJSON *labels, bool has_queue)
+{
+    const char *queue = cJSON_GetStringValue(json_member(labels, LABEL_OF_KUEUE));
+    const bool is_queued = has_queue || (queue != NULL && queue[0] != '\0');
+
+    return (run_param(run, "pod_template") != NULL || json_put_all(labels_of(template), labels)) &&
+           (!is_queued || add_gate(json_member(template, "spec")));
+}
+
 static char *print_and_free(cJSON *object, bool is_whole)
 {
     char *text = is_whole ? cJSON_PrintUnformatted(object) : NULL;
@@ -272,26 +298,35 @@ static bool put_deadline(cJSON *spec, int64_t left_ms)
     return left_ms <= 0 || json_put(spec, "activeDeadlineSeconds", cJSON_CreateNumber((double)seconds));
 }
 
-static char *print_job(const struct manifest *manifest, const struct chronos_run *run, const cJSON *template)
+static char *print_job(const struct manifest *manifest, const struct chronos_run *run, const cJSON *template,
+                       const cJSON *labels)
 {
     cJSON *job = cJSON_Parse("{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"spec\":{\"suspend\":true,"
                              "\"backoffLimit\":0,\"podReplacementPolicy\":\"Failed\"}}");
     cJSON *spec = json_member(job, "spec");
 
-    return print_and_free(job, add_own_labels(job, run) && json_put_text(labels_of(job), LABEL_SUSPENDED, "true") &&
+    return print_and_free(job, json_put_all(labels_of(job), labels) && add_own_labels(job, run) &&
+                                   json_put_text(labels_of(job), LABEL_SUSPENDED, "true") &&
                                    json_put_text(json_member(job, "metadata"), "name", manifest->name) &&
                                    json_put(spec, "ttlSecondsAfterFinished", cJSON_CreateNumber(TIME_TO_LIVE_S)) &&
                                    put_deadline(spec, (int64_t)((run->timeout_ns + 999999) / 1000000)) &&
                                    json_put(spec, "template", cJSON_Duplicate(template, true)));
 }
 
-bool manifest_init(struct manifest *manifest, const struct chronos_run *run, cJSON *template)
+bool manifest_init(struct manifest *manifest, const struct chronos_run *run, cJSON *template,
+                   const struct manifest_options *options)
 {
+    cJSON *labels = labels_new(&options->labels, run);
+
     *manifest = (struct manifest){0};
     write_name(run, manifest->name);
     write_label(run->execution_id, "._", LABEL_SIZE - 1, manifest->run_label);
-    return collect_secret(manifest, run) && collect_containers(manifest, run, template) &&
-           complete_template(template, run, manifest) && (manifest->job = print_job(manifest, run, template)) != NULL;
+    const bool fits = labels != NULL && collect_secret(manifest, run) && collect_containers(manifest, run, template) &&
+                      complete_template(template, run, manifest) &&
+                      apply_labels(template, run, labels, options->has_queue) &&
+                      (manifest->job = print_job(manifest, run, template, labels)) != NULL;
+    cJSON_Delete(labels);
+    return fits;
 }
 
 void manifest_deinit(struct manifest *manifest)
@@ -321,11 +356,12 @@ char *manifest_secret(struct manifest *manifest, const struct handle *owner)
 /* The API server refuses to change a UID, which makes it a precondition. */
 char *manifest_resume(const struct handle *handle, int64_t left_ms)
 {
-    cJSON *patch =
-        cJSON_Parse("{\"metadata\":{\"labels\":{\"" LABEL_SUSPENDED "\":null}},\"spec\":{\"suspend\":false}}");
+    cJSON *patch = cJSON_Parse("{\"metadata\":{\"labels\":{\"" LABEL_SUSPENDED "\":null}},\"spec\":{}}");
 
-    return print_and_free(patch, json_put_text(json_member(patch, "metadata"), "uid", handle->uid) &&
-                                     put_deadline(json_member(patch, "spec"), left_ms));
+    return print_and_free(
+        patch, json_put_text(json_member(patch, "metadata"), "uid", handle->uid) &&
+                   (handle->is_queued || json_put(json_member(patch, "spec"), "suspend", cJSON_CreateFalse())) &&
+                   put_deadline(json_member(patch, "spec"), left_ms));
 }
 
 char *manifest_delete(const struct handle *handle, const char *resource_version)

@@ -3,20 +3,26 @@
 #ifndef EXECUTOR_KUBERNETES_MANIFEST_H
 #define EXECUTOR_KUBERNETES_MANIFEST_H
 
+#include "labels.h"
 #include "rules.h"
 
 #define LABEL_RUN "chronos.dev/run"
 #define LABEL_SUSPENDED "chronos.dev/suspended"
+#define GATE_NAME "chronos.dev/one-pod" /* see gate.h */
 
-enum { HANDLE_VERSION = 1, LABEL_SIZE = 64, UID_SIZE = 64, HANDLE_TEXT_SIZE = 192, API_PATH_SIZE = 384 };
+enum { HANDLE_VERSION = 1, HANDLE_VERSION_QUEUED = 3 }; /* 2: see decision.h */
+enum { LABEL_SIZE = 64, UID_SIZE = 64, HANDLE_TEXT_SIZE = 256, API_PATH_SIZE = 384 };
 
 struct handle {
     char space[NAMESPACE_SIZE];
     char name[LABEL_SIZE]; /* of the Kubernetes Job and its Secret */
     char uid[UID_SIZE];    /* "": not known yet */
+    bool is_queued;        /* a queue sets `suspend` */
+    char pod[UID_SIZE];    /* of a queued one: the UID of the one pod that may start; "": none yet */
 };
 
-void handle_write(const struct handle *handle, char out[HANDLE_TEXT_SIZE]); /* "NAMESPACE NAME UID" */
+/* Writes "NAMESPACE NAME UID[ POD]", and returns the version. */
+uint32_t handle_write(const struct handle *handle, char out[HANDLE_TEXT_SIZE]);
 bool handle_read(struct handle *ret, uint32_t version, const struct chronos_bytes *bytes);
 /* False: a part is too long, or cannot stand in a URL. */
 bool handle_set(struct handle *ret, const char *space, const char *name, const char *uid);
@@ -30,9 +36,16 @@ struct manifest {
     cJSON *containers;          /* names of those that decide the result, the main one first */
 };
 
+/* What the node adds to each job. */
+struct manifest_options {
+    struct node_labels labels;
+    bool has_queue;
+};
+
 /* Adds the run to `template`, which comes from config_template(). False: out of memory. Call manifest_deinit in every
  * case. */
-bool manifest_init(struct manifest *manifest, const struct chronos_run *run, cJSON *template);
+bool manifest_init(struct manifest *manifest, const struct chronos_run *run, cJSON *template,
+                   const struct manifest_options *options);
 void manifest_deinit(struct manifest *manifest); /* wipes the secrets */
 
 char *manifest_secret(struct manifest *manifest, const struct handle *owner);

@@ -252,6 +252,11 @@ static enum pod_state judge_state(const cJSON *pod, const cJSON *containers, con
     return POD_ENDED;
 }
 
+bool has_gate(const cJSON *pod)
+{
+    return json_find(json_at(pod, "spec.schedulingGates"), "name", GATE_NAME) != NULL;
+}
+
 void pod_judge(const cJSON *pod, const cJSON *containers, struct pod_view *ret)
 {
     const struct tally tally = count_containers(pod, containers);
@@ -263,6 +268,8 @@ void pod_judge(const cJSON *pod, const cJSON *containers, struct pod_view *ret)
         .is_log_whole = end_of(main_status) != NULL,
         .has_log =
             !tally.has_init_failed && (end_of(main_status) != NULL || json_at(main_status, "state.running") != NULL),
+        .has_gate = has_gate(pod),
+        .is_untracked = json_find_text(json_at(pod, "metadata.finalizers"), "batch.kubernetes.io/job-tracking") == NULL,
         .grace_ms = (int64_t)number_at(pod, "metadata.deletionGracePeriodSeconds", 0) * 1000,
     };
     if (tally.failed != NULL && tally.failed != main_status) {
@@ -326,9 +333,27 @@ const char *events_newest(const cJSON *list)
     return json_text_at(newest, "message");
 }
 
+#define OPENSHIFT_REFUSES "unable to validate against any security context constraint"
+
 /* Events have no code for these. If the words change, the attempt ends at start_timeout with the same message. */
 bool refusal_is_final(const char *message)
 {
     return strstr(message, "violates PodSecurity") != NULL || strstr(message, " is invalid: ") != NULL ||
-           strstr(message, "denied the request") != NULL || strstr(message, "denied request") != NULL;
+           strstr(message, "denied the request") != NULL || strstr(message, "denied request") != NULL ||
+           strstr(message, OPENSHIFT_REFUSES) != NULL;
+}
+
+/* OpenShift lists all its constraints, so the end of the sentence would hide the one that counts. */
+void refusal_explain(const char *noun, const char *message, char out[SENTENCE_SIZE])
+{
+    const char *list = strstr(message, OPENSHIFT_REFUSES), *user = list != NULL ? strstr(list, "runAsUser") : NULL;
+
+    if (user != NULL) {
+        (void)snprintf(out, SENTENCE_SIZE,
+                       "OpenShift refused the pod's user; set user or executors.kubernetes.default_user to \"image\", "
+                       "or remove runAsUser from pod_template: %.*s%s",
+                       (int)strcspn(user, "]"), user, strchr(user, ']') != NULL ? "]" : "");
+    } else {
+        (void)snprintf(out, SENTENCE_SIZE, "Kubernetes refused the %s: %s", noun, message);
+    }
 }

@@ -8,6 +8,7 @@
 enum { SENTENCE_SIZE = 512, TERMINATION_MESSAGE_MAX = 4096, POD_TERMINATION_MESSAGES_MAX = 12288 };
 
 #define WAITS_FOR_POD "Kubernetes has not created the pod"
+#define WAITS_FOR_QUEUE "no queue has admitted the Kubernetes Job"
 #define WAITS_FOR_DELETION "the pod is being deleted"
 
 struct verdict {
@@ -29,12 +30,15 @@ struct pod_view {
     struct verdict
         verdict;  /* ENDED: the result. WAITING: only `message`, the reason. DELETING: the result if the pod goes */
     bool has_log; /* the main container has started */
-    bool is_log_whole;                     /* and it has ended */
-    bool has_init_ended;                   /* the first init container has */
+    bool is_log_whole;   /* and it has ended */
+    bool has_init_ended; /* the first init container has */
+    bool has_gate;
+    bool is_untracked; /* its end does not count for the Kubernetes Job: it has, or that was suspended */
     char failed_container[NAMESPACE_SIZE]; /* another than the main one; "": none */
     int64_t grace_ms;                      /* of a deletion */
 };
 
+bool has_gate(const cJSON *pod); /* that of gate.h; also for a pod template */
 /* `containers`: see struct manifest. */
 void pod_judge(const cJSON *pod, const cJSON *containers, struct pod_view *ret);
 /* Reads the termination message of the container. Turns a success into a failure if it is malformed or may be cut. */
@@ -57,6 +61,8 @@ enum job_state job_judge(const cJSON *job, const char *uid);
 const char *events_newest(const cJSON *list);
 /* Whether waiting cannot cure this reason why Kubernetes creates no pod. */
 bool refusal_is_final(const char *message);
+/* A sentence about Kubernetes' refusal of the object `noun`. It begins with the fix, if one is known. */
+void refusal_explain(const char *noun, const char *message, char out[SENTENCE_SIZE]);
 
 int64_t timestamp_ms(const char *text); /* of Kubernetes, since 1970; 0: none */
 

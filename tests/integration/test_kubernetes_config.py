@@ -2,6 +2,7 @@
 """What a node checks and masks for the executor `kubernetes` without an API server."""
 import json
 import subprocess
+import tempfile
 import unittest
 
 from ctl import CTL
@@ -39,6 +40,22 @@ class Config(TestCase):
         with self.assertRaisesRegex(Exception, 'did you mean .*namespaces'):
             with Node("executors: {kubernetes: {namespace: batch}}"):
                 pass
+
+    def test_wrong_defaults(self):
+        for option, problem in [("fixed_labels: {chronos.dev/run: a}", "is set by Chronos"), ("default_labels: {a: 1}", "needs a value in quotes"),
+                                ("default_user: nobody", "write a user id")]:
+            with self.assertRaisesRegex(Exception, problem):
+                with Node(f"executors: {{kubernetes: {{{option}}}}}"):
+                    pass
+
+    def test_a_kubeconfig_that_is_no_yaml_fails_the_run(self):
+        file = self.enterContext(tempfile.NamedTemporaryFile("w", buffering=1))
+        print("clusters: [", file=file)
+        with Node(f"executors: {{kubernetes: {{kubeconfig: {file.name}, namespaces: [batch], service_accounts: [default]}}}}") as node:
+            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
+            run = node.trigger(node.create(**job("broken", {"image": "a"}))["id"])["id"]
+            found = wait_for(lambda: (found := node.execution(run))["status"] == "failed" and found, "the failure")
+        self.assertIn(f"{file.name}: line 2 is not YAML", found["error"])
 
     def test_job_check(self):
         self.assertEqual(self.node.put("/api/v1/teams/web", {"tags": {"team": "web"}}).status, 201)

@@ -1,4 +1,5 @@
 """What the tests of the executor share: a node with exactly the rights that the manual lists, and its runs beside their objects."""
+import contextlib
 import http.server
 import itertools
 import json
@@ -30,7 +31,7 @@ def settings(cluster, namespaces, executors=None, **options):
 
 
 def await_level(node):
-    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
+    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 4, "feature level 4")
 
 
 def template(*containers, **spec):
@@ -61,8 +62,9 @@ class Gate:
                 self.send_response(200)
                 self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(content)))
-                self.end_headers()
-                self.wfile.write(content)
+                with contextlib.suppress(OSError):  # the caller may have given up
+                    self.end_headers()
+                    self.wfile.write(content)
 
             do_POST = do_GET
 

@@ -135,10 +135,10 @@ class Sweep(EndingCase):
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(kube.ETCD + "/v3/kv/put", body.encode()).close()
         self.assertEqual(self.cluster.get(path)["metadata"]["creationTimestamp"], LONG_AGO)
 
-    def suspended(self, name):
+    def suspended(self, name, suspend=True, **pod):
         job = self.cluster.create({"apiVersion": "batch/v1", "kind": "Job",
                                    "metadata": {"name": name, "namespace": self.namespace, "labels": {"chronos.dev/suspended": "true"}},
-                                   "spec": {"suspend": True, "template": template(("a", "true"), restartPolicy="Never")["pod_template"]}})
+                                   "spec": {"suspend": suspend, "template": template(("a", "true"), restartPolicy="Never", **pod)["pod_template"]}})
         return f"{kube.path_of(job)}/{name}"
 
     def test_it_deletes_only_old_jobs_that_no_attempt_uses(self):
@@ -146,13 +146,15 @@ class Sweep(EndingCase):
         run = self.start(script("true", env={"A": "b"}))
         self.waits(run, "exceeded quota")
         orphan, young = self.suspended("orphan"), self.suspended("young")
+        admitted = self.suspended("admitted", False, schedulingGates=[{"name": "chronos.dev/one-pod"}])
         self.node.kill9()  # a node sweeps soon after its start
         try:
             self.make_old(orphan)
+            self.make_old(admitted)
             self.make_old(self.job_path(run))
         finally:
             self.node.start()
-        wait_for(lambda: not self.cluster.find(orphan), "the sweep")
+        wait_for(lambda: not self.cluster.find(orphan) and not self.cluster.find(admitted), "the sweep")
         self.cluster.delete(quota)
         self.cluster.end_pod(self.pod(run))
         self.ends(run, "success", attempt=1)

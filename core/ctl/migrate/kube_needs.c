@@ -11,7 +11,7 @@
 /* As in docs/reference/kubernetes.md; tests/integration/test_migrate_kubernetes.py compares them. */
 static const char rules[] = "rules:\n"
                             "  - {apiGroups: [batch], resources: [jobs], verbs: [create, get, list, patch, delete]}\n"
-                            "  - {apiGroups: [\"\"], resources: [pods], verbs: [list, watch]}\n"
+                            "  - {apiGroups: [\"\"], resources: [pods], verbs: [list, watch, patch, create]}\n"
                             "  - {apiGroups: [\"\"], resources: [pods/log], verbs: [get]}\n"
                             "  - {apiGroups: [\"\"], resources: [secrets], verbs: [create]}\n"
                             "  - {apiGroups: [\"\"], resources: [events], verbs: [list]}\n";

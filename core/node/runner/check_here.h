@@ -7,8 +7,8 @@
 struct plugin_params;
 struct runner;
 /* Calls validate() with the trigger "check" and the team ("": none). True: it refuses, and `err` says why. False also
- * for other executors. */
+ * for other executors. `may_ask`: the executor may wait some seconds for its target. */
 bool runner_refuses_here(const struct runner *runner, const char *executor, const struct plugin_params *params,
-                         const char *team, struct error *err);
+                         const char *team, bool may_ask, struct error *err);
 
 #endif

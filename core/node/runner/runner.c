@@ -402,8 +402,9 @@ enum status runner_validate(const struct runner *runner, const char *executor, c
 }
 
 bool runner_refuses_here(const struct runner *runner, const char *executor, const struct plugin_params *params,
-                         const char *team, struct error *err)
+                         const char *team, bool may_ask, struct error *err)
 {
+    enum { TARGET_WAIT_S = 4 }; /* less than a plugin in its own process gets for a call */
     if (!runner_detaches(runner, executor))
         return false;
     const struct instance *instance = instance_find(runner, executor);
@@ -412,6 +413,7 @@ bool runner_refuses_here(const struct runner *runner, const char *executor, cons
     struct chronos_error from = {.struct_size = sizeof from};
     run.trigger = "check";
     run.team = team;
+    run.timeout_ns = may_ask ? TARGET_WAIT_S * UINT64_C(1000000000) : 0;
     plugin_thread = CHRONOS_THREAD_POOL;
     return ops->validate != NULL &&
            plugin_status(ops->validate(dispatcher_instance(instance->dispatcher)->self, &run, &from), &from, err) !=

@@ -67,7 +67,7 @@ static void client_free(struct client *client)
     if (client->authority_fd >= 0) {
         (void)close(client->authority_fd);
     }
-    credentials_deinit(&client->credentials);
+    login_deinit(&client->login);
     free(client->kubeconfig);
     free(client->context);
     free(client->folder);
@@ -94,6 +94,7 @@ struct client *client_start(const struct client_options *options)
     client->authority_fd = -1;
     client->next_due_ms = INT64_MAX;
     client->random = ((uint64_t)client_now_ms() << 24 ^ (uint64_t)getpid()) | 1;
+    line_init(&client->login.waiting);
     line_init(&client->requests.urgent);
     line_init(&client->requests.ordinary);
     line_init(&client->requests.others);

@@ -29,6 +29,9 @@ void client_wake(struct client *client);
 /* [any other thread] Calls on_wake if that is due, then on_stop; joins the thread and frees the client. */
 void client_stop(struct client *client);
 
+/* True: the client has never had credentials, and its files have a fault that waiting does not cure. */
+bool client_is_misconfigured(struct client *client, char why[CLIENT_WHY_SIZE]);
+
 int64_t client_now_ms(void); /* [any thread] monotonic */
 
 /* The caller's memory, zeroed before the first use. Stop it before you free it. */

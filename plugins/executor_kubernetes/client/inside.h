@@ -9,6 +9,7 @@
 
 #include "client.h"
 #include "line.h"
+#include "login.h"
 
 struct request_lines {
     struct place urgent, ordinary; /* wait for their turn */
@@ -34,11 +35,9 @@ struct client {
     struct timer *timers, *due; /* the newest first; those that timers_run() is about to call */
     int64_t next_due_ms;        /* no timer is due earlier */
 
-    struct credentials credentials;            /* server NULL: none yet */
-    int64_t credentials_until_ms;              /* then they are read again */
-    char credentials_trouble[CLIENT_WHY_SIZE]; /* of the last reading; "": none */
-    int authority_fd;                          /* a copy of the authority for libcurl before 7.77; -1: none */
-    int64_t starting_until_ms;                 /* the server was away, and may still be starting */
+    struct login login;
+    int authority_fd;          /* a copy of the authority for libcurl before 7.77; -1: none */
+    int64_t starting_until_ms; /* the server was away, and may still be starting */
 
     struct request_lines requests;
     struct log_line followed, fetched;

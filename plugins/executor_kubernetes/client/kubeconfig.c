@@ -8,7 +8,12 @@
 #include <openssl/evp.h>
 #include <yaml.h>
 
+#include "../json_build.h"
 #include "text.h"
+
+#define EXEC_GROUP "client.authentication.k8s.io/"
+
+enum { EXEC_WORDS_MAX = 256, EXEC_WORD_MAX = 16 << 10 }; /* of args, and of env; bytes of each */
 
 struct reader {
     yaml_document_t document;
@@ -130,15 +135,97 @@ static bool read_cluster(struct reader *reader, const yaml_node_t *cluster, stru
            copy_data(reader, cluster, "certificate-authority-data", &config->given.authority);
 }
 
+static bool is_word(const char *text)
+{
+    return text != NULL && strnlen(text, EXEC_WORD_MAX + 1) <= EXEC_WORD_MAX;
+}
+
+static bool add_argument(struct reader *reader, const yaml_node_t *item, cJSON *args)
+{
+    (void)reader;
+    return is_word(scalar_of(item)) && json_append(args, cJSON_CreateString(scalar_of(item)));
+}
+
+static bool add_variable(struct reader *reader, const yaml_node_t *item, cJSON *env)
+{
+    const yaml_node_t *given = member(reader, item, "value");
+    const char *name = scalar_of(member(reader, item, "name")), *value = given != NULL ? scalar_of(given) : "";
+
+    return is_word(name) && strchr(name, '=') == NULL && is_word(value) && json_put_text(env, name, value);
+}
+
+static bool add_each(struct reader *reader, const yaml_node_t *list, cJSON *to,
+                     bool (*add)(struct reader *, const yaml_node_t *, cJSON *))
+{
+    if (list == NULL) {
+        return true;
+    }
+    if (list->type != YAML_SEQUENCE_NODE ||
+        list->data.sequence.items.top - list->data.sequence.items.start > EXEC_WORDS_MAX) {
+        return false;
+    }
+    for (yaml_node_item_t *item = list->data.sequence.items.start; item < list->data.sequence.items.top; item++) {
+        if (!add(reader, yaml_document_get_node(&reader->document, *item), to)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool says(struct reader *reader, const yaml_node_t *map, const char *name, const char *text)
+{
+    const char *value = scalar_of(member(reader, map, name));
+
+    return value != NULL && strcasecmp(value, text) == 0;
+}
+
+static bool read_exec(struct reader *reader, const yaml_node_t *exec, cJSON **ret)
+{
+    const char *command = scalar_of(member(reader, exec, "command"));
+
+    if (command == NULL) {
+        return text_why(reader->why, "exec needs a command");
+    }
+    if (!says(reader, exec, "apiVersion", EXEC_GROUP "v1") && !says(reader, exec, "apiVersion", EXEC_GROUP "v1beta1")) {
+        return text_why(reader->why, "exec needs apiVersion " EXEC_GROUP "v1 or v1beta1");
+    }
+    if (says(reader, exec, "interactiveMode", "Always")) {
+        return text_why(reader->why,
+                        "exec has interactiveMode Always, but a node has no terminal; use a login for services");
+    }
+    *ret = cJSON_Parse("{\"args\":[],\"env\":{}}");
+    if (!json_put_text(*ret, "command", command) ||
+        !json_put_text(*ret, "apiVersion", scalar_of(member(reader, exec, "apiVersion"))) ||
+        !json_put(*ret, "provideClusterInfo", cJSON_CreateBool(says(reader, exec, "provideClusterInfo", "true")))) {
+        return text_why(reader->why, "out of memory");
+    }
+    return (add_each(reader, member(reader, exec, "args"), json_member(*ret, "args"), add_argument) &&
+            add_each(reader, member(reader, exec, "env"), json_member(*ret, "env"), add_variable)) ||
+           text_why(
+               reader->why,
+               "exec needs args as a list of texts, and env as a list of {name, value}: at most %d of %d bytes each",
+               EXEC_WORDS_MAX, EXEC_WORD_MAX);
+}
+
+/* As in kubectl, a token or a certificate wins over the plugin. */
+static bool read_plugin(struct reader *reader, const yaml_node_t *user, struct kubeconfig *config)
+{
+    const yaml_node_t *exec = member(reader, user, "exec");
+
+    return exec == NULL || config->given.token != NULL || config->token_file != NULL ||
+           config->given.certificate != NULL || config->certificate_file != NULL ||
+           read_exec(reader, exec, &config->given.exec);
+}
+
 static bool read_user(struct reader *reader, const yaml_node_t *user, struct kubeconfig *config)
 {
     /* To ignore `as` would give the node other rights than the file says. */
-    static const char *const refused[] = {"exec", "auth-provider", "username", "as"};
+    static const char *const refused[] = {"auth-provider", "username", "as"};
 
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
         if (member(reader, user, refused[i]) != NULL) {
             return text_why(reader->why,
-                            "a user with `%s` is not supported; give token, tokenFile or client-certificate",
+                            "a user with `%s` is not supported; give token, tokenFile, exec or client-certificate",
                             refused[i]);
         }
     }
@@ -147,7 +234,7 @@ static bool read_user(struct reader *reader, const yaml_node_t *user, struct kub
            copy_text(reader, user, "client-certificate", &config->certificate_file) &&
            copy_data(reader, user, "client-certificate-data", &config->given.certificate) &&
            copy_text(reader, user, "client-key", &config->key_file) &&
-           copy_data(reader, user, "client-key-data", &config->given.key);
+           copy_data(reader, user, "client-key-data", &config->given.key) && read_plugin(reader, user, config);
 }
 
 static bool read_context(struct reader *reader, const char *name, struct kubeconfig *config)

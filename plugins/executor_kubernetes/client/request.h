@@ -15,9 +15,9 @@ enum { REQUESTS_ACTIVE_MAX = 16, REQUEST_ANSWER_MAX = 32 << 20 };
 enum request_method {
     REQUEST_GET,
     REQUEST_POST,
-    REQUEST_DELETE,      /* the body is DeleteOptions */
-    REQUEST_MERGE_PATCH, /* application/merge-patch+json */
-    REQUEST_JSON_PATCH,  /* application/json-patch+json */
+    REQUEST_DELETE,          /* the body is DeleteOptions */
+    REQUEST_MERGE_PATCH,     /* application/merge-patch+json */
+    REQUEST_STRATEGIC_PATCH, /* application/strategic-merge-patch+json */
 };
 
 /* Valid during the callback. */

@@ -26,6 +26,29 @@ void text_wipe(char *text)
     }
 }
 
+static void cleanse_texts(cJSON *json)
+{
+    for (; json != NULL; json = json->next) {
+        if (json->valuestring != NULL) {
+            OPENSSL_cleanse(json->valuestring, strlen(json->valuestring));
+        }
+        cleanse_texts(json->child);
+    }
+}
+
+void json_wipe(cJSON *json)
+{
+    cleanse_texts(json);
+    cJSON_Delete(json);
+}
+
+void text_trim_end(char *text, const char *characters)
+{
+    for (size_t size = strlen(text); size > 0 && strchr(characters, text[size - 1]) != NULL; size--) {
+        text[size - 1] = '\0';
+    }
+}
+
 bool text_why(char why[CLIENT_WHY_SIZE], const char *format, ...)
 {
     va_list arguments;

@@ -113,7 +113,7 @@ static bool set_method(struct transfer *transfer)
         [REQUEST_POST] = {"POST", "Content-Type: application/json"},
         [REQUEST_DELETE] = {"DELETE", "Content-Type: application/json"},
         [REQUEST_MERGE_PATCH] = {"PATCH", "Content-Type: application/merge-patch+json"},
-        [REQUEST_JSON_PATCH] = {"PATCH", "Content-Type: application/json-patch+json"},
+        [REQUEST_STRATEGIC_PATCH] = {"PATCH", "Content-Type: application/strategic-merge-patch+json"},
     };
     const struct transfer_options *options = &transfer->options;
 
@@ -148,18 +148,32 @@ static bool set_callbacks(struct transfer *transfer)
             (SET(CURLOPT_DEBUGFUNCTION, on_trace) && SET(CURLOPT_DEBUGDATA, transfer) && SET(CURLOPT_VERBOSE, 1L)));
 }
 
+static void fail(struct transfer *transfer)
+{
+    transfer->is_over = true;
+    report(transfer);
+}
+
+void transfer_send(struct transfer *transfer)
+{
+    if (!login_apply(transfer) || curl_multi_add_handle(transfer->client->multi, transfer->easy) != CURLM_OK) {
+        fail(transfer);
+    }
+}
+
 void transfer_start(struct client *client, struct transfer *transfer, const struct transfer_options *options)
 {
     transfer_stop(transfer);
     transfer->client = client;
     transfer->options = *options;
+    transfer->path = options->path != NULL ? strdup(options->path) : NULL;
     transfer->easy = curl_easy_init();
     (void)text_why(transfer->why, "out of memory");
-    if (options->path == NULL || transfer->easy == NULL || !set_method(transfer) || !set_connection(transfer) ||
-        !set_callbacks(transfer) || !login_apply(transfer, options->path) ||
-        curl_multi_add_handle(client->multi, transfer->easy) != CURLM_OK) {
-        transfer->is_over = true;
-        report(transfer);
+    if (transfer->path == NULL || transfer->easy == NULL || !set_method(transfer) || !set_connection(transfer) ||
+        !set_callbacks(transfer)) {
+        fail(transfer);
+    } else if (!login_holds(transfer)) {
+        transfer_send(transfer);
     }
 }
 
@@ -177,6 +191,8 @@ void transfer_stop(struct transfer *transfer)
 {
     close_handle(transfer);
     timer_stop(&transfer->progress);
+    line_leave(&transfer->place);
+    free(transfer->path);
     for (struct curl_slist *header = transfer->headers; header != NULL; header = header->next) {
         OPENSSL_cleanse(header->data, strlen(header->data));
     }
@@ -208,7 +224,7 @@ static void explain_code(struct transfer *transfer, CURLcode code)
 
     (void)text_why(transfer->why, "%s the API server %s: %s",
                    transfer->status == 0 ? "cannot reach" : "lost the connection to",
-                   transfer->client->credentials.server,
+                   transfer->client->login.files.server,
                    is_tls && transfer->curl_error[0] != '\0' ? transfer->curl_error : detail);
 }
 
@@ -224,9 +240,7 @@ static void end(struct transfer *transfer, CURLcode code)
     if (!transfer->is_complete) {
         explain_code(transfer, code);
     }
-    if (transfer->status == 0 || transfer->status == 401) {
-        login_doubt(transfer->client);
-    }
+    login_learn(transfer);
     if (transfer->status == 0 || transfer->status == 502 || transfer->status == 503) {
         transfer->client->starting_until_ms = client_now_ms() + SERVER_STARTS_MS;
     }
@@ -278,12 +292,12 @@ bool transfer_met_outage(const struct transfer *transfer)
 
 void transfer_explain(const struct transfer *transfer, char why[CLIENT_WHY_SIZE])
 {
-    const char *files = transfer->client->credentials_trouble;
+    const char *login = transfer->client->login.trouble;
 
     if (!transfer->is_complete) {
         (void)text_why(why, "%s", transfer->why);
     } else if (transfer->status == 401) {
-        (void)text_why(why, "the API server refuses the credentials (401)%s%s", files[0] != '\0' ? "; " : "", files);
+        (void)text_why(why, "the API server refuses the credentials (401)%s%s", login[0] != '\0' ? "; " : "", login);
     } else {
         cJSON *json = cJSON_Parse(transfer->data);
         const char *message = json_text_at(json, "message");

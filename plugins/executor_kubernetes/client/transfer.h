@@ -7,6 +7,7 @@
 
 #include <curl/curl.h>
 
+#include "line.h"
 #include "request.h"
 
 enum { RETRY_AFTER_MAX_MS = 300000 };
@@ -35,6 +36,9 @@ struct transfer {
 
     struct client *client;
     struct transfer_options options;
+    char *path;
+    struct place place;  /* while it waits for the credential plugin */
+    unsigned generation; /* of the credentials that it has got from that */
     CURL *easy;
     struct curl_slist *headers, *connect_to;
     struct timer progress;
@@ -44,6 +48,7 @@ struct transfer {
 };
 
 void transfer_start(struct client *client, struct transfer *transfer, const struct transfer_options *options);
+void transfer_send(struct transfer *transfer);                 /* for login.c */
 void transfer_stop(struct transfer *transfer);                 /* also one that is over or not started; zeroes it */
 void transfer_consume(struct transfer *transfer, size_t size); /* drops the first bytes of `data` */
 bool transfer_is_good(const struct transfer *transfer);        /* the status is 2xx */

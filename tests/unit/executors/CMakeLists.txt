@@ -48,7 +48,7 @@ endif()
 if(TARGET executor_kubernetes)
   set(kubernetes ${PROJECT_SOURCE_DIR}/plugins/executor_kubernetes)
   chronos_unit_test(executor_kubernetes_parts SOURCES test_kubernetes_parts.c ${kubernetes}/config.c ${kubernetes}/manifest.c
-    ${kubernetes}/forms.c ${kubernetes}/rules.c ${kubernetes}/verdict.c ${PROJECT_SOURCE_DIR}/plugins/run_outputs.c USES chronos_sdk kubernetes_client)
+    ${kubernetes}/forms.c ${kubernetes}/labels.c ${kubernetes}/rules.c ${kubernetes}/verdict.c ${PROJECT_SOURCE_DIR}/plugins/run_outputs.c USES chronos_sdk kubernetes_client)
   target_include_directories(test_executor_kubernetes_parts PRIVATE ${kubernetes})
 endif()
 chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt/tls.c

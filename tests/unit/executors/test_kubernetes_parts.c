@@ -173,12 +173,12 @@ static void given_init(struct given *given, const char *config)
                                       .timeout_ns = 1500000000,
                                       .params = given->params};
     cJSON_ArrayForEach(option, given->config) {
-        if (strcmp(option->string, "env") != 0) {
+        if (strcmp(option->string, "env") != 0 && strcmp(option->string, "labels") != 0) {
             add_param(given, option->string, NULL, option);
             continue;
         }
         cJSON_ArrayForEach(variable, option) {
-            add_param(given, "env", variable->string, variable);
+            add_param(given, option->string, variable->string, variable);
         }
     }
 }
@@ -192,15 +192,20 @@ static void given_deinit(struct given *given)
 }
 
 /* Returns the Kubernetes Job. */
-static cJSON *build(const struct given *given, struct manifest *manifest)
+static cJSON *build_with(const struct given *given, struct manifest *manifest, const struct manifest_options *options)
 {
     struct chronos_error err = {0};
-    cJSON *template = config_template(&given->run, &err);
+    cJSON *template = config_template(&given->run, "65534", &err);
 
     assert_string_equal(err.msg, "");
-    assert_true(manifest_init(manifest, &given->run, template));
+    assert_true(manifest_init(manifest, &given->run, template, options));
     cJSON_Delete(template);
     return cJSON_Parse(manifest->job);
+}
+
+static cJSON *build(const struct given *given, struct manifest *manifest)
+{
+    return build_with(given, manifest, &(struct manifest_options){.has_queue = false});
 }
 
 static void test_wrong_configs(void **state)
@@ -225,6 +230,10 @@ static void test_wrong_configs(void **state)
         {"{'image':'a','namespace':'a/../b'}", "namespace: "},
         {"{'image':'a','service_account':'A'}", "service_account: "},
         {"{'image':'a','user':'2147483648'}", "user: "},
+        {"{'image':'a','labels':{'chronos.dev/run':'a'}}", "is set by Chronos"},
+        {"{'image':'a','labels':{'app.kubernetes.io/managed-by':'Helm'}}", "is set by Chronos"},
+        {"{'image':'a','labels':{'a/b/c':'d'}}", "is no name of a label"},
+        {"{'image':'a','labels':{'a':'b c'}}", "labels: \"a\" needs a value"},
         {"{'image':'a','env':{'A B':'c'}}", "env: \"A B\""},
         {"{'pod_template':{'containers':[{'name':'a'}]}}", "pod_template: write"},
         {"{'pod_template':{'spec':{'containers':[1]}}}", "needs a name"},
@@ -238,7 +247,7 @@ static void test_wrong_configs(void **state)
         struct chronos_error err = {0};
         struct given given;
         given_init(&given, cases[i][0]);
-        assert_null(config_template(&given.run, &err));
+        assert_null(config_template(&given.run, "65534", &err));
         assert_int_equal(err.code, CHRONOS_INVALID);
         assert_has(err.msg, cases[i][1]);
         given_deinit(&given);
@@ -314,6 +323,33 @@ static void test_variables_of_a_template(void **state)
     given_deinit(&given);
 }
 
+static void test_labels_and_a_queue(void **state)
+{
+    struct manifest_options options = {.labels = {.defaults = parse("{'a':'node','b':'node','" LABEL_OF_KUEUE "':'q'}"),
+                                                  .fixed = parse("{'c':'node'}")}};
+    struct chronos_error err = {0};
+    struct manifest manifest;
+    struct given given;
+
+    (void)state;
+    given_init(&given, "{'labels':{'b':'job','c':'job'},'pod_template':{'spec':{'containers':[{'name':'a'}]}}}");
+    assert_false(labels_admit(&options.labels, &given.run, &err));
+    assert_has(err.msg, "\"c\" is \"node\" in executors.kubernetes.fixed_labels");
+    cJSON *job = build_with(&given, &manifest, &options);
+    assert_string_equal(json_text_at(job, "metadata.labels.a"), "node");
+    assert_string_equal(json_text_at(job, "metadata.labels.b"), "job");
+    assert_string_equal(json_text_at(job, "metadata.labels.c"), "node");
+    assert_null(json_at(job, "spec.template.metadata.labels.a"));
+    assert_true(has_gate(json_at(job, "spec.template")));
+    char *patch = manifest_resume(&(struct handle){.uid = "u", .is_queued = true}, 0);
+    assert_null(strstr(patch, "\"suspend\""));
+    free(patch);
+    cJSON_Delete(job);
+    manifest_deinit(&manifest);
+    given_deinit(&given);
+    node_labels_deinit(&options.labels);
+}
+
 static void test_names(void **state)
 {
     struct manifest manifests[5];
@@ -347,10 +383,15 @@ static void test_handles(void **state)
     (void)state;
     memset(longest, 'a', sizeof(longest) - 1);
     assert_true(handle_set(&handle, longest, longest, longest));
-    handle_write(&handle, text);
+    assert_int_equal(handle_write(&handle, text), HANDLE_VERSION);
     assert_true(handle_read(&read, HANDLE_VERSION, &(struct chronos_bytes){text, strlen(text)}));
     assert_memory_equal(&read, &handle, sizeof(handle));
     assert_false(handle_read(&read, HANDLE_VERSION + 1, &(struct chronos_bytes){text, strlen(text)}));
+    handle.is_queued = true;
+    memcpy(handle.pod, longest, sizeof(handle.pod));
+    assert_int_equal(handle_write(&handle, text), HANDLE_VERSION_QUEUED);
+    assert_true(handle_read(&read, HANDLE_VERSION_QUEUED, &(struct chronos_bytes){text, strlen(text)}));
+    assert_memory_equal(&read, &handle, sizeof(handle));
     for (size_t i = 0; i < COUNT(wrong); i++) {
         assert_false(handle_read(&read, HANDLE_VERSION, &(struct chronos_bytes){wrong[i], strlen(wrong[i])}));
     }
@@ -502,6 +543,22 @@ static void test_jobs(void **state)
     assert_int_equal(job_judge(NULL, "u"), JOB_MISSING);
 }
 
+static void test_refusals_of_openshift(void **state)
+{
+    static const char event[] =
+        "Error creating: pods \"a-\" is forbidden: unable to validate against any security context constraint: "
+        "[provider \"anyuid\": Forbidden: not usable by user or serviceaccount, provider restricted-v2: "
+        ".containers[0].runAsUser: Invalid value: 65534: must be in the ranges: [1000680000, 1000689999], provider x]";
+    char sentence[SENTENCE_SIZE];
+
+    (void)state;
+    assert_true(refusal_is_final(event));
+    refusal_explain("pod", event, sentence);
+    assert_has(sentence, "default_user to \"image\"");
+    assert_has(sentence, "65534: must be in the ranges: [1000680000, 1000689999]");
+    assert_true(strlen(sentence) < sizeof(((struct chronos_error *)0)->msg));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_rules_admit),
@@ -510,6 +567,8 @@ int main(void)
                                        cmocka_unit_test(test_secrets_stand_only_in_env),
                                        cmocka_unit_test(test_short_form),
                                        cmocka_unit_test(test_variables_of_a_template),
+                                       cmocka_unit_test(test_labels_and_a_queue),
+                                       cmocka_unit_test(test_refusals_of_openshift),
                                        cmocka_unit_test(test_names),
                                        cmocka_unit_test(test_handles),
                                        cmocka_unit_test(test_pods),

@@ -11,6 +11,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
+#include "lib/base/secret_reference.h"
 #include "lib/sandbox/obstacles.h"
 #include "node/job/node_refusal.h"
 #include "state/hosts/rows.h"
@@ -305,6 +306,26 @@ static bool runs_commands(const struct checking *checking)
     return false;
 }
 
+/* The node has asked the API server, unless it would need the value of a reference for that. */
+static bool has_asked_kubernetes(const cJSON *job)
+{
+    const cJSON *option, *label;
+    bool has_reference = false;
+    cJSON_ArrayForEach(option, json_get(job, "config"))
+        has_reference |= cJSON_IsString(option) && secret_text_has_reference(option->valuestring);
+    cJSON_ArrayForEach(label, json_get(json_get(job, "config"), "labels"))
+        has_reference |= cJSON_IsString(label) && secret_text_has_reference(label->valuestring);
+    return is_text(json_get(job, "executor"), "kubernetes") && !has_reference;
+}
+
+static const char *unchecked_of(const cJSON *job, bool is_here)
+{
+    if (is_here && has_asked_kubernetes(job))
+        return "a Kubernetes node takes the pod and can pull its image";
+    return is_text(json_get(job, "executor"), "container") ? "the node reaches the socket of the container engine"
+                                                           : "the node reaches the job's target";
+}
+
 /* A test with the job's own executor would do the job's work. */
 static int check_other(struct checking *checking, const struct manifest_item *item, const cJSON *job, bool is_here,
                        cJSON *result)
@@ -312,9 +333,8 @@ static int check_other(struct checking *checking, const struct manifest_item *it
     cJSON *probe = job_probe_references(json_get(job, "config"));
     bool has_references = probe == NULL || cJSON_GetArraySize(json_get(probe, "env")) > 0;
     bool can_resolve = is_here && runs_commands(checking);
-    add(result, "warnings", "not checked: %swhether the node reaches %s",
-        has_references && !can_resolve ? "its ${file:...} and ${env:...}, and " : "",
-        is_text(json_get(job, "executor"), "container") ? "the socket of the container engine" : "the job's target");
+    add(result, "warnings", "not checked: %swhether %s",
+        has_references && !can_resolve ? "its ${file:...} and ${env:...}, and " : "", unchecked_of(job, is_here));
     if (!has_references || !can_resolve) {
         cJSON_Delete(probe);
         return EXIT_CODE_OK;
@@ -471,7 +491,7 @@ const struct command command_job_check = {
         "Checks each job as job apply does, and that it is enabled and has a node. For a command, the node you ask also checks\n"
         "the user, working directory, programs, output files and its sandbox. It cannot see what a script does. The exit\n"
         "code is 1 if a job cannot start; -o name lists these jobs. For a job on hosts it checks only that they allow its\n"
-        "user and executor.\n"
+        "user and executor. For a pod, the node asks the Kubernetes API server with a dry run.\n"
         "\n"
         "Example:\n"
         "  chronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",

@@ -20,6 +20,7 @@ struct check {
     struct share_hold hold;      /* while it waits */
     check_answered answered;
     const char *executor, *job_name, *team;
+    bool is_alone; /* no part of an import, which would wait for the executor's target once for each job */
     struct plugin_params params;
     enum status status;
     struct error err;
@@ -33,8 +34,8 @@ static void run_checks(uv_work_t *work)
         check->status = runner_validate(api->config.runner, check->executor, check->params.items, check->params.count,
                                         check->job_name, &check->err);
         if (check->status == STATUS_OK &&
-            (check->team == NULL ||
-             !runner_refuses_here(api->config.runner, check->executor, &check->params, check->team, &check->err)))
+            (check->team == NULL || !runner_refuses_here(api->config.runner, check->executor, &check->params,
+                                                         check->team, check->is_alone, &check->err)))
             check->err.message[0] = '\0';
     }
 }
@@ -156,6 +157,7 @@ enum status check_start_here(struct operation *operation, const char *executor, 
                             .executor = executor,
                             .job_name = job_name,
                             .team = team,
+                            .is_alone = !subrequest_has(operation->token),
                             .params = *params};
     const enum status status = share_take(api, &operation->caller, SHARE_CHECKS, 1, &check->hold, err);
     if (status) {

@@ -149,8 +149,10 @@ static void on_stop(void *arg)
 int main(int count, char **words)
 {
     struct client_options options = {.on_wake = on_wake, .on_stop = on_stop, .followed_logs_max = 4};
+    const char *timeout = getenv("EXEC_TIMEOUT_MS");
     char line[1000];
 
+    options.source.exec_timeout_ms = timeout != NULL ? strtoll(timeout, NULL, 10) : 120000;
     *(count == 3 ? &options.source.folder : &options.source.kubeconfig) = words[count - 1];
     if (sem_init(&is_taken, 0, 0) != 0 || (client = client_start(&options)) == NULL) {
         return 1;

@@ -1,4 +1,5 @@
 """The client of the Kubernetes executor against a server that each case plays by hand: test_client.py DRIVER [CASE...]."""
+import base64
 import http.server
 import json
 import os
@@ -272,6 +273,131 @@ class Login(Case):
             self.do("stop")
         self.assertIn(f"CONNECT 127.0.0.1:{self.port}", head)
         self.assertNotIn("first", head)
+
+    def test_a_socks_proxy_resolves_the_name(self):
+        with socket.create_server(("127.0.0.1", 0)) as proxy:
+            self.configure(**{"server": f"https://localhost:{self.port}", "proxy-url": f"socks5://127.0.0.1:{proxy.getsockname()[1]}"})
+            self.do("request")
+            proxy.settimeout(DEADLINE_S)
+            with proxy.accept()[0] as connection:
+                connection.recv(100)
+                connection.sendall(b"\5\0")
+                self.assertIn(b"\3\x09localhost", connection.recv(100))
+            self.do("stop")
+
+
+PLUGIN = """#!/bin/sh
+cd "${0%/*}" && env >environment && printf '[%s]' "$@" >arguments && . ./script
+"""
+GROUP = "client.authentication.k8s.io/"
+
+
+class Plugins(Case):
+    """The plugin runs the shell code `script`."""
+
+    def setUp(self):
+        super().setUp()
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.plugin = self.home / "plugin"
+        self.plugin.write_text(PLUGIN)
+        self.plugin.chmod(0o755)
+        self.use()
+
+    def launch(self, *words, **variables):
+        super().launch(*words, JOBS_USER="jobs", **variables)  # so the files may belong to the test's user
+
+    def use(self, **more):
+        self.configure({"exec": {"apiVersion": GROUP + "v1beta1", "command": str(self.plugin), "args": None, "env": None, **more}})
+        (folder / "config").chmod(0o600)
+
+    def runs(self, script):
+        (self.home / "new").write_text(script)
+        (self.home / "new").replace(self.home / "script")
+
+    def issues(self, before="", **status):
+        self.runs(f"{before}\nprintf %s '{json.dumps({'apiVersion': GROUP + 'v1beta1', 'kind': 'ExecCredential', 'status': status})}'")
+
+    def token_of_a_request(self):
+        self.do("request")
+        call = self.call()
+        call.answer(thing("a"))
+        self.hears("answer", "a", 200)
+        return call.headers["Authorization"].removeprefix("Bearer ")
+
+    def fails(self, text):
+        """Earlier failures may still be told."""
+        self.do("request")
+        deadline = time.monotonic() + DEADLINE_S
+        while text not in (why := self.events[0].get(timeout=DEADLINE_S)[1]):
+            self.assertLess(time.monotonic(), deadline, why)
+        self.do("stop")
+        return why
+
+    def test_what_a_plugin_gets(self):
+        self.use(command="env", args=[str(self.plugin), "a b", ""], env=[{"name": "PROFILE", "value": "p"}], provideClusterInfo=True,
+                 interactiveMode="IfAvailable")
+        self.issues("echo >>runs", token="one")
+        self.launch(folder / "config", OF_THE_NODE="secret")
+        self.assertEqual([self.token_of_a_request() for _ in range(2)], ["one", "one"])
+        self.assertEqual([(self.home / name).read_text() for name in ("runs", "arguments")], ["\n", "[a b][]"])
+        given = dict(line.split("=", 1) for line in (self.home / "environment").read_text().splitlines())
+        self.assertEqual(set(given) - {"PWD", "OLDPWD", "SHLVL", "_"}, {"PATH", "HOME", "PROFILE", "KUBERNETES_EXEC_INFO"})
+        cluster = {"server": f"https://127.0.0.1:{self.port}", "certificate-authority-data": base64.b64encode((folder / "server.crt").read_bytes()).decode()}
+        self.assertEqual(json.loads(given["KUBERNETES_EXEC_INFO"]),
+                         {"apiVersion": GROUP + "v1beta1", "kind": "ExecCredential", "spec": {"interactive": False, "cluster": cluster}})
+
+    def test_a_certificate_after_a_refused_token(self):
+        self.issues(token="one")
+        self.do("request")
+        call = self.call()
+        self.issues(clientCertificateData=(folder / "other.crt").read_text(), clientKeyData=(folder / "other.key").read_text())
+        call.refuse(401)
+        call = self.call()
+        self.assertEqual((call.connection.getpeercert()["subject"], call.headers["Authorization"]), (((("commonName", "other"),),), None))
+
+    def test_it_renews_without_a_request(self):
+        os.mkfifo(self.home / "gate")
+        soon = time.strftime("%Y-%m-%dT%H:%M:%S.5-01:30", time.gmtime(time.time() + 2 - 90 * 60))
+        self.issues("[ ! -e ran ] || echo >gate; touch ran", token="one", expirationTimestamp=soon)
+        self.do("request")
+        self.call()
+        self.do("stop")
+        (self.home / "gate").read_text()
+
+    def test_a_slow_plugin_holds_only_its_requests(self):
+        os.mkfifo(self.home / "gate")
+        self.issues("read -r line <gate", token="one")
+        self.do("request", 1, "/stopped")
+        self.do("request")
+        self.do("stop", 1)
+        (self.home / "gate").write_text("\n")
+        self.call("/x").answer(thing("a"))
+        self.hears("answer", "a", 200)
+
+    def test_a_plugin_that_does_not_end(self):
+        self.runs("sleep 1000")
+        self.launch(folder / "config", EXEC_TIMEOUT_MS="50")
+        self.fails("did not end within exec_timeout")
+
+    def test_failures_name_the_cause_and_no_secret(self):
+        self.use(env=[{"name": "KEY", "value": "s3cret/of/the/file"}], args=["--secret=s3cret/word"])
+        self.runs(f"echo s3cret; echo first >&2; echo no access with $KEY, $1 or {'s3cret' * 6} >&2; exit 3")
+        self.assertNotIn("s3cret", self.fails("ended with exit code 3: no access with ***"))
+        for id, (script, cause) in enumerate([("echo s3cret", "must print an ExecCredential"), ("yes s3cret", "writes more than 256 KiB")]):
+            self.runs(script)
+            self.use(args=[str(id)])
+            self.assertNotIn("s3cret", self.fails(cause))
+
+    def test_what_a_job_could_change_does_not_run(self):
+        self.issues(token="one")
+        link = folder / "link"
+        link.symlink_to(self.plugin)
+        self.addCleanup(link.unlink)
+        self.use(command=str(link))
+        for path in (self.plugin, self.home, folder / "config"):  # the client names the outermost one
+            path.chmod(path.stat().st_mode | 0o020)
+            self.fails(f"a job could change {path};")
+        self.assertFalse((self.home / "environment").exists())
 
 
 class Watches(Case):

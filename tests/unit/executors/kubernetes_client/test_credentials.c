@@ -12,9 +12,11 @@
 #include <cmocka.h>
 
 #define SERVER "server: 'https://api.test:6443/'"
+#define EXEC(rest) "exec: {apiVersion: client.authentication.k8s.io/v1, " rest "}"
 
 static char folder[] = "/tmp/chronos-credentials-XXXXXX", why[CLIENT_WHY_SIZE];
 static struct credentials found;
+static bool is_fault;
 
 static void put(const char *name, const char *text)
 {
@@ -35,16 +37,18 @@ static bool load(const char *cluster, const char *user, const char *context)
                    cluster, user);
     put("config", text);
     credentials_deinit(&found);
-    return credentials_load(&(struct credentials_source){.kubeconfig = "config", .context = context}, &found, why);
+    return credentials_load(&(struct credentials_source){.kubeconfig = "config", .context = context}, &found, why,
+                            &is_fault);
 }
 
 static void test_a_kubeconfig(void **state)
 {
     (void)state;
     put("token", "from-file\n");
-    assert_true(load(SERVER ", certificate-authority-data: UEVNMQ==, certificate-authority: absent",
-                     "token: inline, tokenFile: token, exec: null, client-certificate-data: UEVN, client-key: token",
-                     "b"));
+    assert_true(load(
+        SERVER ", certificate-authority-data: UEVNMQ==, certificate-authority: absent",
+        "token: inline, tokenFile: token, exec: {command: unused}, client-certificate-data: UEVN, client-key: token",
+        "b"));
     assert_string_equal(found.server, "https://api.test:6443");
     assert_string_equal(found.authority, "PEM1");
     assert_string_equal(found.token, "from-file");
@@ -56,7 +60,13 @@ static void test_a_kubeconfig(void **state)
 static void test_refusals_name_the_cause_and_no_secret(void **state)
 {
     static const char *const cases[][4] = {
-        {SERVER, "token: s3cret, exec: {command: aws}", NULL, "`exec` is not supported"},
+        {SERVER, "exec: {command: sh, apiVersion: client.authentication.k8s.io/v1alpha1}", NULL, "v1 or v1beta1"},
+        {SERVER, EXEC("args: [s3cret]"), NULL, "needs a command"},
+        {SERVER, EXEC("command: sh, interactiveMode: Always"), NULL, "no terminal"},
+        {SERVER, EXEC("command: sh, env: {A: s3cret}"), NULL, "list of {name, value}"},
+        {SERVER, EXEC("command: absent-plugin"), NULL, "\"absent-plugin\" is not in /usr/local/bin"},
+        {SERVER, EXEC("command: ./token"), NULL, "write its absolute path"},
+        {SERVER, EXEC("command: /absent/plugin"), NULL, "cannot run /absent/plugin"},
         {SERVER, "auth-provider: {name: oidc}", NULL, "`auth-provider` is not supported"},
         {SERVER, "username: a, password: s3cret", NULL, "`username` is not supported"},
         {SERVER, "token: s3cret, as: other", NULL, "`as` is not supported"},
@@ -82,6 +92,7 @@ static void test_refusals_name_the_cause_and_no_secret(void **state)
         if (strstr(why, cases[i][3]) == NULL || strstr(why, "s3cret") != NULL) {
             fail_msg("case %zu: %s", i, why);
         }
+        assert_int_equal(is_fault, strstr(why, "cannot read absent") == NULL);
     }
 }
 
@@ -105,7 +116,7 @@ static void test_a_service_account(void **state)
     (void)state;
     credentials_deinit(&found);
     assert_int_equal(unsetenv("KUBERNETES_SERVICE_HOST"), 0);
-    assert_false(credentials_load(&source, &found, why));
+    assert_false(credentials_load(&source, &found, why, &is_fault));
     assert_non_null(strstr(why, "set executors.kubernetes.kubeconfig"));
     assert_null(credentials_own_namespace(folder));
 
@@ -113,7 +124,7 @@ static void test_a_service_account(void **state)
     put("ca.crt", "PEM");
     put("namespace", "own\n");
     assert_true(setenv("KUBERNETES_SERVICE_HOST", "::1", 1) == 0 && setenv("KUBERNETES_SERVICE_PORT", "443", 1) == 0);
-    assert_true(credentials_load(&source, &found, why));
+    assert_true(credentials_load(&source, &found, why, &is_fault));
     assert_string_equal(found.server, "https://[::1]:443");
     char *own = credentials_own_namespace(folder);
     assert_string_equal(own, "own");
