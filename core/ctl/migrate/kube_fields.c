@@ -28,11 +28,11 @@ static void sort_metadata(const cJSON *metadata)
         source_mark(one, is_of_tool(one->string) ? SOURCE_TAKEN : SOURCE_LEFT_OUT);
 }
 
-/* Its labels select Jobs and pods, so they matter only to a job that still has some. */
-static void sort_template(const cJSON *template, enum source_mark labels)
+/* Its labels select Jobs and pods, so they matter only to a job that still has some; kube_template.c has read those. */
+static void sort_template(const cJSON *template)
 {
     const cJSON *metadata = source_object(template, "metadata");
-    source_mark_members(metadata, NAMES("labels"), labels);
+    source_mark_members(metadata, NAMES("labels"), SOURCE_TAKEN);
     sort_metadata(metadata);
 }
 
@@ -105,10 +105,10 @@ static void sort_cron_job(const struct kube_parts *parts)
 void kube_fields_report(const struct kube_parts *parts, bool keeps_pod, struct buffer *remarks)
 {
     sort_cron_job(parts);
-    sort_template(parts->job_template, keeps_pod ? SOURCE_LEFT_OUT : SOURCE_TAKEN);
+    sort_template(parts->job_template);
     sort_job(parts->job);
     if (!keeps_pod) {
-        sort_template(parts->pod_template, SOURCE_TAKEN);
+        sort_template(parts->pod_template);
         sort_pod(parts->pod);
         sort_container(parts->container);
         source_report(parts->container, " of the container", remarks);

@@ -12,6 +12,7 @@
 #include "lib/yaml/shown.h"
 
 enum { DEPTH_MAX = YAML_DEPTH_MAX - 4 }; /* above it in an exported file: the file, jobs, the job, config */
+enum { LABELS_MAX = 64 };                /* of the executor's option */
 
 struct copy {
     struct key_path path;
@@ -189,6 +190,41 @@ static const char *find_refusal(const cJSON *template)
     return NULL;
 }
 
+static bool is_label_word(const char *text)
+{
+    static const char letters[] = "-_.ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+    const size_t size = strlen(text);
+    return size > 0 && size <= 63 && strspn(text, letters) == size && strchr("-_.", text[0]) == NULL &&
+           strchr("-_.", text[size - 1]) == NULL;
+}
+
+static bool is_label(const char *name, const char *value)
+{
+    const char *slash = strchr(name, '/');
+    return (slash == NULL || kube_is_name(name, (size_t)(slash - name), true)) &&
+           is_label_word(slash != NULL ? slash + 1 : name) && (*value == '\0' || is_label_word(value));
+}
+
+/* A label can choose a queue or pass a policy, so one that is lost disables the job. The executor sets its own. */
+static void add_labels(const cJSON *job_template, cJSON *config)
+{
+    const cJSON *given = source_object(source_object(job_template, "metadata"), "labels"), *label;
+    cJSON *labels = NULL;
+    cJSON_ArrayForEach(label, given) {
+        const char *value = source_as_text(label);
+        if (value == NULL || strcmp(label->string, "app.kubernetes.io/managed-by") == 0)
+            continue;
+        if (strncmp(label->string, "chronos.dev/", 12) == 0) {
+            source_mark(label, SOURCE_LEFT_OUT);
+        } else if (!is_label(label->string, value) || cJSON_GetArraySize(labels) == LABELS_MAX) {
+            source_mark(label, SOURCE_NOT_ALLOWED);
+        } else {
+            labels = labels != NULL ? labels : cJSON_AddObjectToObject(config, "labels");
+            (void)cJSON_AddStringToObject(labels, label->string, value);
+        }
+    }
+}
+
 const char *kube_template_add(struct migration *migration, const struct kube_parts *parts, const char *space,
                               cJSON *job, struct buffer *remarks)
 {
@@ -200,6 +236,7 @@ const char *kube_template_add(struct migration *migration, const struct kube_par
     cJSON *config = cJSON_AddObjectToObject(job, "config");
     if (space != NULL)
         (void)cJSON_AddStringToObject(config, "namespace", space);
+    add_labels(parts->job_template, config);
     if (copy.is_out_of_memory || !cJSON_AddItemToObject(config, "pod_template", template)) {
         cJSON_Delete(template);
         migration->failed = STATUS_NO_MEMORY;

@@ -534,6 +534,31 @@ static void test_whole_template(void **state)
     migration_deinit(&migration);
 }
 
+static struct migration labelled_job(const char *labels)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof text,
+                   "{kind: CronJob, metadata: {name: web}, spec: {schedule: '0 3 * * *', timeZone: UTC, jobTemplate: "
+                   "{metadata: {labels: {%s}}, spec: {template: {spec: {containers: [{name: a, image: i}]}}}}}}",
+                   labels);
+    return migrated_manifests_with(text, in_batch);
+}
+
+static void test_labels_of_the_job(void **state)
+{
+    struct migration migration =
+        labelled_job("kueue.x-k8s.io/queue-name: q, a: '', app.kubernetes.io/managed-by: Helm");
+    (void)state;
+    assert_member(&migration, 0, "config",
+                  "{\"namespace\":\"batch\",\"labels\":{\"kueue.x-k8s.io/queue-name\":\"q\",\"a\":\"\"},"
+                  "\"pod_template\":{\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}}}");
+    assert_not_warned(&migration, "left out");
+    assert_job(migration, "enabled", "");
+    assert_job(labelled_job("chronos.dev/run: a"), "enabled", "");
+    assert_job(labelled_job("a: '${var:A}'"), "enabled", "false");
+    assert_job(labelled_job("a: 1"), "enabled", "false");
+}
+
 static void test_what_a_pod_job_names(void **state)
 {
     static const struct {
@@ -603,6 +628,7 @@ int main(void)
         cmocka_unit_test(test_expansion),
         cmocka_unit_test(test_form),
         cmocka_unit_test(test_whole_template),
+        cmocka_unit_test(test_labels_of_the_job),
         cmocka_unit_test(test_what_a_pod_job_names),
         cmocka_unit_test(test_what_cannot_be_a_pod_job),
         cmocka_unit_test(test_start_at),
