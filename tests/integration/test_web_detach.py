@@ -1,5 +1,5 @@
 # ctest: once release long timeout=600
-"""What the web page says about attempts that outlive their node, and its form for a pod."""
+"""What the web page says about attempts that outlive their node, and its forms for a pod and a unit."""
 import json
 import socket
 import unittest
@@ -52,6 +52,22 @@ class Detached(PageCase, DetachCase):
             page.sees(r"(?s)report:3.*\./report --all|\./report --all.*report:3")
             config = node.get("/api/v1/jobs/report").json["config"]
             self.assertEqual((config["image"], config["command"]), ("report:3", "./report --all"))
+
+    def test_the_form_for_a_unit(self):
+        with Node() as node:
+            page = self.show(node, "new")
+            page.write("Name", "rotate")
+            page.press("A systemd unit on a host")
+            page.write("Unit", "logrotate.service")
+            page.press("Save")
+            page.sees("is only for jobs on hosts")
+            page.press("More: tags, nodes, hosts, calendars, locks, other jobs")
+            page.press("Each host that matches")
+            page.write("Names of the hosts", "web-*")
+            page.press("Save")
+            page.sees(r"(?s)rotate is saved")
+            page.sees(r"logrotate\.service")
+            self.assertEqual(node.get("/api/v1/jobs/rotate").json["config"], {"unit": "logrotate.service"})
 
 
 if __name__ == "__main__":

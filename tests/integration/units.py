@@ -174,6 +174,15 @@ class Units(GuestCase):
         self.ends(run, "success", "began\nended\n")
         self.assertEqual(self.starts(), 1)
 
+    def test_a_shutdown_that_stops_the_unit_first_is_named_as_the_reason(self):
+        self.host(held="[Unit]\nAfter=late.service\n" + oneshot(HELD),
+                  late="[Unit]\nAfter=chronos-agent.service\n" + oneshot("true", "RemainAfterExit=yes\nExecStop=/bin/sleep 3"))
+        self.gives("late", "success")
+        run = self.begin("held")
+        self.guest.shell("systemctl reboot --no-block")
+        self.ends(run, "lost", "began\n", "before the host shut down", reason="shutdown")
+        self.assertEqual(self.starts(), 1)
+
 
 if __name__ == "__main__":
     main()

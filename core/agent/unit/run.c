@@ -16,6 +16,7 @@ enum {
     LOOK_FIRST_MS = 20, /* the wait between two looks at the service doubles from this */
     LOOK_MAX_MS = 1000,
     OUTPUT_MAX_MS = 10000, /* the same between two readings of the journal, which cost more */
+    SHUTDOWN_MAX_MS = 120000,
     BLIND_MAX_MS = 300000, /* systemd does not answer while it reloads or restarts itself */
 };
 
@@ -266,6 +267,20 @@ static void judge(struct run *run)
         run->result.outcome = CHRONOS_OUTCOME_SUCCESS;
 }
 
+/* At a shutdown, systemd may stop the service before the supervisor. The cancel that follows gives the run its reason.
+ */
+static void await_shutdown(struct run *run)
+{
+    const int64_t until_ms = clock_boot_ms() + SHUTDOWN_MAX_MS;
+    struct error err;
+    if (tool_run((const char *[]){"systemctl", "is-system-running", NULL}, &err) == STATUS_OK ||
+        !is(err.message, "stopping"))
+        return;
+    (void)fail(run, CHRONOS_RETRY_BY_OUTCOME, "did not finish before the host shut down");
+    while (!is_cancelled(run) && clock_boot_ms() < until_ms)
+        (void)wait_for_news(run, LOOK_MAX_MS);
+}
+
 static void perform(struct run *run)
 {
     struct service_claim claim;
@@ -287,6 +302,8 @@ static void perform(struct run *run)
             unit_output_end(&run->output, &run->own, &invocations);
         if (has_result)
             judge(run);
+        if (run->result.outcome == CHRONOS_OUTCOME_FAILED)
+            await_shutdown(run);
     }
     service_release(&claim);
 }
