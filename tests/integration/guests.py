@@ -39,14 +39,17 @@ class Guest(threading.Thread):
         subprocess.run(["mount", "-t", "overlay", "-o", f"lowerdir={work}/layer:/,upperdir={self.folder}/upper,workdir={self.folder}/work", name, self.root], check=True)
         self.path("/etc/machine-id").write_text(os.urandom(16).hex() + "\n")
         self.path("/etc/systemd/system/guest.target").write_text(f"[Unit]\nWants={' '.join(services)}\n")
-        for cgroup in self.cgroups:
-            cgroup.mkdir()
 
     def path(self, of_guest):
         return self.root / of_guest.lstrip("/")
 
+    def remove_cgroups(self):
+        for cgroup in filter(Path.exists, self.cgroups):
+            subprocess.run(["find", cgroup, "-depth", "-type", "d", "-delete"], check=False)
+
     def nspawn(self, *words):
-        enter = "".join(f"echo 0 >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
+        self.remove_cgroups()  # with cgroup v2 alone, one that has given its controllers to children takes no process
+        enter = "".join(f"mkdir -p {cgroup}; echo 0 >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
         return subprocess.Popen(["sh", "-c", enter + 'exec "$@"', "sh", "systemd-nspawn", "--quiet", "--directory", self.root, "--machine", self.name, "--register=no",
                                  "--keep-unit", "--link-journal=no", "--timezone=off", "--console=pipe", *words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
@@ -77,8 +80,7 @@ class Guest(threading.Thread):
         while self.is_alive():
             self.process.terminate()
             self.join(1)
-        for cgroup in self.cgroups:
-            subprocess.run(["find", cgroup, "-depth", "-type", "d", "-delete"], check=False)
+        self.remove_cgroups()
         subprocess.run(["umount", "--lazy", self.root], check=True)
 
 
