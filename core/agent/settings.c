@@ -15,7 +15,7 @@
 #include "lib/crontab/system.h"
 #include "lib/yaml/read.h"
 
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@$"
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@$\\"
 
 static const char heading[] = "# What the cluster may do on this host; see chronos-agent(8).\n"
                               "# Allowing root or the container executor gives the cluster root on this host.\n";
@@ -31,11 +31,11 @@ bool allowed_has(const struct allowed *list, const char *name)
 enum status allowed_add(struct allowed *list, const char *name, struct error *err)
 {
     size_t size = strlen(name);
-    if (size == 0 || size >= ALLOWED_NAME_SIZE || strspn(name, NAME_CHARACTERS) != size || strchr("-@", name[0]))
+    if (size == 0 || size >= ALLOWED_NAME_SIZE || strspn(name, NAME_CHARACTERS) != size || strchr("-@\\", name[0]))
         return error_set(err, STATUS_INVALID, "\"%.70s\" is not a name; %s", name,
                          strpbrk(name, ", ") != NULL ? "write a list such as [a, b]"
                          : strchr(name, '*') != NULL ? "patterns are not allowed, so list each name"
-                                                     : "use up to 64 letters, digits, '_', '.' and '-'");
+                                                     : "use up to 64 letters, digits, '_', '.', '-', '@' and '\\'");
     if (allowed_has(list, name))
         return STATUS_OK;
     if (list->count == ALLOWED_MAX)

@@ -59,6 +59,11 @@ part_timers() { # timers and units under a real systemd
     check "jobs that start units" full python3 -B tests/integration/units.py
 }
 
+part_pam() { # Fedora's PAM stack with logind, and users of a domain
+    check "logind" sh packaging/install-dependencies.sh pam-test &&
+        check "PAM stacks" full python3 -B tests/integration/pam_stacks.py
+}
+
 part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }

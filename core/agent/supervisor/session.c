@@ -4,6 +4,9 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "agent/supervisor/cgroup.h"
 
 /* The interface of Linux-PAM, so that neither building nor starting the agent needs the library. */
 enum {
@@ -11,6 +14,7 @@ enum {
     PAM_ESTABLISH_CRED = 2,
     PAM_TTY = 3,
     PAM_DELETE_CRED = 4,
+    PAM_PERM_DENIED = 6,
     PAM_CONV_ERR = 19,
     PAM_SILENT = 0x8000
 };
@@ -66,6 +70,32 @@ static void take_environment(void)
     free(list);
 }
 
+/* With Active Directory, SSSD denies each PAM service that it cannot map to a logon right, and maps only "crond" to
+ * that of batch jobs; see sssd-ad(5). PAM does not tell which module has refused. */
+static enum status refuse(const char *service, const char *user, const char *reason, bool is_denied, struct error *err)
+{
+    if (is_denied && strcmp(service, "crond") != 0 && access("/var/lib/sss/pipes/pam", F_OK) == 0)
+        return error_set(
+            err, STATUS_FORBIDDEN,
+            "PAM refuses the user \"%s\": %s; for a user of Active Directory, add \"ad_gpo_map_batch = +%s\" "
+            "to the domain in /etc/sssd/sssd.conf on the host, and restart sssd; otherwise check the account "
+            "and /etc/pam.d/%s",
+            user, reason, service, service);
+    return error_set(err, STATUS_FORBIDDEN,
+                     "PAM refuses the user \"%s\": %s; check the account and /etc/pam.d/%s on the host", user, reason,
+                     service);
+}
+
+/* pam_systemd moves this process to the scope of the session, where the limits of the agent's runs do not apply. The
+ * session lasts without a process in its scope. */
+static int open_in_own_cgroup(pam_handle_t *handle)
+{
+    const int cgroup = cgroup_open_own();
+    const int code = pam.open_session(handle, PAM_SILENT);
+    cgroup_return(cgroup);
+    return code;
+}
+
 enum status session_open(const char *service, const char *user, struct error *err)
 {
     static const struct pam_conv conversation = {.conv = refuse_conversation};
@@ -83,11 +113,9 @@ enum status session_open(const char *service, const char *user, struct error *er
     if (code == PAM_SUCCESS)
         code = pam.setcred(handle, PAM_ESTABLISH_CRED | PAM_SILENT);
     if (code == PAM_SUCCESS)
-        code = pam.open_session(handle, PAM_SILENT);
+        code = open_in_own_cgroup(handle);
     if (code != PAM_SUCCESS) {
-        (void)error_set(err, STATUS_FORBIDDEN,
-                        "PAM refuses the user \"%s\": %s; check the account and /etc/pam.d/%s on the host", user,
-                        pam.strerror(handle, code), service);
+        (void)refuse(service, user, pam.strerror(handle, code), code == PAM_PERM_DENIED, err);
         if (handle != NULL)
             (void)pam.end(handle, code);
         return STATUS_FORBIDDEN;

@@ -1,5 +1,5 @@
 /* The PAM session of a command, as cron opens it. It changes this process (limits, login user, keyring), and the
- * command inherits that. Call session_open before threads start. */
+ * command inherits that. The process keeps its cgroup. Call session_open before threads start. */
 #ifndef CHRONOS_AGENT_SUPERVISOR_SESSION_H
 #define CHRONOS_AGENT_SUPERVISOR_SESSION_H
 

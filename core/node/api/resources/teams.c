@@ -47,10 +47,10 @@ static void copy_interval(const struct fields *fields, struct json_writer *w)
 
 static void copy_user(const struct fields *fields, struct json_writer *w)
 {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@$\\";
     const char *user = field_string(fields, "user", NULL);
     if (user != NULL && (user[0] == '\0' || strlen(user) >= TEAM_USER_SIZE || user[strspn(user, allowed)] != '\0'))
-        field_refuse(fields, "user", "must be the name of a system user: 1 to %d letters, digits and \"._-@\"",
+        field_refuse(fields, "user", "must be the name of a system user: 1 to %d letters, digits and \"._-@$\\\"",
                      TEAM_USER_SIZE - 1);
     json_member_string(w, "user", user);
 }
