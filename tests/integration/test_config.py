@@ -229,7 +229,7 @@ executors:
         self.refused("executors:\n  shell: {}\n  bash: {}\n", ("chronos.yaml:3: executors.bash: ", "executor_bash.so"))
         self.refused("executors: {webhook: {}}\n", ('chronos.yaml:1: executors.webhook: there is no executor plugin "webhook"',
                                                     "; known: shell, http"))
-        self.refused("executors: {systemd: {}}\n", "executors.systemd: needs no entry")
+        self.refused("executors: {systemd: {}}\n", "chronos.yaml:1: executors.systemd: needs no entry")
         self.refused("executors: {webhook: false}\n", ("chronos.yaml:1: executors.webhook: unknown key; known here are: ",
                                                        ", shell, http"))
         self.refused("plugins: {directory: /nowhere}\nexecutors: {shell: false, http: false, smtp: false, sql: {}}\n", "storage.backend: ",
