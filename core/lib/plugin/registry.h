@@ -42,8 +42,8 @@ void plugin_registry_free(struct plugin_registry *registry); /* frees the host's
  * and the remedy ("chmod go-w /usr/lib/..."). A refused plugin leaves nothing in the registry. */
 must_use enum status plugin_load(struct plugin_registry *registry, const char *directory, const char *file,
                                  const char *sha256, struct error *err);
-/* Adds an isolated or built-in component, which must live until plugin_registry_free. EXISTS: another one has its id or
- * shorthand.
+/* An isolated component must live until plugin_registry_free. After OK, the registry owns any other one. EXISTS:
+ * another one has its id or shorthand.
  */
 must_use enum status plugin_registry_add(struct plugin_registry *registry, struct plugin_component *component,
                                          struct error *err);
