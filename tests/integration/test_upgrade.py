@@ -201,7 +201,7 @@ class WithAlerts(UpgradeCase):
                              {"failing": "failing", "blocked": "blocked", "hopeless": "failing", "missed": "missed"})
             self.problem(self.dismiss("hopeless"), 409, "CONFLICT", "feature level 4")
             for fields in ({"depends_on": [{"job": "failing", "on": "always"}]}, {"depends_on": [{"job": "failing", "on": "not_failed"}]},
-                           {"schedule": "@manually", "outputs": ["a?"]},
+                           {"schedule": "@manually", "outputs": ["a?"]}, {"schedule": "@after 1h"},
                            {"depends_on": ["failing"], "outputs": ["a"], "env": {"A": "${output:failing.a:-b}"}}):
                 answer = third.post("/api/v1/jobs", {"name": "early", "command": "true", **fields})
                 self.assertIn("needs feature level 4", answer.json["errors"][0]["message"])

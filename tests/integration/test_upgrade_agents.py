@@ -95,6 +95,16 @@ class OldAgents(TestCase):
         after = time.time()
         wait_for(lambda: {(w, host) for w, host, due in self.notes(job) if due > after} >= {(word, host) for host in hosts}, f"{job} to say {word} on {hosts}")
 
+    def test_an_autonomous_job_gets_after(self):
+        (self.fleet.folder / "notes").touch()
+        self.api("POST", "jobs", {"name": "poll", "command": self.note("own"), "autonomous": True, "placement": {"hosts": ["web-*"], "all": True}, **EACH_SECOND})
+        self.restart_node()
+        self.runs_on("poll", "own", "web-1", "web-2")
+        self.edit("poll", autonomous=False, schedule="@after 2s", missed_run_policy="execute_one", command=self.note("after"))
+        for _ in range(2):
+            self.runs_on("poll", "after", "web-1", "web-2")
+        self.has_no_problem()
+
     def test_edits_and_a_restore(self):
         jobs = {"one": ["web-1"], "all": ["web-1", "web-2"], "own": ["web-1"], "own-all": ["web-1", "web-2"]}
         (self.fleet.folder / "notes").touch()

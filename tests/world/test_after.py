@@ -4,7 +4,7 @@ import unittest
 from world import START, CtlCase
 
 import test_restore
-from harness import instant, rfc3339
+from harness import instant, rfc3339, wait_for
 from test_differences import Hosts
 from test_problems import DAY_S, HOUR_S, Case
 
@@ -177,6 +177,27 @@ class Outages(Chain):
         self.until(290)
         self.assertEqual(self.runs("trigger"), [(180, "catchup")])
 
+    def test_a_retry_runs_the_times_that_were_dropped(self):
+        self.create(missed_run_policy="ignore", every_run_counts=True, concurrency="queue_all")
+        self.outage(until=200)
+        self.node.clock.step(1)
+        self.api("POST", "/jobs/poll/retry", {})
+        self.until(270)
+        self.assertEqual((self.runs(), self.problems()), ([60, 120, 180], []))
+
+    def test_it_needs_no_history(self):
+        self.create(schedule="@after 200d")
+        run = self.trigger("poll")
+        self.until(30)
+        self.node.stop()
+        self.node.config += "storage: {executions_kept: 0}\n"
+        self.node.clock.set(self.created + 190 * DAY_S)
+        self.node.start()
+        self.job("fresh")
+        self.trigger("fresh")  # a pass of retention begins with new history
+        wait_for(lambda: self.node.get(f"/api/v1/executions/{run}").status == 404, "retention")
+        self.assertEqual(self.next_run(), 20 + 200 * DAY_S)
+
     def test_a_lost_run_is_an_end(self):
         self.create(on_node_loss="fail")
         self.until(65)
@@ -207,6 +228,15 @@ class OnHosts(Chain, Hosts):
         self.create(placement={"hosts": ["db-*"], "all": True})
         self.until(250)
         self.assertGreater(len(self.runs()), 1)
+
+    def test_it_takes_over_from_an_autonomous_job_and_gives_it_back(self):
+        self.create("true", schedule="@every 20s", placement=self.ALL, autonomous=True)
+        self.until(30)
+        self.api("PATCH", "/jobs/poll", {"autonomous": False, "schedule": "@after 1m"})
+        self.until(155)
+        self.api("PATCH", "/jobs/poll", {"autonomous": True, "schedule": "@every 20s"})
+        self.until(185)
+        self.assertEqual((self.runs(), self.problems()), ([20, 90, 150, 160, 180], []))
 
     def test_a_restore(self):
         self.create("sleep 100", placement={"hosts": ["web-1"]})

@@ -75,6 +75,28 @@ static void compare_and_set(void **state)
     assert_int_equal(count_rows(f, STATE_OPEN), 1);
 }
 
+static void after_is_not_due_beside_a_trigger(void **state)
+{
+    struct fixture *f = *state;
+    struct job_spec spec = spec_named("job");
+    struct buffer command = command_buffer();
+    struct id job, triggered, execution;
+    fixture_raise_to_rounds(f);
+    feature_level_encode(4, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    spec.schedules[0] = "@after 1s";
+    spec.concurrency = CONCURRENCY_ALLOW;
+    const uint64_t serial = create_job(f, &spec, &job);
+    f->now_ms += 1000;
+    assert_int_equal(trigger(f, &job, false, NULL, &triggered).status, STATUS_OK);
+    assert_int_equal(fire(f, serial, TRIGGER_SCHEDULE, NULL, &execution).status, STATUS_STALE);
+    const int64_t end_ms = f->now_ms += 5000;
+    assert_int_equal(cancel(f, &triggered, REASON_USER).status, STATUS_OK);
+    assert_int_equal(marks_of(f, serial).mark_ms, end_ms);
+    f->now_ms += 1000;
+    assert_int_equal(fire(f, serial, TRIGGER_SCHEDULE, NULL, &execution).status, STATUS_OK);
+}
+
 static void a_void_decision_leaves_the_others(void **state)
 {
     struct fixture *f = *state;
@@ -388,6 +410,7 @@ int main(void)
         T(first_due_time_is_placed),
         T(session_that_is_over),
         T(compare_and_set),
+        T(after_is_not_due_beside_a_trigger),
         T(a_void_decision_leaves_the_others),
         T(forbid),
         T(waiting_limit),
