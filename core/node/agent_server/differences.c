@@ -33,16 +33,14 @@ void differences_take(struct agent_server *server, struct agent *agent, const st
 /* A machine that has rebooted calls, too, but then its old link beats no more. The port differs in each call. */
 void differences_note_clone(struct agent_server *server, struct agent *linked, const char *address)
 {
-    const char *own = linked->channel->arrival.peer, *own_port = strrchr(own, ':'), *port = strrchr(address, ':');
     linked->clone_last_ms = server->now_ms;
     if (linked->clone_first_ms == 0)
         linked->clone_first_ms = server->now_ms;
     else if (linked->heard_ms >= linked->clone_first_ms && linked->probed_ms == 0)
         differences_put(&linked->differences.set, DIFFERENCE_CLONE, NULL, linked->identity.name, NULL,
-                        "two machines have its key, at %.*s and %.*s; give the clone a new machine id, and join it "
+                        "two machines have its key, at %s and %s; give the clone a new machine id, and join it "
                         "under its own name",
-                        (int)(own_port != NULL ? (size_t)(own_port - own) : strlen(own)), own,
-                        (int)(port != NULL ? (size_t)(port - address) : strlen(address)), address);
+                        linked->channel->arrival.peer, address);
 }
 
 void differences_tick(struct agent_server *server, struct agent *agent)
