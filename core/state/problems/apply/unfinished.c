@@ -108,7 +108,8 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
     const int64_t hosts_before = problem->host_count;
     struct owing_hosts hosts = {.failed = 0};
     const enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
-    const bool is_in_rows = gap->is_of_hosts && (gap->event == EVENT_FAILED ? problem->host_count : hosts.missed) > 0;
+    const bool rows_have_miss = hosts.missed > 0 && hosts.missed_ms >= gap->part.due_ms;
+    const bool is_in_rows = gap->is_of_hosts && (gap->event == EVENT_FAILED ? problem->host_count > 0 : rows_have_miss);
     if (!is_in_rows && !(work->only_hosts != 0 && work->has_hosts) && gap->part.due_ms > problem->whole_ms)
         problem->whole_ms = gap->part.due_ms;
     if (*growth == GROWTH_NONE && problem->host_count > hosts_before)
