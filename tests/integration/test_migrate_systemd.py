@@ -19,6 +19,21 @@ DAYS = ["Mon", "tuesday", "WED", "Thu", "Friday", "sat", "Sun"]
 WORDS = ["minutely", "hourly", "Daily", "weekly", "monthly", "quarterly", "semiannually", "yearly", "annually"]
 # By its manual systemd accepts these, but 252 refuses some: lists of days from the end of a month, and seconds such as 40..40.
 VALID_BUT_REFUSED = re.compile(r"~\S*,|:\S*:\S*\b(\d+)\.\.\1\b")
+# timers.py checks that systemd reads it as the job does.
+ENVIRONMENT_FILE = r"""# A=comment
+; B=comment
+PLAIN = two  words $HOME `id` # and "more"
+QUOTED='a "b c" $x' "\$d \e"
+OPTIONS="--exclude 'Old Photos' \
+  * a\\ b"
+export IGNORED=1
+no assignment
+LINES='one
+ two'
+JOINED=a\ \
+b\\
+EMPTY=
+""" + "WINDOWS=x \r\nLAST=it's"
 
 
 def field(chance, low, high, stars=0.4):
@@ -103,27 +118,83 @@ class Migrated(CtlCase):
         probe = self.file("probe", '#!/bin/sh\nprintf "[%s]" "$@" "$A" "$PWD" "$(umask)"; exit 3\n')
         os.chmod(probe, 0o755)
         service = (f"Type=oneshot\nEnvironment=B=old\nEnvironment=\nEnvironment=\"A=one  two\" 'B=* x' C=%i\nSuccessExitStatus=3 4\nUMask=0027\n"
-                   f"ExecStart={probe} $B ${{A}} x${{C}}y $$A a$A \\\n# a comment\n  \"it's\" '' \\x41\\s\\; 100%% ${{env:HOME}} > %p")
-        text = units("b@", "OnCalendar=yearly", service).replace("b@.timer", "b@home.timer")
+                   f"ExecStart={probe} $B ${{A}} x${{C}}y $$A a$A \\\n# a comment\n  \"it's \\\n  so\" '' \\x41\\s\\; 100%% ${{env:HOME}} > %p")
+        text = units("b@", "OnCalendar=yearly\nUnit=b@.service", service).replace("b@.timer", "b@home.timer")
         jobs, said = self.migrate("-", stdin="\ufeff" + text.replace("\n", "\r\n"))
         self.assertNotIn("warning", said)
         self.out("job", "apply", "-f", "-", stdin=json.dumps([{**jobs["b-home"], "user": None}]))
         run = self.node.ended(self.node.trigger("b-home")["id"])
         self.assertEqual((run["status"], run["output"]),
-                         ("success", "[*][x][one  two][xhomey][$A][a$A][it's][][A ;][100%][${env:HOME}][>][b][one  two][/][0027]"))
+                         ("success", "[*][x][one  two][xhomey][$A][a$A][it's    so][][A ;][100%][${env:HOME}][>][b][one  two][/][0027]"))
 
     def test_files_with_drop_ins(self):
         (self.node.work / "sync.timer.d").mkdir()
-        self.file("sync.timer.d/override.conf", "[Timer]\nOnCalendar=\nOnCalendar=Mon *-*-1..7 4:00\nOnCalendar=*-*~1 5:00\nOnBootSec=5m\n")
+        self.file("sync.timer.d/override.conf", "[Timer]\nOnCalendar=\nOnCalendar=Mon *-*-1..7 4:00\nOnCalendar=*-*~1 5:00\nOnBootSec=30s\n")
         self.file("copy.service", "[Service]\nUser=ann\nExecStartPre=-mkdir /srv/x\nExecStart=/bin/cp a b\nRuntimeMaxSec=1h 30min\nPrivateTmp=yes\nCPUWeight=5\n")
         timer = self.file("sync.timer", "[Timer]\nOnUnitActiveSec=1h\nPersistent=true\nRandomizedDelaySec=600\nUnit=copy.service\n")
-        jobs, said = self.migrate(timer, "--hosts", "db-1")
+        jobs, said = self.migrate(timer, "--hosts", "db-1", "--user", "ann")
         wanted = {"schedule": ["0 4 1-7 * MON", "0 5 L * *", "@reboot"], "day_match": "all", "missed_run_policy": "execute_one", "jitter": "10m", "user": "ann",
                   "timeout": "1h30m", "command": "set -e\nenv mkdir /srv/x || true\n/bin/cp a b", "autonomous": True, "enabled": False}
         self.assertEqual({key: jobs["sync"][key] for key in wanted}, wanted)
         self.assertIn("left out of copy.service: CPUWeight\n", said)
         self.assertIn("disabled: the job lacks these settings of copy.service: PrivateTmp\n", said)
         self.assertRegex(self.out("migrate", "systemd", self.file("copy.timer", "[Timer]\nOnCalendar=daily\n"), "--dry-run"), r"copy +0 0 \* \* \*")
+
+    def run_service(self, service):
+        """The ended run of its job on the node."""
+        job, = self.migrate("-", stdin=units("a", "OnCalendar=yearly", service))[0].values()
+        self.assertNotIn("enabled", job)
+        self.out("job", "apply", "-f", "-", stdin=json.dumps([{**job, "user": None}]))
+        return self.node.ended(self.node.trigger("a")["id"])
+
+    def test_variables_are_read_and_split_as_by_systemd(self):
+        file = self.file("variables", ENVIRONMENT_FILE)
+        run = self.run_service(f"Environment=PLAIN=old\nEnvironmentFile=-{file}.local\nEnvironmentFile={file}\nExecStart=printf [%%s] $OPTIONS $QUOTED $EMPTY "
+                               "${A}${B}${IGNORED} ${PLAIN} ${LINES} ${JOINED} ${WINDOWS} ${LAST}")
+        self.assertEqual(run["output"], """[--exclude][Old Photos][*][a b][a][b c][$x$d][e][][two  words $HOME `id` # and "more"][one\n two][a b\\][x][it's]""")
+        self.assertEqual(self.run_service("""Environment="A=-x 'b c' '' $(id)"\nExecStart=printf [%%s] $A""")["output"], "[-x][b c][][$(id)]")
+        self.assertEqual(self.run_service(f"EnvironmentFile={file}.local\nExecStart=-/bin/true")["status"], "failed")
+
+    def test_conditions_directories_and_retries(self):
+        for lines, wanted in [("WorkingDirectory=-/nowhere", ("success", None, "/\n")),
+                              ("WorkingDirectory=-/etc\n[Unit]\nConditionPathExists=|/nowhere\nConditionPathExists=|!/never", ("success", None, "/etc\n")),
+                              ("[Unit]\nConditionPathIsDirectory=/etc/passwd", ("success", "skips_rest", "")),
+                              ("ExecCondition=/bin/false", ("success", "skips_rest", ""))]:
+            run = self.run_service(f"ExecStart=/bin/pwd\n{lines}")
+            self.assertEqual((run["status"], run["reason"], run["output"] or ""), wanted, lines)
+        for lines in ["ExecStart=/bin/true\n[Unit]\nAssertPathExists=/nowhere", "ExecCondition=/bin/true\nExecStart=/bin/sh -c 'exit 254'"]:
+            self.assertEqual(self.run_service(lines)["status"], "failed", lines)
+        run = self.run_service("ExecStart=/bin/false\nRestart=on-failure\n[Unit]\nStartLimitBurst=2")
+        self.assertEqual((run["status"], len(run["attempts"])), ("failed", 2))
+
+    def test_on_a_host_any_difference_starts_the_unit(self):
+        differences = ["PrivateTmp=yes", "CPUWeight=5", "EnvironmentFile=/etc/a", "ExecStart=%h/a", "ExecStart=/bin/a $HOME", "ExecStart=/bin/a $A/b",
+                       "[Unit]\nConditionACPower=false", "[Unit]\nWants=b.service", "User=ann\n[Unit]\nConditionPathExists=/a"]
+        same = ["PrivateTmp=yes\nPrivateTmp=no\nRemainAfterExit=no", "User=ann\n[Unit]\nAfter=network.target\nWants=%N.timer"]
+        obstacles = ["RemainAfterExit=yes", "Restart=always", "PrivateTmp=yes\n[Unit]\nWants=%N.timer", "PrivateTmp=yes\n[Unit]\nRefuseManualStart=yes"]
+        text = "".join(units(f"{kind}{i}", "OnCalendar=daily\n[Unit]\nRequires=%N.service", f"ExecStart=/bin/true\n{lines}")
+                       for kind, cases in (("unit", differences), ("command", same), ("off", obstacles)) for i, lines in enumerate(cases))
+        jobs, said = self.migrate("-", "--hosts", "db-1", stdin=text)
+        for name, job in jobs.items():
+            self.assertEqual((job.get("config"), "user" in job), ({"unit": f"{name}.service"}, False) if "unit" in name else (None, True), name)
+            self.assertEqual(("enabled" in job, f"no job can start {name}." in said, f"systemctl disable --now {name}.timer" not in said), ("off" in name,) * 3, name)
+        self.assertIn(f"units: [{', '.join(f'unit{i}.service' for i in range(len(differences)))}]\n", said)
+        self.assertIn("users: [root, ann]\n", said)
+
+    def test_links_and_shared_drop_ins_count(self):
+        for folder, name, text in [("db-dump.service.wants", "offsite.service", ""), ("db-.service.d", "a.conf", "[Service]\nPrivateTmp=yes\n")]:
+            (self.node.work / folder).mkdir()
+            self.file(f"{folder}/{name}", text)
+        self.file("db-dump.service", "[Service]\nExecStart=/bin/true\n")
+        _, said = self.migrate(self.file("db-dump.timer", "[Timer]\nOnCalendar=daily\n"))
+        self.assertIn("disabled: the job lacks these settings of db-dump.service: PrivateTmp, Wants=offsite.service\n", said)
+        self.assertIn("with --hosts the job starts db-dump.service", said)
+
+    def test_no_job_runs_early_after_a_boot(self):
+        for times, schedule, is_enabled in [("OnBootSec=1min", "@reboot", True), ("OnBootSec=7d", "@manually", False),
+                                            ("OnBootSec=15min\nOnUnitInactiveSec=1d", "@after 1d", True), ("OnBootSec=1h\nOnUnitActiveSec=1min", "@every 1m", False)]:
+            jobs, said = self.migrate("-", "--hosts", "db-1", stdin=units("a", times))
+            self.assertEqual((jobs["a"]["schedule"], jobs["a"].get("enabled", True), "after each boot" in said), (schedule, is_enabled, schedule != "@reboot"))
 
     def test_what_is_left_out_is_named(self):
         for text, cause in [(units("a", "OnCalendar=daily").split("\n\n")[0], "a.service was not found"),

@@ -57,6 +57,7 @@ part_reboots() { # a rolling reboot of four guests under systemd
 
 part_timers() { # timers and units under a real systemd
     check "jobs that start units" full python3 -B tests/integration/units.py
+    check "migrated timers" full python3 -B tests/integration/timers.py
 }
 
 part_pam() { # Fedora's PAM stack with logind, and users of a domain

@@ -250,6 +250,17 @@ void migration_warn(struct migration *migration, struct migrated_job *job, unsig
     say(migration, &migration->warnings, job, line, &text);
 }
 
+void migration_advise(struct migration *migration, struct migrated_job *job, const char *format, ...)
+{
+    struct buffer text;
+    va_list args;
+    buffer_init(&text, NOTES_MAX);
+    va_start(args, format);
+    buffer_vappendf(&text, format, args);
+    va_end(args);
+    say(migration, &migration->warnings, job, 0, &text);
+}
+
 void migration_note(struct migration *migration, const char *format, ...)
 {
     struct buffer text;

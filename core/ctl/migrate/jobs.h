@@ -84,6 +84,9 @@ struct migrated_job *migration_add(struct migration *migration, cJSON *json, con
 /* Adds a warning for standard error, and a comment beside `job` (NULL: at the top of the file). `line` 0: no line. */
 void migration_warn(struct migration *migration, struct migrated_job *job, unsigned line, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* As migration_warn, for a step that the user takes next. */
+void migration_advise(struct migration *migration, struct migrated_job *job, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Adds a remark about all jobs, unless it is there. It is printed before the warnings, and is at the top of the
  * file too. */
 void migration_note(struct migration *migration, const char *format, ...) __attribute__((format(printf, 2, 3)));

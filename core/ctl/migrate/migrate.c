@@ -14,6 +14,7 @@
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
+#include "lib/crontab/systemd/timers.h"
 
 enum { ZONE_SIZE = 128 };
 
@@ -292,6 +293,8 @@ static int convert_systemd(struct invocation *invocation, struct migration *migr
         return complain_usage("%s", err.message);
     if (options.hosts == NULL)
         migration_note(migration, "the jobs run on any node, in its sandbox; --hosts NAME runs them on that machine");
+    else
+        migrate_systemd_note_agents(migration);
     migration->nothing = arguments->operand_count == 0
                              ? "this machine has no enabled timer"
                              : "there is no timer; give a file that ends in .timer, or what `systemctl cat` prints";
@@ -428,7 +431,8 @@ const struct command command_migrate_systemd = {
     .details =
         "TIMER is the name of a timer of this machine, a .timer file with its service beside it, or a file\n"
         "with the output of `systemctl cat`. The default is all enabled timers of this machine. Standard error, and\n"
-        "comments in the file, name what differs. Disable the timers once the jobs exist, or both run.\n"
+        "comments in the file, name what differs. With --hosts, a job starts its service as a unit if a command would\n"
+        "differ. Disable the timers once the jobs exist, or both run.\n"
         "\n"
         "Examples:\n"
         "  chronosctl migrate systemd backup.timer --hosts db-1 > jobs.yaml\n"

@@ -3,12 +3,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "ctl/migrate/systemd_internal.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
+#include "lib/crontab/systemd/timers.h"
 
 #define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
 
-enum { TEXT_FILES_MAX = 4000 };
+enum {
+    TEXT_FILES_MAX = 4000,
+    BOOT_DELAY_IGNORED_MS = 60000, /* the default of AccuracySec */
+};
 
 /* --- the output of `systemctl cat` --- */
 
@@ -16,7 +22,7 @@ enum { TEXT_FILES_MAX = 4000 };
 struct piece {
     char unit[UNIT_NAME_SIZE];
     bool is_drop_in;
-    const char *begin, *end;
+    const char *header, *begin, *end;
 };
 
 static bool has_suffix(const char *text, const char *suffix)
@@ -63,6 +69,7 @@ static bool split_text(const char *text, struct pieces *ret)
             return false;
         struct piece *piece = &ret->all[ret->count++];
         *piece = next;
+        piece->header = at;
         piece->begin = at + strcspn(at, "\n");
         at = piece->end = next_header(piece->begin, &next);
     }
@@ -87,6 +94,8 @@ static enum status load(struct unit *unit, const struct pieces *pieces, const st
         i++;
     if (i == pieces->count)
         return unit_load(unit, options->folder, options->root, err);
+    const char *path = pieces->all[i].header + strlen("# ");
+    (void)snprintf(unit->path, sizeof unit->path, "%.*s", (int)strcspn(path, " \n"), path);
     enum status status;
     do
         status = unit_parse(
@@ -118,6 +127,33 @@ static void add_year(struct timer *t, cJSON *json, const char *member, const cha
     (void)cJSON_AddStringToObject(json, member, text);
 }
 
+static bool is_autonomous(const struct timer *t)
+{
+    return t->options->hosts != NULL && !t->times.counts_from_end;
+}
+
+/* @reboot has no delay, and a job must not run much earlier than its timer: one that reboots its machine would do so in
+ * a loop. True if the job gets @reboot. */
+static bool judge_boot(struct timer *t)
+{
+    const struct timer_times *times = &t->times;
+    const bool is_late = times->boot_delay_ms > BOOT_DELAY_IGNORED_MS;
+    const bool is_early = is_late && times->interval_ms > 0 && times->interval_ms < times->boot_delay_ms;
+    char delay[DURATION_TEXT_SIZE] = "soon";
+    if (!times->at_boot || (is_autonomous(t) && !is_late && times->count < JOB_SCHEDULES_MAX))
+        return times->at_boot;
+    if (is_late)
+        duration_format(times->boot_delay_ms, delay);
+    if (is_early && t->options->hosts != NULL)
+        buffer_appendf(&t->remarks, MIGRATE_DISABLED "the timer waits %s after each boot, and the job would not",
+                       delay);
+    else
+        buffer_appendf(&t->remarks, "%sthe timer is due %s after each boot, and the job is not: %s",
+                       times->count == 0 ? MIGRATE_DISABLED : "\n", delay,
+                       is_autonomous(t) ? "@reboot has no delay" : "only an autonomous job has @reboot");
+    return false;
+}
+
 static void add_schedule(struct timer *t, cJSON *json)
 {
     const struct timer_times *times = &t->times;
@@ -125,7 +161,7 @@ static void add_schedule(struct timer *t, cJSON *json)
     int count = 0;
     for (; count < (int)times->count; count++)
         texts[count] = times->schedules[count];
-    if (times->at_boot && t->options->hosts != NULL && count < JOB_SCHEDULES_MAX)
+    if (judge_boot(t))
         texts[count++] = "@reboot";
     (void)cJSON_AddItemToObject(
         json, "schedule",
@@ -140,7 +176,7 @@ static void add_schedule(struct timer *t, cJSON *json)
         add_year(t, json, "end_at", zone, times->last_year + 1);
     if (times->lacks_times)
         buffer_append_string(&t->remarks, MIGRATE_DISABLED "the job has other due times than the timer");
-    if (count == 0)
+    if (count == 0 && !times->at_boot)
         buffer_append_string(&t->remarks, "\nthe job only runs when it is triggered");
 }
 
@@ -151,8 +187,10 @@ static void add_manners(struct timer *t, cJSON *json)
     char text[DURATION_TEXT_SIZE];
     int64_t ms;
     (void)cJSON_AddStringToObject(json, "concurrency", "queue");
-    (void)cJSON_AddStringToObject(json, "missed_run_policy",
-                                  unit_is_true(&t->unit, "Timer.Persistent") ? "execute_one" : "ignore");
+    /* The timer's run after the boot makes up for the time in which the machine was off. */
+    const bool catches_up = unit_is_true(&t->unit, "Timer.Persistent") || t->times.counts_from_end ||
+                            t->times.boot_delay_ms > BOOT_DELAY_IGNORED_MS;
+    (void)cJSON_AddStringToObject(json, "missed_run_policy", catches_up ? "execute_one" : "ignore");
     (void)cJSON_AddStringToObject(json, "on_node_loss", "fail");
     if (delay != NULL && unit_read_span(delay, &ms) && ms > 0) {
         duration_format(ms < DAY_MS ? ms : DAY_MS, text);
@@ -164,7 +202,10 @@ static void add_manners(struct timer *t, cJSON *json)
     cJSON *placement = cJSON_AddObjectToObject(json, "placement");
     (void)cJSON_AddItemToObject(placement, "hosts", cJSON_Duplicate(t->options->hosts, true));
     (void)cJSON_AddTrueToObject(placement, "all");
-    (void)cJSON_AddTrueToObject(json, "autonomous");
+    if (is_autonomous(t))
+        (void)cJSON_AddTrueToObject(json, "autonomous");
+    else
+        buffer_append_string(&t->remarks, "\n@after needs the cluster, so the job is not autonomous");
 }
 
 static void add_description(struct timer *t, cJSON *json)
@@ -196,6 +237,64 @@ static enum status check_times(struct timer *t, const cJSON *json, struct error 
     return status;
 }
 
+static bool is_of_system(const struct timer *t)
+{
+    return strcmp(t->options->user, "root") == 0 && strstr(t->service.path, "/systemd/user/") == NULL;
+}
+
+static void start_unit(struct timer *t, const char *causes, cJSON *json)
+{
+    char other[UNIT_NAME_SIZE];
+    (void)cJSON_AddStringToObject(json, "executor", "systemd");
+    (void)cJSON_AddStringToObject(cJSON_AddObjectToObject(json, "config"), "unit", t->service.name);
+    (void)cJSON_AddStringToObject(json, "timeout", "365d"); /* the unit has its own */
+    buffer_appendf(&t->remarks, "\nthe job starts %s, so keep that file; a command would differ in:%s", t->service.name,
+                   causes + 1);
+    if (unit_pulls_in(&t->service, "*.timer", other))
+        buffer_appendf(&t->remarks, "\nthe service starts %s, even if that is disabled; if a job replaces it, mask it",
+                       other);
+}
+
+/* The job has a command if that is the same as the service. Otherwise it starts the unit, if it can. */
+static void add_work(struct timer *t, cJSON *json)
+{
+    struct service s = {.unit = &t->service,
+                        .timer = &t->unit,
+                        .user = t->options->user,
+                        .is_of_system = is_of_system(t),
+                        .job = cJSON_CreateObject()};
+    service_convert(&s);
+    const char *obstacle = service_find_obstacle(&s);
+    if (s.causes.size > 0 && obstacle == NULL && t->options->hosts != NULL) {
+        start_unit(t, s.causes.data, json);
+    } else {
+        for (cJSON *member; s.job != NULL && (member = s.job->child) != NULL;)
+            (void)cJSON_AddItemToArray(json, cJSON_DetachItemViaPointer(s.job, member)); /* keeps its name */
+        buffer_append(&t->remarks, s.remarks.data, s.remarks.size);
+        if (s.is_disabled && obstacle != NULL)
+            buffer_appendf(&t->remarks, "\nno job can start %s instead: %s", t->service.name, obstacle);
+        else if (s.is_disabled)
+            buffer_appendf(&t->remarks, "\nwith --hosts the job starts %s, with all its settings", t->service.name);
+    }
+    cJSON_Delete(s.job);
+    service_deinit(&s);
+}
+
+/* A package enables a timer without [Install] by a link that `disable` does not remove. */
+static void advise_to_disable(struct timer *t, struct migrated_job *job)
+{
+    const bool is_of_package = strncmp(t->unit.path, "/lib/", 5) == 0 || strncmp(t->unit.path, "/usr/", 5) == 0;
+    const bool is_static =
+        unit_value(&t->unit, "Install.WantedBy") == NULL && unit_value(&t->unit, "Install.RequiredBy") == NULL;
+    struct buffer name;
+    buffer_init(&name, UNIT_BYTES_MAX);
+    script_quote(&name, t->unit.name, strlen(t->unit.name));
+    migration_advise(t->migration, job, "once the job exists, disable the timer, or both run: systemctl %s%s --now %s",
+                     strstr(t->unit.path, "/systemd/user/") != NULL ? "--user " : "",
+                     is_of_package && is_static ? "mask" : "disable", text_of(&name));
+    buffer_deinit(&name);
+}
+
 static enum status add_job(struct timer *t, struct error *err)
 {
     char name[UNIT_NAME_SIZE];
@@ -208,10 +307,9 @@ static enum status add_job(struct timer *t, struct error *err)
         cJSON_Delete(json);
         return status;
     }
-    systemd_add_service(&t->service, t->options->user, json, &t->remarks);
+    add_work(t, json);
     add_manners(t, json);
-    systemd_report_rest(&t->unit, &t->remarks);
-    systemd_report_rest(&t->service, &t->remarks);
+    timer_report_rest(&t->unit, &t->service, &t->remarks);
     (void)snprintf(name, sizeof name, "%.*s", (int)(strlen(t->unit.name) - strlen(".timer")), t->unit.name);
     struct migrated_job *job = migration_add(t->migration, json, name, name);
     if (job == NULL)
@@ -219,6 +317,8 @@ static enum status add_job(struct timer *t, struct error *err)
     migration_quote(t->migration, job, &(struct buffer){0}, t->unit.name);
     migration_warn_lines(t->migration, job, 0, &t->remarks);
     migration_fit(t->migration, job, 0);
+    if (!job->is_unfinished)
+        advise_to_disable(t, job);
     return STATUS_OK;
 }
 
@@ -279,4 +379,32 @@ void migrate_systemd_text(struct migration *migration, const char *text, const s
         if (!pieces.all[i].is_drop_in && has_suffix(pieces.all[i].unit, ".timer"))
             take_timer(migration, pieces.all[i].unit, &pieces, options);
     free(pieces.all);
+}
+
+/* `member` of each enabled job, or of its `config`, as a line of agent.yaml. */
+static void note_list(struct migration *migration, const char *key, const char *member)
+{
+    struct map seen;
+    struct buffer list;
+    map_init(&seen);
+    buffer_init(&list, MIGRATED_BYTES_MAX);
+    for (size_t i = 0; i < migration->count; i++) {
+        cJSON *job = migration->jobs[i].json, *config = json_get(job, "config");
+        const char *name = json_get_string(config != NULL ? config : job, member);
+        if (name == NULL || migration->jobs[i].is_unfinished || map_get(&seen, name, strlen(name)) != NULL)
+            continue;
+        buffer_appendf(&list, "%s%s", list.size > 0 ? ", " : "", name);
+        if (map_put(&seen, name, strlen(name), job, NULL) != STATUS_OK)
+            migration->failed = STATUS_NO_MEMORY;
+    }
+    if (list.size > 0)
+        migration_note(migration, "add to agent.yaml of the hosts, and reload the agent: %s: [%s]", key, list.data);
+    map_deinit(&seen);
+    buffer_deinit(&list);
+}
+
+void migrate_systemd_note_agents(struct migration *migration)
+{
+    note_list(migration, "users", "user");
+    note_list(migration, "units", "unit");
 }

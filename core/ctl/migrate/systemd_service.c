@@ -1,54 +1,84 @@
-/* Carries the settings of a service over to a job, and names those that a job cannot have. */
-#include <fnmatch.h>
+/* Carries the settings of a service over to the options of a job with a command. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/shell.h"
-#include "ctl/migrate/systemd.h"
+#include "ctl/migrate/systemd_internal.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 
-#define SYSTEMD_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-#define TIMEOUT_MAX_MS (INT64_C(365) * 24 * 60 * 60 * 1000)
+#define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
+#define TIMEOUT_MAX_MS (365 * DAY_MS)
 
-enum { TIMEOUT_MIN_MS = 100, EXIT_CODE_MAX = 255, USER_MAX = 63, KEYS_SHOWN = 400 /* bytes */ };
+enum { DURATION_MIN_MS = 100, EXIT_CODE_MAX = 255, USER_MAX = 63 };
 
-struct service {
-    const struct unit *unit;
-    cJSON *job;
-    struct buffer *remarks;
-    struct buffer value;
-};
+const char *service_expand(struct service *s, const struct unit *unit, const char *text)
+{
+    buffer_clear(&s->value);
+    if (!unit_expand(unit, text, &s->value))
+        service_differs(s, GAP_MAJOR, "specifiers such as %h or %H", "replace them by their values");
+    if (s->value.failed != STATUS_OK || (s->value.size > 0 && !utf8_valid(s->value.data, s->value.size, NULL))) {
+        service_differs(s, GAP_MAJOR, "a value", "it is left out, as it is too long or not UTF-8");
+        buffer_clear(&s->value);
+    }
+    return text_of(&s->value);
+}
+
+void service_needs_file(struct service *s, const char *key)
+{
+    if (s->is_of_system && !json_has_string(s->job, "user", "root"))
+        service_differs(s, GAP_MINOR, key, "systemd tests the path as root; the job's user must be able to see it");
+}
+
+bool service_is_oneshot(const struct service *s)
+{
+    const char *type = unit_value(s->unit, "Service.Type");
+    return type != NULL && strcmp(type, "oneshot") == 0;
+}
 
 static const char *expanded(struct service *s, const char *text)
 {
-    systemd_expand(s->unit, text, &s->value, s->remarks);
-    if (s->value.size > 0 && !utf8_valid(s->value.data, s->value.size, NULL)) {
-        buffer_append_string(s->remarks, MIGRATE_DISABLED "a value is left out, as it is not UTF-8");
-        buffer_clear(&s->value);
-    }
-    return s->value.size > 0 ? s->value.data : "";
+    return service_expand(s, s->unit, text);
 }
 
-static void disable_for_key(struct service *s, const char *key)
+static void lack(struct service *s, const char *key)
 {
-    buffer_appendf(s->remarks, MIGRATE_DISABLED "%s=%.80s is left out", strchr(key, '.') + 1, unit_value(s->unit, key));
+    service_differs(s, GAP_MAJOR, key, "a command cannot have this value");
 }
 
 static void add_name(struct service *s, const char *member, const char *key, const char *missing)
 {
     const char *given = unit_value(s->unit, key), *name = given != NULL ? expanded(s, given) : missing;
     if (given != NULL && (*name == '\0' || strlen(name) > USER_MAX))
-        disable_for_key(s, key);
+        lack(s, key);
     else if (name != NULL)
         (void)cJSON_AddItemToObject(s->job, member, shell_literal(name));
 }
 
-/* Without `cwd` a job starts in its user's home, as do "~" and the services of users. */
-static void add_folder(struct service *s, bool is_of_system)
+static void add_user(struct service *s)
+{
+    add_name(s, "user", "Service.User", s->user);
+    add_name(s, "group", "Service.Group", NULL);
+    const char *user = json_get_string(s->job, "user"), *group = json_get_string(s->job, "group");
+    if (user != NULL && *user >= '0' && *user <= '9')
+        service_differs(s, GAP_MINOR, "User", "on a host, it must be a name");
+    if (group != NULL && !json_has_string(s->job, "user", group))
+        service_differs(s, GAP_MINOR, "Group", "the job's user must be a member of it");
+}
+
+/* Without `cwd` a job starts in its user's home, as do "~" and the services of users. A service stays in "/" if an
+ * optional directory is missing. */
+static void add_folder(struct service *s)
 {
     const char *given = unit_value(s->unit, "Service.WorkingDirectory");
-    const char *folder = given != NULL ? expanded(s, given + (*given == '-')) : is_of_system ? "/" : "~";
+    const char *folder = given != NULL ? expanded(s, given + (*given == '-')) : s->is_of_system ? "/" : "~";
+    if (given != NULL && *given == '-' && *folder == '/') {
+        buffer_append_string(&s->script, "\ncd ");
+        script_quote(&s->script, folder, strlen(folder));
+        buffer_append_string(&s->script, " 2>/dev/null || true");
+        folder = "/";
+    }
     if (strcmp(folder, "~") != 0)
         (void)cJSON_AddItemToObject(s->job, "cwd", shell_literal(folder));
 }
@@ -62,7 +92,7 @@ static void add_environment(struct service *s)
     for (const char *line = NULL; (line = unit_next_value(s->unit, "Service.Environment", line)) != NULL;) {
         for (const char *at = line; unit_take_word(&at, &word); buffer_clear(&word)) {
             const char *name = expanded(s, word.size > 0 ? word.data : ""), *equals = strchr(name, '=');
-            if (equals == NULL || equals == name)
+            if (equals == name || equals != name + strspn(name, NAME_LETTERS) || (*name >= '0' && *name <= '9'))
                 continue; /* as systemd does */
             s->value.data[equals - name] = '\0';
             (void)object_index_put(&env, name, shell_literal(equals + 1));
@@ -87,16 +117,16 @@ static void add_numbers(struct service *s)
     if (nice != NULL && read_number(nice, 10, -20, 19, &number))
         (void)cJSON_AddNumberToObject(s->job, "nice", (double)number);
     if (!read_number(mask != NULL ? mask : "022", 8, 0, 0777, &number))
-        return disable_for_key(s, "Service.UMask");
+        return lack(s, "Service.UMask");
     (void)snprintf(text, sizeof text, "%03o", (unsigned)number & 0777);
     (void)cJSON_AddStringToObject(s->job, "umask", text);
 }
 
 /* The codes of a job count for the whole script. */
-static void add_exit_codes(struct service *s, unsigned commands)
+static void add_exit_codes(struct service *s)
 {
     static const char key[] = "Service.SuccessExitStatus";
-    bool is_success[EXIT_CODE_MAX + 1] = {true}, is_same = commands == 1;
+    bool is_success[EXIT_CODE_MAX + 1] = {true}, is_same = s->checks == 1;
     long code;
     if (unit_value(s->unit, key) == NULL)
         return;
@@ -105,100 +135,99 @@ static void add_exit_codes(struct service *s, unsigned commands)
             if ((is_same = read_number(at, 10, 0, EXIT_CODE_MAX, &code)))
                 is_success[code] = true;
     if (!is_same)
-        return disable_for_key(s, key);
+        return lack(s, key);
     cJSON *codes = cJSON_AddArrayToObject(s->job, "success_exit_codes");
     for (int i = 0; i <= EXIT_CODE_MAX; i++)
         if (is_success[i])
             (void)cJSON_AddItemToArray(codes, cJSON_CreateNumber(i));
 }
 
+static void add_duration(cJSON *object, const char *member, int64_t ms)
+{
+    char text[DURATION_TEXT_SIZE];
+    duration_format(ms, text);
+    (void)cJSON_AddStringToObject(object, member, text);
+}
+
+static const char *value_of_either(const struct service *s, const char *key, const char *older_key)
+{
+    const char *value = unit_value(s->unit, key);
+    return value != NULL ? value : unit_value(s->unit, older_key);
+}
+
+static int64_t span_or(const char *text, int64_t missing_ms)
+{
+    int64_t ms;
+    return text != NULL && unit_read_span(text, &ms) ? ms : missing_ms;
+}
+
 /* A oneshot service does its work while it starts; any other one afterwards. */
 static void add_timeout(struct service *s)
 {
     const char *type = unit_value(s->unit, "Service.Type");
-    const bool is_oneshot = type != NULL && strcmp(type, "oneshot") == 0;
-    const char *given = unit_value(s->unit, is_oneshot ? "Service.TimeoutStartSec" : "Service.RuntimeMaxSec");
-    char text[DURATION_TEXT_SIZE];
-    int64_t ms;
-    given = given == NULL && is_oneshot ? unit_value(s->unit, "Service.TimeoutSec") : given;
-    if (given == NULL || !unit_read_span(given, &ms) || ms < TIMEOUT_MIN_MS || ms > TIMEOUT_MAX_MS)
-        ms = TIMEOUT_MAX_MS;
-    duration_format(ms, text);
-    (void)cJSON_AddStringToObject(s->job, "timeout", text);
+    const bool is_oneshot = service_is_oneshot(s);
+    const int64_t ms = span_or(is_oneshot ? value_of_either(s, "Service.TimeoutStartSec", "Service.TimeoutSec")
+                                          : unit_value(s->unit, "Service.RuntimeMaxSec"),
+                               0);
+    add_duration(s->job, "timeout", ms < DURATION_MIN_MS || ms > TIMEOUT_MAX_MS ? TIMEOUT_MAX_MS : ms);
     if (type != NULL && !is_oneshot && strcmp(type, "simple") != 0 && strcmp(type, "exec") != 0 &&
         strcmp(type, "idle") != 0)
-        disable_for_key(s, "Service.Type");
+        lack(s, "Service.Type");
 }
 
-void systemd_add_service(const struct unit *service, const char *user, cJSON *job, struct buffer *remarks)
+/* systemd gives up after StartLimitBurst starts within StartLimitIntervalSec. If the waits alone take longer, it never
+ * does. */
+static void add_retries(struct service *s)
 {
-    struct service s = {.unit = service, .job = job, .remarks = remarks};
-    buffer_init(&s.value, UNIT_BYTES_MAX);
-    add_name(&s, "user", "Service.User", user);
-    add_name(&s, "group", "Service.Group", NULL);
-    add_exit_codes(&s, systemd_add_commands(service, job, remarks));
-    add_folder(&s, strcmp(user, "root") == 0);
-    add_environment(&s);
-    add_numbers(&s);
-    add_timeout(&s);
-    buffer_deinit(&s.value);
+    const char *restart = unit_value(s->unit, "Service.Restart");
+    const char *burst = value_of_either(s, "Unit.StartLimitBurst", "Service.StartLimitBurst");
+    const char *interval = value_of_either(s, "Unit.StartLimitIntervalSec", "Unit.StartLimitInterval");
+    if (restart == NULL || strcmp(restart, "no") == 0)
+        return;
+    if (strcmp(restart, "always") == 0 || strcmp(restart, "on-success") == 0)
+        return lack(s, "Service.Restart");
+    if (strcmp(restart, "on-failure") != 0)
+        return service_differs(s, GAP_MINOR, "Restart", "the job is not retried after a signal or timeout");
+    const int64_t interval_ms =
+        span_or(interval != NULL ? interval : unit_value(s->unit, "Service.StartLimitInterval"), 10000);
+    int64_t wait_ms = span_or(unit_value(s->unit, "Service.RestartSec"), 0);
+    wait_ms = wait_ms < DURATION_MIN_MS ? DURATION_MIN_MS : wait_ms > DAY_MS ? DAY_MS : wait_ms;
+    long attempts;
+    if (!read_number(burst != NULL ? burst : "5", 10, 1, ATTEMPTS_MAX, &attempts) || attempts * wait_ms > interval_ms)
+        attempts = ATTEMPTS_MAX;
+    cJSON *policy = cJSON_AddObjectToObject(s->job, "retry_policy");
+    (void)cJSON_AddNumberToObject(policy, "max_attempts", (double)attempts);
+    add_duration(policy, "initial_interval", wait_ms);
+    add_duration(policy, "max_interval", wait_ms);
+    (void)cJSON_AddNumberToObject(policy, "multiplier", 1);
+    (void)cJSON_AddNumberToObject(policy, "jitter", 0);
+    service_differs(s, GAP_MINOR, "Restart",
+                    "the job ends after retry_policy.max_attempts; systemd may try more often");
 }
 
-/* --- the rest --- */
-
-static bool matches_one(const char *key, const char *const *patterns)
+void service_convert(struct service *s)
 {
-    for (; *patterns != NULL; patterns++)
-        if (fnmatch(*patterns, key, 0) == 0)
-            return true;
-    return false;
+    buffer_init(&s->value, UNIT_BYTES_MAX);
+    buffer_init(&s->script, SCRIPT_MAX);
+    buffer_init(&s->remarks, UNIT_BYTES_MAX);
+    buffer_init(&s->causes, UNIT_BYTES_MAX);
+    add_user(s);
+    add_environment(s);
+    service_add_conditions(s);
+    add_folder(s);
+    service_add_commands(s);
+    script_finish(s);
+    add_exit_codes(s);
+    add_numbers(s);
+    add_timeout(s);
+    add_retries(s);
+    service_report_rest(s);
 }
 
-/* The job has it, or needs no such setting. */
-static bool is_settled(const struct unit_setting *setting)
+void service_deinit(struct service *s)
 {
-    /* clang-format off */
-    static const char *const keys[] = {
-        "Install.*", "X-*", "*.X-*", "Unit.Description", "Unit.Documentation", "Unit.After", "Unit.Before",
-        "Unit.DefaultDependencies", "Timer.On*", "Timer.Unit", "Timer.Persistent", "Timer.RandomizedDelaySec",
-        "Timer.FixedRandomDelay", "Timer.AccuracySec", "Timer.RemainAfterElapse", "Service.Type", "Service.ExecStart*",
-        "Service.Environment", "Service.EnvironmentFile", "Service.User", "Service.Group", "Service.WorkingDirectory",
-        "Service.Nice", "Service.UMask", "Service.SuccessExitStatus", "Service.Timeout*", "Service.RuntimeMaxSec",
-        "Service.Syslog*", NULL};
-    /* clang-format on */
-    static const char *const outputs[] = {"journal*", "syslog*", "null", "inherit", NULL};
-    return matches_one(setting->key, keys) ||
-           (fnmatch("Service.Standard*", setting->key, 0) == 0 && matches_one(setting->value, outputs));
-}
-
-/* Without it the command still does the same. */
-static bool is_minor(const char *key)
-{
-    /* clang-format off */
-    static const char *const keys[] = {
-        "Unit.Wants", "Unit.OnFailure", "Unit.StartLimit*", "Unit.RefuseManual*", "Timer.WakeSystem", "Service.IO*",
-        "Service.CPU*", "Service.Memory[HLM]*", "Service.OOM*", "Service.Kill*", "Service.Restart*", "Service.Slice",
-        "Service.Log*Max", NULL};
-    /* clang-format on */
-    return matches_one(key, keys);
-}
-
-static void report_keys(const struct unit *unit, bool are_minor, const char *sentence, struct buffer *remarks)
-{
-    char keys[KEYS_SHOWN + 80] = ",", name[64];
-    size_t size = 1;
-    for (struct unit_setting one = {NULL, NULL}; size < KEYS_SHOWN && unit_next(unit, &one);) {
-        (void)snprintf(name, sizeof name, ", %.50s,", strchr(one.key, '.') + 1);
-        if (*one.value != '\0' && !is_settled(&one) && is_minor(one.key) == are_minor && strstr(keys, name) == NULL)
-            size += (size_t)snprintf(keys + size, sizeof keys - size, "%s", name + 1);
-    }
-    if (size > 1)
-        buffer_appendf(remarks, "%s %s:%.*s%s", sentence, unit->name, (int)size - 2, keys + 1,
-                       size >= KEYS_SHOWN ? ", ..." : "");
-}
-
-void systemd_report_rest(const struct unit *unit, struct buffer *remarks)
-{
-    report_keys(unit, true, "\nleft out of", remarks);
-    report_keys(unit, false, MIGRATE_DISABLED "the job lacks these settings of", remarks);
+    buffer_deinit(&s->value);
+    buffer_deinit(&s->script);
+    buffer_deinit(&s->remarks);
+    buffer_deinit(&s->causes);
 }

@@ -15,7 +15,10 @@ struct timer_times {
     char zone[ON_CALENDAR_ZONE_SIZE];                             /* not checked; "": that of the machine */
     int first_year, last_year;                                    /* 0: no limit */
     bool has_both_days, is_hourly;                                /* as in struct on_calendar */
-    bool at_boot;
+    bool counts_from_end;                                         /* the only schedule is @after */
+    bool at_boot;                                                 /* the schedules lack that time */
+    int64_t boot_delay_ms;                                        /* the longest */
+    int64_t interval_ms;                                          /* the shortest of @every and @after; 0: none */
     bool lacks_times; /* the schedules have other due times than the timer, not only later or earlier ones */
 };
 /* Appends a sentence, after a newline, to `remarks` (may be NULL) for each thing that cannot be the same. Pure. */

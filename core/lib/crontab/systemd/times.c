@@ -68,24 +68,35 @@ static void add_interval(struct conversion *c, const char *key, const char *valu
     int64_t ms;
     if (!unit_read_span(value, &ms) || ms < SCHEDULE_EVERY_MS_MIN || ms > INT64_C(86400000) * SCHEDULE_EVERY_DAYS_MAX)
         return lack(c, key, value, "left out, as it is no interval that a job can have");
+    const bool counts_from_end = strcmp(key, "Timer.OnUnitInactiveSec") == 0;
+    if (counts_from_end && c->times->count > 0) /* the other kinds come first */
+        return lack(c, key, value, "left out, as @after must be the only schedule of a job; make a second job for it");
     char *schedule = next_schedule(c, key, value);
     if (schedule == NULL)
         return;
     duration_format(ms, span);
-    (void)snprintf(schedule, ON_CALENDAR_SCHEDULE_SIZE, "@every %s", span);
-    remark(c, key, value, "@every counts from the creation of the job, not from the last run");
+    (void)snprintf(schedule, ON_CALENDAR_SCHEDULE_SIZE, "%s %s", counts_from_end ? "@after" : "@every", span);
+    c->times->counts_from_end = counts_from_end;
+    if (c->times->interval_ms == 0 || ms < c->times->interval_ms)
+        c->times->interval_ms = ms;
+    if (!counts_from_end)
+        remark(c, key, value, "@every counts from the creation of the job, not from the last run");
 }
 
 static void add_boot(struct conversion *c, const char *key, const char *value)
 {
+    int64_t ms;
+    if (!unit_read_span(value, &ms) || ms == INT64_MAX)
+        return remark(c, key, value, "left out, as systemd ignores it");
     c->times->at_boot = true;
-    remark(c, key, value,
-           "a job has no time that counts from the boot; an autonomous one has @reboot, without a delay");
+    if (ms > c->times->boot_delay_ms)
+        c->times->boot_delay_ms = ms;
 }
 
 static void add_event(struct conversion *c, const char *key, const char *value)
 {
-    remark(c, key, value, "a job does not start when the clock or the time zone changes");
+    if (unit_text_is_true(value))
+        remark(c, key, value, "a job does not start when the clock or the time zone changes");
 }
 
 void timer_read_times(const struct unit *timer, struct timer_times *ret, struct buffer *remarks)
@@ -109,9 +120,5 @@ void timer_read_times(const struct unit *timer, struct timer_times *ret, struct 
 void timer_service_name(const struct unit *timer, char out[UNIT_NAME_SIZE])
 {
     const char *given = unit_value(timer, "Timer.Unit");
-    struct buffer name;
-    buffer_init(&name, UNIT_NAME_SIZE - 1);
-    (void)unit_expand(timer, given != NULL ? given : "%N.service", &name);
-    (void)snprintf(out, UNIT_NAME_SIZE, "%s", name.size > 0 ? name.data : "");
-    buffer_deinit(&name);
+    unit_resolve_name(timer, given != NULL ? given : "%N.service", out);
 }

@@ -36,6 +36,7 @@ static struct bytes trimmed(const char *text, size_t size)
 
 static void take_line(struct unit *unit, const char *line, char section[SECTION_SIZE])
 {
+    line += strspn(line, " \t\r");
     const char *equals = strchr(line, '=');
     if (*line == '[')
         (void)snprintf(section, SECTION_SIZE, "%.*s", (int)strcspn(line + 1, "]"), line + 1);
@@ -70,7 +71,8 @@ enum status unit_parse(struct unit *unit, struct bytes text, struct error *err)
         at += size + 1;
         if (piece.size > 0 && (*(const char *)piece.data == '#' || *(const char *)piece.data == ';'))
             continue;
-        buffer_append(&line, piece.data, piece.size);
+        const size_t kept = size - (size > 0 && begin[size - 1] == '\r');
+        buffer_append(&line, begin, kept); /* with its blanks, which may be within quotes */
         if (is_continued(&line)) {
             line.data[line.size - 1] = ' ';
         } else if (line.size > 0 && line.failed == STATUS_OK) {
@@ -107,10 +109,14 @@ const char *unit_value(const struct unit *unit, const char *key)
     return *value != '\0' ? value : NULL;
 }
 
+bool unit_text_is_true(const char *value)
+{
+    return value != NULL && *value != '\0' && (strchr("1yYtT", *value) != NULL || strcasecmp(value, "on") == 0);
+}
+
 bool unit_is_true(const struct unit *unit, const char *key)
 {
-    const char *value = unit_value(unit, key);
-    return value != NULL && (strchr("1yYtT", *value) != NULL || strcasecmp(value, "on") == 0);
+    return unit_text_is_true(unit_value(unit, key));
 }
 
 /* All times of a timer are one list. */
@@ -209,6 +215,21 @@ bool unit_expand(const struct unit *unit, const char *text, struct buffer *out)
         }
     }
     return is_known;
+}
+
+void unit_resolve_name(const struct unit *unit, const char *text, char out[UNIT_NAME_SIZE])
+{
+    char pattern[UNIT_NAME_SIZE + 2];
+    const char *sign = strchr(text, '@');
+    const bool is_template = sign != NULL && sign + 1 == strrchr(text, '.');
+    const int front = (int)(is_template ? (size_t)(sign + 1 - text) : strlen(text));
+    const char *instance = !is_template ? "" : strchr(unit->name, '@') != NULL ? "%i" : "%p";
+    struct buffer name;
+    (void)snprintf(pattern, sizeof pattern, "%.*s%s%s", front, text, instance, text + front);
+    buffer_init(&name, UNIT_NAME_SIZE - 1);
+    (void)unit_expand(unit, pattern, &name);
+    (void)snprintf(out, UNIT_NAME_SIZE, "%s", name.size > 0 ? name.data : "");
+    buffer_deinit(&name);
 }
 
 /* 0: it is no unit. */

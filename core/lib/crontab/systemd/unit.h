@@ -26,6 +26,7 @@ struct unit_setting {
 bool unit_next(const struct unit *unit, struct unit_setting *setting);
 /* The last value of the key; NULL: none, or an empty one. */
 const char *unit_value(const struct unit *unit, const char *key);
+bool unit_text_is_true(const char *value); /* accepts NULL */
 bool unit_is_true(const struct unit *unit, const char *key);
 /* The value after `previous` (NULL: the first) of a key that makes a list. An empty value clears the list before it. */
 const char *unit_next_value(const struct unit *unit, const char *key, const char *previous);
@@ -34,6 +35,8 @@ const char *unit_next_value(const struct unit *unit, const char *key, const char
 bool unit_take_word(const char **at, struct buffer *out);
 /* Appends the text with %i, %I, %n, %N, %p and %% replaced. False: it has another specifier, which stays as it is. */
 bool unit_expand(const struct unit *unit, const char *text, struct buffer *out);
+/* The name of another unit, as `unit` writes it. A template gets its instance. */
+void unit_resolve_name(const struct unit *unit, const char *text, char out[UNIT_NAME_SIZE]);
 /* "1h 30min", "90" for seconds; INT64_MAX for "infinity". False: not valid. */
 bool unit_read_span(const char *text, int64_t *ret_ms);
 
@@ -42,7 +45,8 @@ bool unit_read_span(const char *text, int64_t *ret_ms);
 /* The folders of system units, the strongest first; NULL at the end. */
 extern const char *const unit_folders[];
 
-/* Reads the unit of its name, or that of its template, with the drop-ins. It looks in `folder` (may be NULL), then in
+/* Reads the unit of its name, or that of its template, with the drop-ins, and with the links in its folders
+ * ".wants" and ".requires" as settings. It looks in `folder` (may be NULL), then in
  * the system's folders below `root` (NULL: not there; "": those of this machine). It reads only regular files.
  * NOT_FOUND: there is none, or it is masked. TOO_LARGE, IO. */
 must_use enum status unit_load(struct unit *unit, const char *folder, const char *root, struct error *err);

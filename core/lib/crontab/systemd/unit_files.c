@@ -16,9 +16,13 @@ const char *const unit_folders[] = {"/etc/systemd/system",
                                     NULL};
 enum { PLACES = sizeof unit_folders / sizeof *unit_folders }; /* the caller's folder, then these */
 
+enum { NAMES_MAX = 16 };
+
 struct search {
     const char *folder, *root;
-    char names[2][UNIT_NAME_SIZE]; /* of the unit and its template; "": none */
+    /* Of the unit and its template, then those that only have drop-ins: "a-b-.service", "a-.service", "service". "":
+     * none. */
+    char names[NAMES_MAX][UNIT_NAME_SIZE];
 };
 
 /* False: there is no such place or name. */
@@ -79,8 +83,8 @@ static enum status find_drop_ins(const struct search *s, struct drop_ins *found,
 {
     char folder[FILE_PATH_SIZE];
     enum status status = STATUS_OK;
-    for (int i = 0; i < 2 * PLACES && status == STATUS_OK; i++) {
-        DIR *list = path_of(s, i / 2, i % 2, ".d", folder) ? opendir(folder) : NULL;
+    for (int i = 0; i < NAMES_MAX * PLACES && status == STATUS_OK; i++) {
+        DIR *list = path_of(s, i / NAMES_MAX, i % NAMES_MAX, ".d", folder) ? opendir(folder) : NULL;
         if (list == NULL)
             continue;
         for (const struct dirent *entry; status == STATUS_OK && (entry = readdir(list)) != NULL;)
@@ -103,6 +107,36 @@ static enum status add_drop_ins(struct unit *unit, const struct search *s, struc
     return status;
 }
 
+/* `systemctl enable` makes such links for a unit with WantedBy or RequiredBy. */
+static enum status add_links(struct unit *unit, const struct search *s, const char *suffix, const char *key,
+                             struct error *err)
+{
+    char folder[FILE_PATH_SIZE], text[2 * UNIT_NAME_SIZE];
+    enum status status = STATUS_OK;
+    for (int i = 0; i < 2 * PLACES && status == STATUS_OK; i++) {
+        DIR *list = path_of(s, i / 2, i % 2, suffix, folder) ? opendir(folder) : NULL;
+        if (list == NULL)
+            continue;
+        for (const struct dirent *entry; status == STATUS_OK && (entry = readdir(list)) != NULL;) {
+            (void)snprintf(text, sizeof text, "[Unit]\n%s=%s", key, entry->d_name);
+            if (entry->d_name[0] != '.' && strchr(entry->d_name, '\n') == NULL)
+                status = unit_parse(unit, (struct bytes){text, strlen(text)}, err);
+        }
+        closedir(list);
+    }
+    return status;
+}
+
+static enum status add_files(struct unit *unit, const struct search *s, struct error *err)
+{
+    enum status status = add_file(unit, unit->path, err);
+    if (status == STATUS_OK)
+        status = add_drop_ins(unit, s, err);
+    if (status == STATUS_OK)
+        status = add_links(unit, s, ".wants", "Wants", err);
+    return status != STATUS_OK ? status : add_links(unit, s, ".requires", "Requires", err);
+}
+
 enum status unit_load(struct unit *unit, const char *folder, const char *root, struct error *err)
 {
     struct search s = {.folder = folder, .root = root};
@@ -113,12 +147,14 @@ enum status unit_load(struct unit *unit, const char *folder, const char *root, s
     memcpy(s.names[0], unit->name, UNIT_NAME_SIZE);
     if (sign != NULL && sign < suffix)
         (void)snprintf(s.names[1], UNIT_NAME_SIZE, "%.*s%s", (int)(sign + 1 - unit->name), unit->name, suffix);
-    for (int i = 0; i < 2 * PLACES; i++) {
-        if (!path_of(&s, i % PLACES, i / PLACES, "", unit->path) || lstat(unit->path, &file) != 0)
-            continue;
-        const enum status status = add_file(unit, unit->path, err);
-        return status != STATUS_OK ? status : add_drop_ins(unit, &s, err);
-    }
+    int count = 2;
+    for (int size = (int)((sign != NULL && sign < suffix ? sign : suffix) - unit->name) - 1; size > 1; size--)
+        if (unit->name[size - 1] == '-' && count < NAMES_MAX - 1)
+            (void)snprintf(s.names[count++], UNIT_NAME_SIZE, "%.*s%s", size, unit->name, suffix);
+    (void)snprintf(s.names[count], UNIT_NAME_SIZE, "%s", suffix + 1);
+    for (int i = 0; i < 2 * PLACES; i++)
+        if (path_of(&s, i % PLACES, i / PLACES, "", unit->path) && lstat(unit->path, &file) == 0)
+            return add_files(unit, &s, err);
     unit->path[0] = '\0';
     return error_set(err, STATUS_NOT_FOUND, "%s was not found", unit->name);
 }
