@@ -30,25 +30,26 @@ SENDMAIL = """#!/bin/sh
 """
 
 
-def fetch_cronie(folder):
-    """Unpacks cronie with the C library of its Debian release, and returns the folder of their files."""
+def fetch_cron(package, folder):
+    """Unpacks `cron` or `cronie` of Debian 13 with its C library, and returns the folder of their files."""
     for name in ("lists/partial", "cache/archives/partial"):
         (folder / name).mkdir(parents=True)
     (folder / "sources.list").write_text("deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main\n")
     apt = ["apt-get", "-qq", f"-oDir::Etc::sourcelist={folder}/sources.list", f"-oDir::Etc::sourceparts={folder}/none",
            f"-oDir::State::lists={folder}/lists", f"-oDir::Cache={folder}/cache", "-oAPT::Sandbox::User=root"]
     subprocess.run([*apt, "update"], check=True)
-    subprocess.run([*apt, "download", "cronie/trixie", "libc6/trixie", "libselinux1/trixie"], check=True, cwd=folder)
-    for package in folder.glob("*.deb"):
-        subprocess.run(["dpkg-deb", "-x", package, folder / "files"], check=True)
+    subprocess.run([*apt, "download", f"{package}/trixie", "libc6/trixie", "libselinux1/trixie"], check=True, cwd=folder)
+    for file in folder.glob("*.deb"):
+        subprocess.run(["dpkg-deb", "-x", file, folder / "files"], check=True)
     return folder / "files"
 
 
 class CronHost:
-    """`cronie`: from fetch_cronie; None: Debian's cron."""
+    """`fetched`: from fetch_cron; None: the cron of this machine."""
 
-    def __init__(self, name, users=(), cronie=None):
-        self.name, self.cronie = name, cronie
+    def __init__(self, name, users=(), fetched=None):
+        self.name, self.fetched = name, fetched
+        self.program = "crond" if fetched and (fetched / "usr/sbin/crond").exists() else "cron"
         self.root = Path(tempfile.mkdtemp(prefix="chronos-cron-"))
         self.root.chmod(0o755)
         self.uids = {user: 0 if user == "root" else 31000 + i for i, user in enumerate(["root", *sorted(set(users) - {"root"})])}
@@ -79,11 +80,9 @@ class CronHost:
         self.put("/run/probe", PROBE, 0o755)
         self.put("/usr/sbin/sendmail", SENDMAIL, 0o755)
         shutil.copy("/usr/sbin/unix_chkpwd", self.path("/usr/sbin"))  # the PAM of Debian 13 reads /etc/shadow only through it
-        if self.cronie:
-            shutil.copy(self.cronie / "usr/sbin/crond", self.path("/usr/sbin"))
-            shutil.copy(self.cronie / "etc/pam.d/cronie", self.path("/etc/pam.d"))
-        else:
-            shutil.copy("/usr/sbin/cron", self.path("/usr/sbin"))
+        shutil.copy((self.fetched or Path("/")) / "usr/sbin" / self.program, self.path("/usr/sbin"))
+        if self.fetched:
+            shutil.copytree(self.fetched / "etc/pam.d", self.path("/etc/pam.d"), dirs_exist_ok=True)
 
     def make_users(self):
         accounts = {**self.uids, "nobody": 65534}
@@ -113,10 +112,11 @@ class CronHost:
     # --- processes ---
 
     def cron_command(self):
-        if not self.cronie:
-            return ["/usr/sbin/cron", "-f"]
-        loader = next(self.cronie.glob("usr/lib/*/ld-linux*"))
-        return [str(loader), "--library-path", str(loader.parent), "/usr/sbin/crond", "-n"]
+        command = [f"/usr/sbin/{self.program}", "-n" if self.program == "crond" else "-f"]
+        if not self.fetched:
+            return command
+        loader = next(self.fetched.glob("usr/lib/*/ld-linux*"))
+        return [str(loader), "--library-path", str(loader.parent), *command]
 
     def start(self, token):
         script = "".join(f'mount --bind "$0{folder}" {folder} && ' for folder in OWN_FOLDERS) + ': >/run/mounted && exec "$@"'

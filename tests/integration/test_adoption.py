@@ -4,7 +4,7 @@ least one, and cron runs another.
 
     CHRONOS_TEST_SCALE=full        twenty hosts whose agents are killed, and all crontabs
     CHRONOS_TEST_CRONTABS=FOLDER   crontabs in FOLDER/system and FOLDER/user, in place of those in adoption_crontabs/. Their commands do not run
-    CHRONOS_TEST_CRON=cronie       downloads cronie, and uses it in place of Debian's cron
+    CHRONOS_TEST_CRON=NAME         downloads `cronie`, or the cron of `debian-13`, and uses it in place of this machine's
 """
 import email
 import os
@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from agents import LISTENS, token
-from cron_hosts import SPOOL, CronHost, fetch_cronie
+from cron_hosts import SPOOL, CronHost, fetch_cron
 from harness import DEADLINE_S, Node, TestCase, wait_for
 
 IS_FULL = os.environ.get("CHRONOS_TEST_SCALE") == "full"
@@ -59,11 +59,11 @@ class Adoption(TestCase):
     def setUpClass(cls):
         cls.node = Node(config=LISTENS).start()
         cls.addClassCleanup(cls.node.close)
-        cls.hosts, cls.cronie = [], None
-        if os.environ.get("CHRONOS_TEST_CRON") == "cronie":
-            folder = tempfile.mkdtemp(prefix="chronos-cronie-")
+        cls.hosts, cls.fetched = [], None
+        if package := {"cronie": "cronie", "debian-13": "cron"}.get(os.environ.get("CHRONOS_TEST_CRON")):
+            folder = tempfile.mkdtemp(prefix="chronos-fetched-")
             cls.addClassCleanup(shutil.rmtree, folder)
-            cls.cronie = fetch_cronie(Path(folder))
+            cls.fetched = fetch_cron(package, Path(folder))
         cls.killed = [cls.add_ticking(f"killed-{step}") for step, _ in STEPS]
         cls.local, cls.restored, cls.removed = (cls.add_ticking(name) for name in ("local", "restored", "removed"))
         cls.varied = cls.add_varied()
@@ -79,7 +79,7 @@ class Adoption(TestCase):
 
     @classmethod
     def add_host(cls, name, users=()):
-        cls.hosts.append(CronHost(name, users, cls.cronie))
+        cls.hosts.append(CronHost(name, users, cls.fetched))
         cls.addClassCleanup(cls.hosts[-1].close)
         return cls.hosts[-1]
 
@@ -226,7 +226,7 @@ class Adoption(TestCase):
             call, message = text.split("\n", 1)
             parsed = email.message_from_string(message)
             subject = re.sub(r"(Cron <.*?>) +(/run/probe \S+).*", r"\1 \2", parsed["Subject"])  # the rest may have masks
-            return call, parsed["From"], parsed["To"], subject, parsed.get_payload()
+            return call, parsed["From"], parsed["To"], subject, parsed.get_payload(decode=True)
         return sorted(map(essence, self.varied.mails(minute)))
 
     def test_jobs_mail_as_cron_did(self):

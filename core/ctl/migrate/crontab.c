@@ -84,7 +84,8 @@ static void warn_of_refusal(struct crontab *tab, const char *empty)
 {
     static const char text[] = "Debian's cron ignores a whole file for this line, so it ran none of its lines";
     if (!tab->refused && empty != NULL)
-        migration_warn(tab->migration, NULL, tab->line, "%s: an empty value needs quotes, %s=\"\"", text, empty);
+        migration_warn(tab->migration, NULL, tab->line, "before Debian 13, %s: an empty value needs quotes, %s=\"\"",
+                       text, empty);
     else if (!tab->refused)
         migration_warn(tab->migration, NULL, tab->line, "%s", text);
     tab->refused = true;

@@ -47,8 +47,9 @@ struct cron_syntax {
     const char *command; /* in `text`; with its "%" */
     enum cron_obstacle obstacle;
 };
-/* `owner`: of the crontab; NULL: the line names its user. False: out of memory. Deinit *ret in any case. */
-must_use bool cron_syntax_read(enum cron_flavour flavour, const char *owner, struct bytes line,
+/* `system` NULL: the line is of a file with settings. `owner`: of the crontab; NULL: the line names its user. False:
+ * out of memory. Deinit *ret in any case. */
+must_use bool cron_syntax_read(const struct cron_system *system, const char *owner, struct bytes line,
                                struct cron_syntax *ret);
 void cron_syntax_deinit(struct cron_syntax *syntax);
 /* The line at *at without its newline; moves *at behind that. False at the end. */
@@ -71,6 +72,8 @@ bool cron_name_is_lsb(const char *name);
 
 /* --- packages.c --- */
 
+/* The N of the version 3.0pl1-N of dpkg's package cron; 0: unknown. */
+int cron_package_revision(const char *root);
 /* Whether a package that owns this file has written the line. Administrators add their own to /etc/crontab. */
 bool cron_package_has_line(const char *path, const char *command);
 /* Appends each path below /etc/cron.d, and /etc/crontab, that a package owns, with a newline before and after it.

@@ -26,10 +26,34 @@ static bool take_paths(FILE *stream, const char *indent, struct buffer *out)
     return is_read;
 }
 
-static bool ask_dpkg(const char *root, struct buffer *out)
+static FILE *open_dpkg_status(const char *root)
 {
     char path[FILE_PATH_SIZE];
-    FILE *status = cron_rooted(root, DPKG_STATUS, path) ? fopen(path, "re") : NULL;
+    return cron_rooted(root, DPKG_STATUS, path) ? fopen(path, "re") : NULL;
+}
+
+int cron_package_revision(const char *root)
+{
+    FILE *status = open_dpkg_status(root);
+    char *line = NULL;
+    int revision = 0;
+    bool is_cron = false;
+    if (status == NULL)
+        return 0;
+    for (size_t capacity = 0; revision == 0 && getline(&line, &capacity, status) > 0;) {
+        if (strncmp(line, "Package:", strlen("Package:")) == 0)
+            is_cron = strcmp(line, "Package: cron\n") == 0;
+        else if (is_cron)
+            (void)sscanf(line, "Version: 3.0pl1-%4d", &revision);
+    }
+    free(line);
+    (void)fclose(status);
+    return revision;
+}
+
+static bool ask_dpkg(const char *root, struct buffer *out)
+{
+    FILE *status = open_dpkg_status(root);
     return status != NULL ? take_paths(status, " ", out) : errno == ENOENT;
 }
 

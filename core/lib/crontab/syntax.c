@@ -1,4 +1,4 @@
-/* What cron accepts as a line. The rules for Debian were tried with cron 3.0pl1-162. */
+/* What cron accepts as a line. The rules for Debian were tried with cron 3.0pl1-162 and -197. */
 #include "lib/crontab/crontab_internal.h"
 #include "lib/crontab/lines.h"
 
@@ -81,8 +81,9 @@ static void keep_quoted(const char *line, struct buffer *value)
     buffer_append(value, at + 1, (size_t)(end - at - 1));
 }
 
-static void classify(bool is_cronie, const char *owner, struct cron_syntax *syntax)
+static void classify(const struct cron_system *system, const char *owner, struct cron_syntax *syntax)
 {
+    const bool is_cronie = system == NULL || system->flavour == CRON_FLAVOUR_CRONIE;
     const char *text = cron_text_of(&syntax->text), *at = text + strspn(text, BLANKS);
     if (*at == '#' || at == text + syntax->text.size)
         return;
@@ -92,7 +93,7 @@ static void classify(bool is_cronie, const char *owner, struct cron_syntax *synt
     if (!crontab_take_variable(at, &syntax->name, &syntax->value)) {
         if (take_entry(is_cronie, owner, at, syntax))
             syntax->kind = CRON_SYNTAX_ENTRY;
-    } else if (is_cronie || !lacks_value(at)) {
+    } else if (is_cronie || system->takes_empty_values || !lacks_value(at)) {
         syntax->kind = CRON_SYNTAX_VARIABLE;
         if (is_cronie)
             keep_quoted(at, &syntax->value);
@@ -101,7 +102,7 @@ static void classify(bool is_cronie, const char *owner, struct cron_syntax *synt
     }
 }
 
-bool cron_syntax_read(enum cron_flavour flavour, const char *owner, struct bytes line, struct cron_syntax *ret)
+bool cron_syntax_read(const struct cron_system *system, const char *owner, struct bytes line, struct cron_syntax *ret)
 {
     struct buffer *const texts[] = {&ret->text, &ret->name, &ret->value, &ret->written, &ret->user};
     bool is_whole = true;
@@ -109,7 +110,7 @@ bool cron_syntax_read(enum cron_flavour flavour, const char *owner, struct bytes
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         buffer_init(texts[i], line.size + FILE_PATH_SIZE);
     buffer_append(&ret->text, line.data, line.size);
-    classify(flavour == CRON_FLAVOUR_CRONIE, owner, ret);
+    classify(system, owner, ret);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         is_whole &= texts[i]->failed == STATUS_OK;
     return is_whole;

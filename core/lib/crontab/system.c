@@ -163,10 +163,22 @@ static void take_cronie(const struct cron_file *program, struct cron_system *sys
         strcpy(system->default_path, longer);
 }
 
+/* Revision 180 brought this text, and 187 the empty values. The program does not tell those between, such as the 184 of
+ * Ubuntu 24.04, from later ones. */
+static bool takes_empty_values(const struct cron_file *program, const char *root)
+{
+    if (!has_text(program, "quoted-printable"))
+        return false;
+    const int revision = cron_package_revision(root);
+    return revision < 180 || revision >= 187;
+}
+
 static void take_program(const struct cron_file *program, struct cron_system *system)
 {
     if (has_text(program, "CRON_TZ"))
         take_cronie(program, system);
+    else
+        system->takes_empty_values = takes_empty_values(program, system->root);
     system->is_installed =
         system->flavour == CRON_FLAVOUR_CRONIE || has_text(program, "this crontab file will be ignored");
 }
@@ -205,7 +217,7 @@ static void inherit_path(const char *own, struct cron_system *system)
     const bool is_read = cron_file_read(system->root, "/etc/environment", &file, &ignored) == STATUS_OK;
     for (size_t at = 0; is_read && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
         struct cron_syntax syntax;
-        if (cron_syntax_read(CRON_FLAVOUR_CRONIE, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE &&
+        if (cron_syntax_read(NULL, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE &&
             strcmp(cron_text_of(&syntax.name), "PATH") == 0 && syntax.value.size < sizeof system->default_path)
             strcpy(system->default_path, cron_text_of(&syntax.value));
         cron_syntax_deinit(&syntax);

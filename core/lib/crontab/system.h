@@ -23,9 +23,10 @@ struct cron_system {
     char machine_zone[CRON_ZONE_MAX + 1]; /* likewise of other programs, which lack cron's TZ */
     char default_path[CRON_DEFAULT_PATH_SIZE];
     /* From its version, arguments and environment (lib/crontab/daemon.h): */
-    bool has_lsb_names;    /* Debian's -l */
-    bool permits_any_file; /* cronie's -p */
-    bool is_clustered;     /* cronie's -c */
+    bool takes_empty_values; /* Debian's cron since 3.0pl1-187: "NAME=" without quotes */
+    bool has_lsb_names;      /* Debian's -l */
+    bool permits_any_file;   /* cronie's -p */
+    bool is_clustered;       /* cronie's -c */
     bool has_random_delay, expands_addresses;
 };
 void cron_system_read(const char *root, struct cron_system *ret);

@@ -277,7 +277,7 @@ static void read_lines(struct table *table, struct cron_old_reading *old, const 
         struct cron_syntax syntax;
         if (cron_marker_parse(bytes, &line.job))
             bytes = (struct bytes){(const char *)bytes.data + CRON_MARKER_SIZE, bytes.size - CRON_MARKER_SIZE};
-        if (!cron_syntax_read(table->system->flavour, owner, bytes, &syntax))
+        if (!cron_syntax_read(table->system, owner, bytes, &syntax))
             table->failed = true;
         else if (take_line(table, &syntax, at <= text.size, &line))
             goes_on = visit(arg, &line);

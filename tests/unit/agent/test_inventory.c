@@ -147,6 +147,30 @@ static void ignored_files_have_their_reason(void **state)
     expect("/ann:1 NONE");
 }
 
+static void the_version_of_cron_decides_about_an_empty_value(void **state)
+{
+    static const char old[] = "this crontab file will be ignored",
+                      new[] = "this crontab file will be ignored quoted-printable";
+    static const char *const cases[][3] = {
+        {old, "162", "FILE_SYNTAX"}, {new, "184ubuntu2", "FILE_SYNTAX"},
+        {new, "197", "NONE"},        {old, "197", "FILE_SYNTAX"},
+        {new, "162", "NONE"},
+    };
+    char text[128];
+    (void)state;
+    put("/etc/cron.d/a", 0644, "MAILTO=\n@daily root x\n");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        put("/usr/sbin/cron", 0755, cases[i][0]);
+        (void)snprintf(text, sizeof text,
+                       "Package: cron-daemon-common\nVersion: 3.0pl1-185\n\nPackage: cron\nVersion: 3.0pl1-%s\n",
+                       cases[i][1]);
+        put("/var/lib/dpkg/status", 0644, text);
+        (void)scan();
+        (void)snprintf(text, sizeof text, "/a:2 %s", cases[i][2]);
+        expect(text);
+    }
+}
+
 static void an_own_line_in_the_crontab_of_a_package_is_offered(void **state)
 {
     (void)state;
@@ -311,6 +335,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(all_sources_are_listed),
                                        TEST(ignored_files_have_their_reason),
+                                       TEST(the_version_of_cron_decides_about_an_empty_value),
                                        TEST(an_own_line_in_the_crontab_of_a_package_is_offered),
                                        TEST(the_options_and_variables_of_cron_count),
                                        TEST(odd_files_give_notes),
