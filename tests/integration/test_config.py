@@ -3,7 +3,6 @@
 import hashlib
 import json
 import os
-import re
 import shutil
 import signal
 import socket
@@ -12,7 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import BUILD, ROOT, Node, TestCase, wait_for
+from harness import BUILD, Node, TestCase, wait_for
 
 CHRONOS = BUILD / "bin" / "chronos"
 FIXTURES = BUILD / "tests" / "abi" / "plugins"
@@ -116,16 +115,6 @@ class FileTest(ConfigCase):
         self.refused("server:\n  http:\n    rate_limit: 1\nbackup:\nserver:\n  http:\n    max_connections: x\n    rate_limit: 2\nbackup:\n  keep: y\nserver:\n",
                      "chronos.yaml:8: server.http.rate_limit: the key is repeated, first in line 3",
                      ("chronos.yaml:7: ", "server.http.max_connections"), ("chronos.yaml:10: ", "backup.keep"))
-
-    def test_examples_of_the_manual_can_be_appended_to_the_packaged_file(self):
-        packaged = (ROOT / "configs/chronos.yaml").read_text()
-        sections = tuple(re.findall(r"^\w+:", packaged, re.M))
-        examples = [(page.name, block) for page in sorted((ROOT / "docs").rglob("*.md"))
-                    for block in re.findall(r"^```yaml\n(.*?)^```", page.read_text(), re.M | re.S)
-                    if block.startswith(sections) and "node_id" not in block]  # not the examples of a whole file
-        self.assertGreater(len(examples), 10)
-        repeated = [(name, key) for name, block in examples for key in re.findall(r"(\S+): the key is repeated", self.validate(packaged + block).stderr)]
-        self.assertEqual(repeated, [])
 
     def test_unknown_keys_and_the_nearest(self):
         self.refused("""

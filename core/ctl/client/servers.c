@@ -15,7 +15,8 @@ static enum status parse_socket(const char *text, struct server *server, struct 
     const char *path = text + strlen(unix_prefix);
     if (path[0] != '/')
         return error_set(err, STATUS_INVALID,
-                         "server \"%s\": write the complete path of the socket: unix:///run/chronos.sock", text);
+                         "server \"%s\": write the complete path of the socket: unix:///run/chronos/chronos.sock",
+                         text);
     if (strlen(path) >= 108) /* the size of sun_path in sockaddr_un */
         return error_set(err, STATUS_INVALID, "server \"%s\": the path of a socket has at most 107 bytes", text);
     (void)snprintf(server->socket, sizeof server->socket, "%s", path);

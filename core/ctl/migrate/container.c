@@ -100,7 +100,8 @@ static cJSON *file_value(struct conversion *from, const char *variable, const cJ
                    is_secret ? "secret" : "config map", name, key,
                    source_bool(reference, "optional", false) ? "; the file is not optional" : "");
     buffer_init(&value, TEXT_MAX);
-    buffer_appendf(&value, KUBE_HOLE "/etc/chronos/%s/%s%s%s/%s" KUBE_HOLE, is_secret ? "secrets" : "configmaps",
+    /* The packages and the chart allow only this folder. No name in Kubernetes begins with "_". */
+    buffer_appendf(&value, KUBE_HOLE "/etc/chronos/secrets/%s%s%s%s/%s" KUBE_HOLE, is_secret ? "" : "_configmaps/",
                    space != NULL ? space : "", space != NULL ? "/" : "", name, key);
     cJSON *result = cJSON_CreateString(text_of(&value));
     buffer_deinit(&value);

@@ -142,7 +142,7 @@ static void test_environment(void **state)
     (void)state;
     assert_member(&migration, 0, "env",
                   "{\"HOST\":\"db\",\"PASS\":\"${file:/etc/chronos/secrets/web/pass}\",\"MODE\":\"${file:/etc/chronos/"
-                  "configmaps/web/mode}\","
+                  "secrets/_configmaps/web/mode}\","
                   "\"URL\":\"pg://${file:/etc/chronos/secrets/web/pass}@db/$(LATER)$\",\"LATER\":\"08\"}");
     assert_member(&migration, 0, "command", "\"exec run --db=\\\"$URL\\\" '$(date)' '$(URL)'\"");
     assert_warned(&migration, 0, "PASS comes from the secret web");

@@ -1,0 +1,51 @@
+"""The references and settings that Chronos advises (advice.py) fit the configuration of the packages."""
+# ctest: once timeout=60
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import advice
+from harness import BUILD, ROOT, Node, TestCase
+
+# As `chronos-setup first` writes it into installation.yaml.
+REFERENCES = re.search(r'"(secrets: .*)"', (ROOT / "packaging/setup.in").read_text())[1].replace("$etc", "/etc/chronos") + "\n"
+# Only advice_installed.py has the files that the reader makes.
+LACKS_FILE = "No such file"
+
+
+class Advice(TestCase):
+    maxDiff = None
+
+    def test_the_packages_allow_each_reference(self):
+        def warnings(reference):
+            answer = node.post("/api/v1/jobs?dry_run=true", {"name": "job", "schedule": "@manually", "command": "true", "env": {"VALUE": reference}})
+            self.assertLess(answer.status, 300, answer)
+            return answer.json.get("warnings")
+        node = self.enterContext(Node(REFERENCES))
+        self.assertTrue(warnings("${file:/etc/chronos/other}"))
+        references = advice.references()
+        self.assertGreater(len(references), 10)
+        self.assertEqual({reference: file for reference, file in references.items() if warnings(reference)}, {})
+
+    def test_each_setting_can_be_appended(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-")))
+        (folder / "tokens").write_text(f"admin:{64 * 'a'}\n")
+        (folder / "tokens").chmod(0o600)
+        (folder / "installation.yaml").write_text(f"auth: {{tokens_file: {folder}/tokens}}\n{REFERENCES}")
+        settings = list(advice.settings())
+        self.assertGreater(len(settings), 25)
+        for setting in settings:
+            with self.subTest(setting.place):
+                text = setting.text if advice.is_whole_file(setting) else advice.PACKAGED + setting.text
+                (folder / "chronos.yaml").write_text(text.replace("/etc/chronos/", f"{folder}/"))
+                done = subprocess.run([BUILD / "bin/chronos", "config", "validate", "-f", folder / "chronos.yaml"], capture_output=True, text=True,
+                                      env={k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")})
+                self.assertIn(done.returncode, (0, 78), done)
+                self.assertEqual([line for line in done.stderr.splitlines() if "warning: " not in line and LACKS_FILE not in line], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
