@@ -1,5 +1,6 @@
 #!/bin/sh
-# Tests the Ansible role: `sh packaging/tests/ansible.sh FOLDER`, as root. FOLDER has the Debian packages, and the `repository` that run.sh makes.
+# Tests the Ansible role: `sh packaging/tests/ansible.sh FOLDER [VERSION]`, as root. FOLDER has the Debian packages, and the `repository` that
+# run.sh makes. VERSION is that of ansible-core; the default is `debian`, the package of this machine.
 #
 # Four overlays of this machine's system share a bridge in a network namespace of the test: three nodes, and one host. The first node is a host, too.
 set -u
@@ -74,14 +75,15 @@ END
 # play [OPTION...]: $work/play.log gets the output, and $work/all.log that of all runs.
 play() {
     LC_ALL=C.UTF-8 ANSIBLE_CONNECTION_PLUGINS=packaging/tests/ansible/connection_plugins ANSIBLE_PIPELINING=1 ANSIBLE_HOME=$work/home \
-        ANSIBLE_REMOTE_TMP=$work/home/tmp ansible-playbook -vvv --diff -i "$work/inventory" packaging/ansible/site.yml "$@" </dev/null >"$work/play.log" 2>&1
+        ANSIBLE_REMOTE_TMP=$work/home/tmp "$ansible/ansible-playbook" -vvv --diff --vault-password-file "$work/vault" -i "$work/${inventory:-inventory}" \
+        packaging/ansible/site.yml "$@" </dev/null >"$work/play.log" 2>&1
     code=$?
     cat "$work/play.log" >>"$work/all.log"
     return $code
 }
 plays() {
     play "$@" || {
-        grep -A40 -E '^(fatal|failed|ERROR)' "$work/play.log" | cut -c1-300 | head -80 >&2
+        grep -A40 -E '^(fatal|failed|\[?ERROR)' "$work/play.log" | cut -c1-300 | head -80 >&2
         return 1
     }
 }
@@ -109,6 +111,35 @@ refusal_is_shown() {
         says "host replace" cat "$work/play.log" && enter node-1 && [ -z "$(ctl host token list -o name)" ]
 }
 
+# vaulted TEXT: as a value in YAML.
+vaulted() { printf %s "$1" | LC_ALL=C.UTF-8 ANSIBLE_HOME=$work/home "$ansible/ansible-vault" encrypt_string --vault-password-file "$work/vault" 2>/dev/null | cat; }
+
+# The node gets the text of a value from a vault, and numbers, lists and booleans as such.
+write_settings() {
+    cat >"$work/settings.yml" <<END
+format: $(vaulted json)
+allowed: [www-data]
+chronos_config:
+  logging: {format: "{{ format }}"}
+  executors: {max_concurrent: "{{ 4 * 16 }}", http: "{{ 1 > 2 }}", shell: {allowed_users: "{{ allowed }}"}}
+  scheduler:
+    timezone: $(vaulted Asia/Tokyo)
+END
+}
+has_settings() { enter node-2 && says '{"' journal && says "timezone: Asia/Tokyo" inside cat /etc/chronos/chronos.yaml; }
+
+# An inventory without nodes, for a cluster that was set up by hand. The host has lost its key in refusal_is_shown.
+joins_with_own_token() (
+    enter node-1 && token=$(ctl host token create own -o name) || return 1
+    inventory=agents
+    sed '/^node-/d' "$work/inventory" | sed '/^\[chronos_nodes\]$/d; /^chronos_nodes$/d' >"$work/agents"
+    printf 'chronos_name: 101\nchronos_agent_token: %s\n' "$(vaulted "$token")" >"$work/token.yml"
+    plays -e "@$work/token.yml" && says 101 ctl host list -o name
+)
+
+# A later version refuses what this one only warns of.
+nothing_is_deprecated() { ! grep -A3 'DEPRECATION WARNING' "$work/all.log" | head -40 | grep .; }
+
 # Only the role has seen its host tokens, so this looks for the beginning that all tokens of the cluster share.
 no_secret_in_logs() {
     enter node-1 && ctl host token create sample -o json | grep -om1 'chronos1_.\{16\}' >"$work/secrets" &&
@@ -120,12 +151,21 @@ no_secret_in_logs() {
     ! grep -qFf "$work/secrets" "$work/all.log"
 }
 
-sh packaging/install-dependencies.sh ansible-test || exit 1
+if [ "${2:-debian}" = debian ]; then
+    sh packaging/install-dependencies.sh ansible-test && ansible=/usr/bin
+else
+    ansible=$(sh packaging/tests/ansible/install.sh "$2")
+fi || exit 1
+echo "a password" >"$work/vault"
 make_roots || failed "four roots"
 plays && one_cluster || failed "the first run"
 plays && nothing_changed || failed "the second run must change nothing"
 before=$(python3 -c 'import time; print(time.monotonic_ns() // 1000)')
-plays -e '{"chronos_config": {"logging": {"format": "json"}}}' --limit chronos_nodes && restarted_in_turn "$before" || failed "restart one node at a time"
+write_settings
+plays -e "@$work/settings.yml" --limit chronos_nodes && restarted_in_turn "$before" || failed "restart one node at a time"
+has_settings || failed "settings of each type"
 refusal_is_shown || failed "a host that cannot join"
+joins_with_own_token || failed "a host with a token of the user"
+nothing_is_deprecated || failed "the role uses something deprecated"
 no_secret_in_logs || failed "a secret is in a log"
-echo "ansible: three nodes and two hosts, a second run without changes, a rolling restart, a refused host, no secret in a log"
+echo "ansible: three nodes and two hosts, a second run without changes, a rolling restart, a refused host, an own token, no secret in a log"

@@ -11,14 +11,14 @@
   ansible.builtin.include_tasks: join.yml
   when: not chronos_identity_.stat.exists
 
-# `proxy` may hold a password.
+# `proxy` may hold a password. node.yml says why it goes through JSON.
 - name: Write agent.yaml
   ansible.builtin.copy:
     dest: /etc/chronos/agent.yaml
     content: >-
       # Ansible writes this file.
 
-      {{ {'users': chronos_agent_users, 'executors': chronos_agent_executors, 'allow_adopt': chronos_agent_allow_adopt | bool} | combine(chronos_agent_config) | to_nice_yaml(indent=2) }}
+      {{ {'users': chronos_agent_users, 'executors': chronos_agent_executors, 'allow_adopt': chronos_agent_allow_adopt | bool} | combine(chronos_agent_config) | to_json | from_json | to_nice_yaml(indent=2) }}
     mode: "0600"
   diff: false
   notify: Reload the agent

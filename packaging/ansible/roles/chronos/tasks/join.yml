@@ -1,14 +1,14 @@
 # Tasks that see a token have no_log, which also hides their errors. So `rescue` shows their stderr, which has no token.
 - name: Join with a token of one use
   vars:
-    chronos_token_name_: "ansible-{{ (chronos_name + ansible_date_time.iso8601_micro) | hash('sha256') | truncate(16, true, '') }}"
+    chronos_token_name_: "ansible-{{ (chronos_name ~ ansible_facts.date_time.iso8601_micro) | hash('sha256') | truncate(16, true, '') }}"
   block:
     - name: Make the token
       ansible.builtin.command: >-
         chronosctl host token create {{ chronos_token_name_ }} --names {{ chronos_name | quote }} -o name
         {% for key, value in chronos_agent_tags.items() %} --tag {{ (key ~ '=' ~ value) | quote }}{% endfor %}
         {% for key, value in chronos_agent_for.items() %} --for {{ (key ~ '=' ~ value) | quote }}{% endfor %}
-      delegate_to: "{{ chronos_nodes_[0] }}"
+      delegate_to: "{{ chronos_first_node_ }}"
       environment: "{{ chronos_ctl_environment }}"
       when: chronos_agent_token | length == 0
       register: chronos_token_
@@ -31,6 +31,6 @@
   always:
     - name: Revoke the token
       ansible.builtin.command: chronosctl host token revoke {{ chronos_token_name_ }}
-      delegate_to: "{{ chronos_nodes_[0] }}"
+      delegate_to: "{{ chronos_first_node_ }}"
       environment: "{{ chronos_ctl_environment }}"
       when: chronos_token_.rc | default(1) == 0

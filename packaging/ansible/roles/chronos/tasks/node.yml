@@ -42,11 +42,11 @@
   no_log: true
   notify: Reload the node
 
-# chronos_config may hold a secret.
+# chronos_config may hold a secret. Before ansible-core 2.19, only to_json decrypts a value from a vault.
 - name: Write chronos.yaml
   ansible.builtin.copy:
     dest: /etc/chronos/chronos.yaml
-    content: "# Ansible writes this file.\n{{ chronos_node_yaml_ | combine(chronos_config, recursive=true) | to_nice_yaml(indent=2) }}"
+    content: "# Ansible writes this file.\n{{ chronos_node_yaml_ | combine(chronos_config, recursive=true) | to_json | from_json | to_nice_yaml(indent=2) }}"
     group: chronos
     mode: "0640"
     validate: chronos config validate -f %s

@@ -1,7 +1,14 @@
 chronos_nodes_: "{{ groups[chronos_nodes_group] }}"
+# Newer versions of Ansible evaluate delegate_to also for a task that they skip, and an inventory may have no nodes.
+chronos_first_node_: "{{ (groups[chronos_nodes_group] | default([]) + [inventory_hostname])[0] }}"
 chronos_address_: "{{ chronos_address | default(ansible_host) }}"
+# Since ansible-core 2.19, a template is a list only if an expression gives one. Text that looks like a list stays text.
 chronos_peers_: >-
-  [{% for node in chronos_nodes_ %}"{{ hostvars[node].chronos_address | default(hostvars[node].ansible_host | default(node)) }}:{{ chronos_raft_port }}",{% endfor %}]
+  {% set peers = [] -%}
+  {% for node in chronos_nodes_ -%}
+  {% set _ = peers.append(hostvars[node].chronos_address | default(hostvars[node].ansible_host | default(node)) ~ ':' ~ chronos_raft_port) -%}
+  {% endfor -%}
+  {{ peers }}
 
 chronos_node_yaml_:
   cluster:
