@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|quickstart|package|release|test-build|test|package-test|ansible-test|pam-test|long|coverage|bench]`.
+# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|quickstart|package|release|test-build|test|package-test|ansible-test|pam-test|selinux-test|long|coverage|bench]`.
 #
 #   build (default)  to build and run Chronos
 #   quickstart       only what quickstart.sh needs of that
@@ -10,6 +10,7 @@
 #   package-test     to test the packages
 #   ansible-test     to test the Ansible role, in addition
 #   pam-test         to test with logind, in addition
+#   selinux-test     to query a policy of SELinux, in addition
 #   long             to run `tests/run.sh long`, in addition
 #   coverage         to run `tests/run.sh coverage`, in addition
 #   bench            to run the benchmarks
@@ -166,10 +167,10 @@ release) groups="compile optional run package release" ;;
 test-build) groups="compile optional run test-build" ;;
 test) groups="compile optional run test-build test" ;;
 package-test) groups="compile optional run package package-test" ;;
-ansible-test | pam-test | long | coverage) groups=$what ;;
+ansible-test | pam-test | selinux-test | long | coverage) groups=$what ;;
 bench) groups="compile optional run bench" ;;
 *)
-    echo "usage: $0 [build|quickstart|package|release|test-build|test|package-test|ansible-test|pam-test|long|coverage|bench]" >&2
+    echo "usage: $0 [build|quickstart|package|release|test-build|test|package-test|ansible-test|pam-test|selinux-test|long|coverage|bench]" >&2
     exit 2
     ;;
 esac

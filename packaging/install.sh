@@ -211,6 +211,10 @@ replace_files() {
         mv -f "$file.new-$$" "$file"
     done <"$work/files"
     grep -vxFf "$work/files" "$work/ours" | remove_files
+    # SELinux confines a service whose program has another label. A new file gets that of its folder, which depends on prefix and policy.
+    if has selinuxenabled && selinuxenabled; then
+        chcon -R -t bin_t "$prefix/libexec/chronos" || echo "install.sh: SELinux may confine the services, because their programs lack the label bin_t" >&2
+    fi
 }
 
 free_id() {

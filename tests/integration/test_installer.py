@@ -59,7 +59,8 @@ class Installer(ReleaseCase):
             self.refused(f"{INSTALL} node", "its checksum is wrong; nothing has changed")
         self.archive.write_bytes(whole)
 
-        self.shell(f"{INSTALL} node")
+        self.shell("for name in selinuxenabled chcon; do echo 'echo $* >/root/called' | install /dev/stdin /usr/local/bin/$name; done")
+        self.shell(f"{INSTALL} node; grep 'bin_t /usr/local/libexec/chronos$' /root/called")
         self.assertIn("I am chronos-jobs", self.run_job("who", "echo I am $(id -un)"))
         self.assertEqual({path.name for path in self.guest.path("/usr/local/share/chronos/agents").iterdir()},
                          {"install.sh", *(path.name for path in release().glob("chronos-agent-*.tar.gz"))})
