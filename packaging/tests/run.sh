@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade]`, as root. The last line is "N passed, N failed".
+# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|ansible]`, as root. The last line is "N passed, N failed".
 #
 #   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
 #   upgrade only the upgrade from the packages of the newest release, in an overlay
+#   ansible only the Ansible role, with each of $ansible_versions
 #   (none)  all of these, and: the same build twice, rpms, the Ansible role, an upgrade from an earlier commit with its data
 #
 # $PACKAGES: a folder with Debian packages of build.sh, to test instead of a new build. $KEEP=1 keeps the work folder.
@@ -17,6 +18,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . packaging/tests/from-source.sh
 . packaging/tests/released.sh
 mode=${1:-full}
+# Of ansible-core: that of this machine's Debian, that of Debian 13, and the newest.
+ansible_versions="debian 2.19.4 2.22.0"
 # The clone may belong to another user than root.
 git_() { git -c "safe.directory=$PWD" "$@"; }
 head=$(git_ rev-parse HEAD) # HEAD may move during the tests
@@ -119,6 +122,22 @@ repository() {
     gpgconf --kill gpg-agent
 }
 
+try_ansible() {
+    for version in $ansible_versions; do
+        check "the Ansible role, ansible-core $version" sh packaging/tests/ansible.sh "$packages" "$version"
+    done
+}
+
+# The other packages leave again, because later checks install an older version.
+the_advice() {
+    others="chronos-agent chronos-executor-container chronos-executor-kubernetes chronos-executor-mqtt chronos-executor-sql"
+    # shellcheck disable=SC2086 # a list
+    apt_get install $others && /usr/bin/python3 -B tests/integration/advice_installed.py "$leader"
+    code=$?
+    # shellcheck disable=SC2086 # a list
+    apt_get purge $others && return $code
+}
+
 start_root() { # FOLDER
     newest=$(dpkg-deb -f "$(ls "$packages"/chronos_*.deb | grep -v _0older_)" Version)
     installed="chronos=$newest chronosctl=$newest"
@@ -147,6 +166,7 @@ try_in() {
     check "sqlite" sqlite
     # shellcheck disable=SC2086 # a list
     check "chronos-dev" apt_get install chronos-dev $2 && check "a plugin built with it" a_plugin
+    check "the paths and settings that Chronos advises" the_advice
     check "purge" purge
     # The release build of the tests, if there is one.
     [ ! -e build/bin/chronos-plugin-check ] || { check "install from source" install_from_source "$1" && check "its service" service_from_source; }
@@ -178,6 +198,10 @@ if [ "$mode" = upgrade ]; then
     overlay_of_this_machine && start_root "$work/overlay/root" && check "cron" apt_get install cron && try_released
     finish
 fi
+if [ "$mode" = ansible ]; then
+    check "repository" repository && try_ansible
+    finish
+fi
 check "lintian" lint_debs
 check "size" sizes
 check "pages are as they were written" unpacked_pages
@@ -195,14 +219,14 @@ if [ -z "${PACKAGES:-}" ] && [ "$mode" = full ]; then
     check "twice the same" same
     check "rpms" sh packaging/tests/rpm.sh "$head"
 fi
-build_plugin="gcc libc6-dev make pkg-config"
+build_plugin="gcc libc6-dev make pkg-config openssl" # the advice needs the last one
 if [ "$mode" = same ]; then
     check "an older version to upgrade from" older_of_the_same
 else
     check "an earlier commit's packages" older_of_another_commit
 fi
 check "repository" repository
-check "the Ansible role" sh packaging/tests/ansible.sh "$packages"
+try_ansible
 # Stays unchanged, so that $ROOT can name it in later runs.
 [ "${ROOT:-}" ] || check "clean root" make_clean "$work/clean" || finish
 check "root" mount_overlay "$work/overlay" "${ROOT:-$work/clean}" && check "dependencies" fetch "$work/overlay/root" "$build_plugin $tools_for_jobs" &&

@@ -107,6 +107,12 @@ part_peers() { # Docker with a registry, Keycloak and Postfix
     peers tests/integration/keycloak.py tests/integration/postfix.py
 }
 
+part_second_peers() { # the role with three versions of Ansible, Debian 13's cron, and the policy of SELinux
+    check "adoption, Debian 13's cron" full CHRONOS_TEST_CRON=debian-13 python3 -B tests/integration/test_adoption.py
+    check "tools for SELinux" sh packaging/install-dependencies.sh selinux-test && peers tests/integration/selinux_domains.py
+    counted sh packaging/tests/run.sh ansible
+}
+
 part_kubernetes() { # the executor and `migrate` on a real Kubernetes
     for file in tests/kubernetes/test_*.py tests/kubernetes/check_migrate.py; do
         [ "$file" = tests/kubernetes/test_chart.py ] || peers "$file"
