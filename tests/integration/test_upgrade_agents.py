@@ -81,7 +81,8 @@ class OldAgents(TestCase):
         self.restart_node()
         job = {"name": "unit", "schedule": "@manually", "executor": "systemd", "config": {"unit": "a.service"}, "placement": {"hosts": ["web-*"], "all": True}}
         self.assertIn("too old for units", str(self.api("POST", "jobs", job)["warnings"]))
-        self.assertIn('does not allow the executor "systemd"', self.node.ended(self.node.trigger("unit")["id"])["error"])
+        run = self.node.ended(self.node.trigger("unit")["id"])
+        self.assertIn('does not allow the executor "systemd"', self.api("GET", f"runs/{run['id']}/hosts")["hosts"][0]["error"])
 
     def note(self, word):
         return f'echo "$CHRONOS_JOB_NAME {word} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME" >>{self.fleet.folder}/notes'
