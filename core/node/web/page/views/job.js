@@ -68,13 +68,13 @@ function RunRow({run, now}) {
   );
 }
 
-function GapRow({job, gap, now}) {
+function GapRow({job, gap, now, mayBackfill}) {
   const times = gap.count > 1 ? `${gap.at_least ? "at least " : ""}${gap.count} times since ${when(Date.parse(gap.first), now)}` : "no run";
   return h("li", null,
     h(Mark, {of: ["paused", "calendar", "max_runs"].includes(gap.reason) ? "off" : "miss"}),
     h("span", {className: "at"}, when(Date.parse(gap.last), now)),
-    h("span", {className: may("operator") ? undefined : "wide"}, `${times}: ${gap.detail}`),
-    may("operator") && h("a", {href: `#/jobs/${job}/backfill?from=${gap.first}&to=${gap.last}`}, gap.count > 1 ? "Run them" : "Run it"),
+    h("span", {className: mayBackfill ? undefined : "wide"}, `${times}: ${gap.detail}`),
+    mayBackfill && h("a", {href: `#/jobs/${job}/backfill?from=${gap.first}&to=${gap.last}`}, gap.count > 1 ? "Run them" : "Run it"),
   );
 }
 
@@ -98,13 +98,14 @@ function FoldedRow({runs, now, onOpen}) {
   );
 }
 
-function Story({job, runs, versions, missed, now}) {
+function Story({job, schedule, runs, versions, missed, now}) {
+  const mayBackfill = may("operator") && !/^@after\b/i.test(schedule); // @after has no past times
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
   const row = ({run, gap, change, alike}) => {
     if (run) return h(RunRow, {key: run.id, run, now});
-    if (gap) return h(GapRow, {key: gap.last + gap.reason, job, gap, now});
+    if (gap) return h(GapRow, {key: gap.last + gap.reason, job, gap, now, mayBackfill});
     if (change) return h(ChangeRow, {key: change.version, change, now});
     const oldest = alike.at(-1).id;
     if (open.has(oldest)) return alike.map((one) => h(RunRow, {key: one.id, run: one, now}));
@@ -113,7 +114,7 @@ function Story({job, runs, versions, missed, now}) {
   return h("section", null,
     h("div", {className: "title"},
       h("h2", null, "Every time it was due"),
-      may("operator") && h("a", {href: `#/jobs/${job}/backfill`}, "Backfill past times"),
+      mayBackfill && h("a", {href: `#/jobs/${job}/backfill`}, "Backfill past times"),
     ),
     entries.length === 0 && h("p", {className: "quiet"}, "It has not run yet."),
     h("ul", {className: "slots"}, entries.slice(0, all ? undefined : ROWS).map(row)),
@@ -450,7 +451,7 @@ export function Job({name, query, now}) {
       h("div", null,
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
-        h(Story, {job: name, runs, versions, missed, now}),
+        h(Story, {schedule: String(job.schedule), job: name, runs, versions, missed, now}),
         versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
       ),
       h("div", null,
