@@ -191,10 +191,10 @@ class Migrated(CtlCase):
         self.assertIn("with --hosts the job starts db-dump.service", said)
 
     def test_no_job_runs_early_after_a_boot(self):
-        for times, schedule, is_enabled in [("OnBootSec=1min", "@reboot", True), ("OnBootSec=7d", "@manually", False),
-                                            ("OnBootSec=15min\nOnUnitInactiveSec=1d", "@after 1d", True), ("OnBootSec=1h\nOnUnitActiveSec=1min", "@every 1m", False)]:
+        for times, schedule, is_enabled in [("OnBootSec=1min", "@reboot", True), ("OnBootSec=7d", "@reboot 7d", True),
+                                            ("OnBootSec=15min\nOnUnitInactiveSec=1d", "@after 1d", True), ("OnBootSec=1h\nOnUnitActiveSec=1min", ["@every 1m", "@reboot 1h"], False)]:
             jobs, said = self.migrate("-", "--hosts", "db-1", stdin=units("a", times))
-            self.assertEqual((jobs["a"]["schedule"], jobs["a"].get("enabled", True), "after each boot" in said), (schedule, is_enabled, schedule != "@reboot"))
+            self.assertEqual((jobs["a"]["schedule"], jobs["a"].get("enabled", True), "after each boot" in said), (schedule, is_enabled, not isinstance(schedule, str) or "@after" in schedule))
 
     def test_what_is_left_out_is_named(self):
         for text, cause in [(units("a", "OnCalendar=daily").split("\n\n")[0], "a.service was not found"),

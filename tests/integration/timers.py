@@ -139,9 +139,11 @@ class Timers(GuestCase):
         self.assertCountEqual([(text.split()[0], microseconds(text.split()[1])) for text in schedules if text.startswith(tuple(words.values()))],
                               [(words[kind], span) for kind, span in spans if kind in words], name)
         delays = [span for kind, span in spans if kind not in words]
-        is_late = bool(delays) and (max(delays) > 60e6 or not job.get("autonomous"))
-        self.assertEqual(("@reboot" in schedules, "after each boot" in said), (bool(delays) and not is_late, is_late), name)
-        return not is_late
+        lacks_boot = bool(delays) and not job.get("autonomous")
+        wanted = [max(delays) if max(delays) > 60e6 else 0] if delays and not lacks_boot else []
+        given = [microseconds(text.split()[1]) if " " in text else 0 for text in schedules if text.startswith("@reboot")]
+        self.assertEqual((given, "after each boot" in said), (wanted, lacks_boot), name)
+        return not lacks_boot
 
     def take_record(self, name):
         text = self.guest.shell(f"cat {RECORD}; : >{RECORD}; systemctl reset-failed")
@@ -200,7 +202,7 @@ class Timers(GuestCase):
         print(f"{len(jobs)} of {len(pairs)} are enabled, {len(jobs) - len(same)} of them without the run after a boot;",
               f"{sum(forms[0].get('executor') == 'systemd' for forms in jobs.values())} start their unit;",
               f"{len(commands)} were compared as commands. systemd started no command of:", *(f"{name} ({result})" for name, result in idle.items() if result))
-        return set(jobs), commands
+        return same, commands
 
     def test_samples(self):
         pairs = {name: {f"{name}.timer": "[Timer]\nOnCalendar=daily\n[Install]\nWantedBy=timers.target\n", f"{name}.service": text + "\n"} for name, text in SAMPLES.items()}

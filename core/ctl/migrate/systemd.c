@@ -13,6 +13,7 @@
 
 enum {
     TEXT_FILES_MAX = 4000,
+    REBOOT_TEXT_SIZE = sizeof "@reboot " + DURATION_TEXT_SIZE,
     BOOT_DELAY_IGNORED_MS = 60000, /* the default of AccuracySec */
 };
 
@@ -132,37 +133,42 @@ static bool is_autonomous(const struct timer *t)
     return t->options->hosts != NULL && !t->times.counts_from_end;
 }
 
-/* @reboot has no delay, and a job must not run much earlier than its timer: one that reboots its machine would do so in
- * a loop. True if the job gets @reboot. */
-static bool judge_boot(struct timer *t)
+static bool gets_reboot(const struct timer *t)
+{
+    return t->times.at_boot && is_autonomous(t) && t->times.count < JOB_SCHEDULES_MAX;
+}
+
+/* A job must not run much earlier than its timer: one that reboots its machine would do so in a loop. True if the job
+ * gets the schedule `out`. */
+static bool judge_boot(struct timer *t, char out[REBOOT_TEXT_SIZE])
 {
     const struct timer_times *times = &t->times;
     const bool is_late = times->boot_delay_ms > BOOT_DELAY_IGNORED_MS;
     const bool is_early = is_late && times->interval_ms > 0 && times->interval_ms < times->boot_delay_ms;
     char delay[DURATION_TEXT_SIZE] = "soon";
-    if (!times->at_boot || (is_autonomous(t) && !is_late && times->count < JOB_SCHEDULES_MAX))
-        return times->at_boot;
     if (is_late)
         duration_format(times->boot_delay_ms, delay);
+    (void)snprintf(out, REBOOT_TEXT_SIZE, "@reboot%s%s", is_late ? " " : "", is_late ? delay : "");
     if (is_early && t->options->hosts != NULL)
         buffer_appendf(&t->remarks, MIGRATE_DISABLED "the timer waits %s after each boot, and the job would not",
                        delay);
-    else
+    else if (times->at_boot && !gets_reboot(t))
         buffer_appendf(&t->remarks, "%sthe timer is due %s after each boot, and the job is not: %s",
                        times->count == 0 ? MIGRATE_DISABLED : "\n", delay,
-                       is_autonomous(t) ? "@reboot has no delay" : "only an autonomous job has @reboot");
-    return false;
+                       is_autonomous(t) ? "it has too many schedules" : "only an autonomous job has @reboot");
+    return gets_reboot(t);
 }
 
 static void add_schedule(struct timer *t, cJSON *json)
 {
     const struct timer_times *times = &t->times;
     const char *texts[JOB_SCHEDULES_MAX], *zone = times->zone[0] != '\0' ? times->zone : t->options->timezone;
+    char reboot[REBOOT_TEXT_SIZE];
     int count = 0;
     for (; count < (int)times->count; count++)
         texts[count] = times->schedules[count];
-    if (judge_boot(t))
-        texts[count++] = "@reboot";
+    if (judge_boot(t, reboot))
+        texts[count++] = reboot;
     (void)cJSON_AddItemToObject(
         json, "schedule",
         count > 1 ? cJSON_CreateStringArray(texts, count) : cJSON_CreateString(count > 0 ? texts[0] : "@manually"));
@@ -189,7 +195,7 @@ static void add_manners(struct timer *t, cJSON *json)
     (void)cJSON_AddStringToObject(json, "concurrency", "queue");
     /* The timer's run after the boot makes up for the time in which the machine was off. */
     const bool catches_up = unit_is_true(&t->unit, "Timer.Persistent") || t->times.counts_from_end ||
-                            t->times.boot_delay_ms > BOOT_DELAY_IGNORED_MS;
+                            (t->times.boot_delay_ms > BOOT_DELAY_IGNORED_MS && !gets_reboot(t));
     (void)cJSON_AddStringToObject(json, "missed_run_policy", catches_up ? "execute_one" : "ignore");
     (void)cJSON_AddStringToObject(json, "on_node_loss", "fail");
     if (delay != NULL && unit_read_span(delay, &ms) && ms > 0) {

@@ -327,7 +327,11 @@ static void append_member(const union member *member, struct buffer *out)
         repeat_describe(&member->repeat, out);
         break;
     case MEMBER_MANUAL:
-        buffer_append_string(out, member->manual.is_reboot ? "when the host starts" : "only when triggered");
+        duration_format(member->manual.delay_ms, interval_text);
+        if (member->manual.delay_ms > 0)
+            buffer_appendf(out, "%s after the host starts", interval_text);
+        else
+            buffer_append_string(out, member->manual.is_reboot ? "when the host starts" : "only when triggered");
         break;
     }
 }

@@ -246,6 +246,15 @@ bool schedule_has_reboot(const struct schedule *schedule)
     return false;
 }
 
+int64_t schedule_reboot_delay_ms(const struct schedule *schedule)
+{
+    int64_t delay_ms = 0;
+    for (uint8_t i = 0; i < schedule->count; i++)
+        if (schedule->members[i].kind == MEMBER_MANUAL && schedule->members[i].manual.delay_ms > delay_ms)
+            delay_ms = schedule->members[i].manual.delay_ms;
+    return delay_ms;
+}
+
 bool schedule_is_once(const struct schedule *schedule)
 {
     return all_of_kind(schedule, MEMBER_AT);

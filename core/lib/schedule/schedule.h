@@ -62,12 +62,13 @@ struct schedule_cursor schedule_cursor_of(const struct schedule *schedule);
 /* As schedule_next. from_ms must not be earlier than in the call before. */
 bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64_t *ret_ms);
 
-bool schedule_is_manual(const struct schedule *schedule);  /* only @manually and @reboot: never due by time */
-bool schedule_has_reboot(const struct schedule *schedule); /* contains @reboot */
-bool schedule_is_once(const struct schedule *schedule);    /* only @at */
-bool schedule_has_end(const struct schedule *schedule);    /* only @at and R<n>/: there is a last due time */
-bool schedule_is_repeat(const struct schedule *schedule);  /* only R<n>/ */
-bool schedule_has_picked(const struct schedule *schedule); /* contains H: each job has its own values */
+bool schedule_is_manual(const struct schedule *schedule);          /* only @manually and @reboot: never due by time */
+bool schedule_has_reboot(const struct schedule *schedule);         /* contains @reboot */
+int64_t schedule_reboot_delay_ms(const struct schedule *schedule); /* the longest of `@reboot DELAY`; 0: none */
+bool schedule_is_once(const struct schedule *schedule);            /* only @at */
+bool schedule_has_end(const struct schedule *schedule);            /* only @at and R<n>/: there is a last due time */
+bool schedule_is_repeat(const struct schedule *schedule);          /* only R<n>/ */
+bool schedule_has_picked(const struct schedule *schedule);         /* contains H: each job has its own values */
 
 /* The duration of @after, which is always the only member; 0: another schedule. Its times are those of @every, until
  * schedule_count_from (calendar.h) moves them. Only the first one is certain: the others come if that gets no run. */

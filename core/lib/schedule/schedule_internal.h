@@ -63,6 +63,7 @@ struct repeat {
 struct manual {
     uint8_t kind;
     bool is_reboot;
+    int64_t delay_ms; /* after the boot */
 };
 
 union member {

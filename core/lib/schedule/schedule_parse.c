@@ -68,7 +68,7 @@ static enum status unknown_macro(const char *text, size_t size, struct error *er
 static enum status parse_interval(enum member_kind kind, const char *text, size_t size, int64_t anchor_ms,
                                   bool from_anchor, union member *ret, struct error *err)
 {
-    const char *name = kind == MEMBER_EVERY ? "@every" : "@after";
+    const char *name = kind == MEMBER_EVERY ? "@every" : kind == MEMBER_AFTER ? "@after" : "@reboot";
     int64_t interval_ms;
     enum status s;
     if (size == 0)
@@ -81,7 +81,10 @@ static enum status parse_interval(enum member_kind kind, const char *text, size_
     if (interval_ms > (int64_t)SCHEDULE_EVERY_DAYS_MAX * 86400000)
         return error_set(err, STATUS_INVALID, "%s: the longest interval is 10 years (%dd)", name,
                          SCHEDULE_EVERY_DAYS_MAX);
-    ret->every = (struct every){(uint8_t)kind, interval_ms, from_anchor ? anchor_ms - interval_ms : anchor_ms};
+    if (kind == MEMBER_MANUAL)
+        ret->manual = (struct manual){MEMBER_MANUAL, true, interval_ms};
+    else
+        ret->every = (struct every){(uint8_t)kind, interval_ms, from_anchor ? anchor_ms - interval_ms : anchor_ms};
     return STATUS_OK;
 }
 
@@ -111,6 +114,8 @@ static enum status parse_macro(const char *text, size_t size, int64_t anchor_ms,
         rest++;
     if (text_is(text, word, "@REBOOT") && !options.allows_reboot)
         return error_set(err, STATUS_INVALID, "@reboot needs a job on hosts with autonomous: true");
+    if (text_is(text, word, "@REBOOT") && rest < size)
+        return parse_interval(MEMBER_MANUAL, text + rest, size - rest, 0, false, ret, err);
     if (text_is(text, word, "@EVERY"))
         return parse_interval(MEMBER_EVERY, text + rest, size - rest, anchor_ms, options.from_anchor, ret, err);
     if (text_is(text, word, "@AFTER"))
@@ -124,8 +129,7 @@ static enum status parse_macro(const char *text, size_t size, int64_t anchor_ms,
             return error_set(err, STATUS_INVALID, "%s: nothing is allowed after it", quoted(text, word, shown));
         if (macros[i].cron != NULL)
             return cron_parse(macros[i].cron, strlen(macros[i].cron), options.day_match, options.job, &ret->cron, err);
-        ret->manual.kind = MEMBER_MANUAL;
-        ret->manual.is_reboot = text_is(text, word, "@REBOOT");
+        ret->manual = (struct manual){MEMBER_MANUAL, text_is(text, word, "@REBOOT"), 0};
         return STATUS_OK;
     }
     return unknown_macro(text, word, err);

@@ -131,6 +131,8 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
             check_level(fields, pointer, member);
         if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_after_ms(member) > 0)
             field_errors_add(fields->errors, pointer, "@after " JOB_NEEDS_LEVEL_4);
+        if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_reboot_delay_ms(member) > 0)
+            field_errors_add(fields->errors, pointer, "@reboot with a delay " JOB_NEEDS_LEVEL_4);
         if (from->count == 1)
             return member; /* the only member */
         complete = complete && member != NULL;

@@ -183,6 +183,23 @@ static void test_spread_and_jitter_survive_a_reboot(void **state)
     assert_in_range(machine.started[0].at_ms, AT(80) + 1, AT(90));
 }
 
+static void test_reboot_with_a_delay_counts_from_the_boot(void **state)
+{
+    (void)state;
+    put(job_of(1, "@reboot 5m"));
+    reboot(MINUTE, NULL);
+    pass(4 * MINUTE);
+    reboot(MINUTE, NULL); /* a boot that ends before the delay has no run */
+    pass(2 * MINUTE);
+    restart(MINUTE);
+    pass(MINUTE);
+    assert_int_equal(machine.started_count, 0);
+    pass(2 * MINUTE);
+    assert_int_equal(machine.started_count, 1);
+    pass(10 * MINUTE);
+    assert_int_equal(machine.started_count, 1);
+}
+
 static void test_reboot_runs_once_in_each_later_boot(void **state)
 {
     (void)state;
@@ -969,6 +986,7 @@ int main(void)
         TEST(test_calendars_follow_new_zone_data_and_survive_its_loss),
         TEST(test_an_edit_catches_nothing_up),
         TEST(test_spread_and_jitter_survive_a_reboot),
+        TEST(test_reboot_with_a_delay_counts_from_the_boot),
         TEST(test_reboot_runs_once_in_each_later_boot),
         TEST(test_reboot_runs_only_if_the_job_is_enabled_and_in_its_bounds),
         TEST(test_an_adopted_line_runs_five_minutes_late_and_misses_older_times),
