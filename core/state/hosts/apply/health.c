@@ -319,16 +319,17 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
     return rows_end(&rows, status);
 }
 
-enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success, int64_t due_ms,
-                                    bool *ret)
+enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success,
+                                    const struct problem *problem, bool *ret)
 {
-    const struct host_result miss = {due_ms, RUN_SKIPPED, REASON_HOST_DRAINING, work->values, false};
     struct rows rows = apply_rows(a, KEY(&hosts_table));
     struct host_row host;
     struct host_run run;
     enum status status = STATUS_OK;
     *ret = false;
     while (!status && rows_next(&rows, &host)) {
+        const int64_t due_ms = host.drained_ms > problem->whole_ms ? problem->whole_ms : problem->since_ms;
+        const struct host_result miss = {due_ms, RUN_SKIPPED, REASON_HOST_DRAINING, work->values, false};
         if (host.drained_ms <= due_ms || host.joined_ms > due_ms || host.is_ephemeral)
             continue;
         status = state_get_host_run(&a->view, success, host.serial, &run, a->err);

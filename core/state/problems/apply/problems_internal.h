@@ -227,10 +227,10 @@ struct owing_hosts {
     char names[ERROR_TEXT_SIZE];
 };
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
-/* All hosts lacked this time. Those that were drained after it, and that the success has left out, still do. *ret:
+/* All hosts lacked its times. Those that were drained after one, and that the success has left out, still do. *ret:
  * there is one. */
 must_use enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success,
-                                             int64_t due_ms, bool *ret);
+                                             const struct problem *problem, bool *ret);
 /* Whether each host that is not drained has a result for this time or a later one. */
 must_use enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bool *ret);
 /* For an autonomous job: the counts of the host that lacks most, and the first time of any. */

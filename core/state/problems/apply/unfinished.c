@@ -266,7 +266,7 @@ static enum status keep_for_drained(struct job_problems *p, struct problem *prob
     const enum growth growth = problem->failed.count == 0 ? GROWTH_NEW : GROWTH_NONE;
     const bool is_known = problem->missed.count > 0;
     struct owing_hosts hosts = {.missed = 0};
-    enum status status = owing_hosts_add_drained(p->a, work, &done->execution, problem->whole_ms, ret);
+    enum status status = owing_hosts_add_drained(p->a, work, &done->execution, problem, ret);
     if (!status && *ret)
         status = take_hosts(p, problem, &hosts);
     *ret = hosts.missed > 0;

@@ -53,6 +53,13 @@ static enum status describe_parent(struct apply *a, uint64_t parent, const struc
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* A parent that has failed blocks its steps, also if its retry was not wanted any more. */
+static int64_t cause_below(const struct apply *a, const struct step_end *end)
+{
+    const bool has_failed = has_rule(a, RULE_PROBLEMS) && run_status_is_failure((enum run_status)end->status);
+    return has_failed && reason_class((enum reason)end->cause) == CLASS_NOT_WANTED ? REASON_NONE : end->cause;
+}
+
 enum status step_skip(struct apply *a, struct step *step, enum step_verdict verdict, uint64_t parent,
                       const struct step_end *end, const struct id *execution)
 {
@@ -66,7 +73,7 @@ enum status step_skip(struct apply *a, struct step *step, enum step_verdict verd
     if (status)
         return status;
     step->row.end.culprit = end->culprit;
-    step->row.end.cause = end->cause;
+    step->row.end.cause = cause_below(a, end);
     struct event_row start = {.reason = REASON_PARENT, .error = texts_one(why), .executions = run_id_bytes(execution)};
     return ask_leader(a, step, &start);
 }
@@ -110,7 +117,8 @@ static enum status skip_for(struct apply *a, struct step *step, const struct par
 static bool is_blocked_anew(const struct apply *a, const struct step *step, const struct parent *parent)
 {
     const struct step_end *end = &step->row.end;
-    const struct step_end next = {.status = RUN_SKIPPED, .reason = REASON_PARENT, .cause = parent->step.row.end.cause};
+    const struct step_end next = {
+        .status = RUN_SKIPPED, .reason = REASON_PARENT, .cause = cause_below(a, &parent->step.row.end)};
     return has_rule(a, RULE_PROBLEMS) && parent->has_arrived && parent->verdict == VERDICT_BLOCKED &&
            (parent->step.row.flags & ROUND_IS_REPAIR) != 0 && step_has_result(&step->row) &&
            end->reason == REASON_PARENT && work_end_of(end, false) == WORK_NOT_WANTED &&
