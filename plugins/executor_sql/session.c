@@ -66,6 +66,7 @@ static bool wait_for(struct session *s, short events, int64_t until_ns)
     enum run_wish wish = run_wish(s->thread);
 
     if (wish != RUN_GO_ON && !s->is_sent) {
+        run_say(s->thread, "the statement was not sent: the server or its pool had not answered yet\n");
         return session_end(s, CHRONOS_OUTCOME_CANCELLED, "cancelled before the statement was sent");
     }
     if (wish != RUN_GO_ON &&
@@ -249,7 +250,8 @@ static bool failed(struct session *s, const PGresult *result)
     if (state == NULL) { /* the error is libpq's own */
         return session_lost(s);
     }
-    (void)snprintf(text, sizeof(text), "%.400s (%s)", primary != NULL ? primary : "error", state);
+    (void)snprintf(text, sizeof(text), "%.400s (%s)%s", primary != NULL ? primary : "error", state,
+                   strcmp(state, active_transaction) == 0 ? "; it must be the only statement of its job" : "");
     run_say(s->thread, PQresultErrorMessage(result));
     return session_end(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
 }

@@ -101,20 +101,31 @@ static bool controls_transactions(const char *at)
     return false;
 }
 
-enum statement_kind statement_kind_of(const char *text, bool has_escapes)
+static bool sets_session(const char *at)
 {
-    bool is_first_word = true, has_copy = false;
-    size_t count = 0;
+    const char *next = skip_space(skip_word(at, true));
+
+    return is_word(at, "set") && !is_word(next, "local") && !is_word(next, "transaction") &&
+           !is_word(next, "constraints");
+}
+
+struct statement statement_read(const char *text, bool has_escapes)
+{
+    struct statement read = {.kind = STATEMENT_SINGLE};
+    bool is_first_word = true, is_first_statement = true;
 
     for (const char *at = skip_space(text); *at != '\0'; at = skip_space(skip_token(at, has_escapes))) {
         if (is_first_word && *at != ';') {
             if (controls_transactions(at)) {
-                return STATEMENT_OWN_TRANSACTIONS;
+                read.kind = STATEMENT_OWN_TRANSACTIONS;
+            } else if (read.kind == STATEMENT_SINGLE && (!is_first_statement || is_word(at, "copy"))) {
+                read.kind = STATEMENT_ONE_TRANSACTION;
             }
-            has_copy = has_copy || is_word(at, "copy");
-            count++;
+            read.is_routine = is_first_statement && (is_word(at, "call") || is_word(at, "do"));
+            read.sets_session = read.sets_session || sets_session(at);
+            is_first_statement = false;
         }
         is_first_word = *at == ';';
     }
-    return count > 1 || has_copy ? STATEMENT_ONE_TRANSACTION : STATEMENT_SINGLE;
+    return read;
 }

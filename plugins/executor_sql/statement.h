@@ -10,8 +10,14 @@ enum statement_kind {
     STATEMENT_OWN_TRANSACTIONS /* one of its statements is BEGIN, COMMIT or the like */
 };
 
+struct statement {
+    enum statement_kind kind;
+    bool is_routine;   /* a single CALL or DO */
+    bool sets_session; /* it has a SET that outlasts the transaction */
+};
+
 /* `has_escapes`: standard_conforming_strings is off. A semicolon in a body without quotes, as after BEGIN ATOMIC,
  * counts as the end of a statement; such a text runs correctly as the later kinds. */
-enum statement_kind statement_kind_of(const char *text, bool has_escapes);
+struct statement statement_read(const char *text, bool has_escapes);
 
 #endif

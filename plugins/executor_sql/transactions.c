@@ -63,13 +63,13 @@ static bool set_values_unless_pooled(struct session *s)
     return is_good;
 }
 
-static enum statement_kind kind_of(const struct session *s)
+static struct statement read_statement(const struct session *s)
 {
     const char *conforms = PQparameterStatus(s->connection, "standard_conforming_strings");
+    struct statement read = statement_read(s->job->statement, conforms != NULL && strcmp(conforms, "off") == 0);
 
-    return s->job->value_count > 0
-               ? STATEMENT_SINGLE
-               : statement_kind_of(s->job->statement, conforms != NULL && strcmp(conforms, "off") == 0);
+    read.kind = s->job->value_count > 0 ? STATEMENT_SINGLE : read.kind;
+    return read;
 }
 
 /* Returns the statements that set the values, between `before` and `after`; NULL: the run has ended. They use SET,
@@ -112,7 +112,7 @@ static bool run_after_settings(struct session *s, bool are_local)
  * nothing has happened, and `must_run_alone` is set. */
 static bool run_held(struct session *s)
 {
-    const bool are_local = kind_of(s) != STATEMENT_OWN_TRANSACTIONS;
+    const bool are_local = read_statement(s).kind != STATEMENT_OWN_TRANSACTIONS;
     char *query =
         s->is_pooled ? write_settings(s, are_local ? "BEGIN;" : "", are_local, are_local ? "" : "BEGIN") : NULL;
     bool is_good = (query != NULL || !s->is_pooled) && run_hidden(s, query != NULL ? query : "BEGIN", 0, NULL);
@@ -234,7 +234,7 @@ static bool run_statement(struct session *s)
     if (!s->is_pooled) {
         return run_text(s, s->job->statement) && is_closed(s);
     }
-    const enum statement_kind kind = kind_of(s);
+    const enum statement_kind kind = read_statement(s).kind;
     return (kind == STATEMENT_SINGLE ? run_single(s) : run_after_settings(s, kind == STATEMENT_ONE_TRANSACTION)) &&
            is_closed(s);
 }
@@ -243,8 +243,12 @@ static bool run_statement(struct session *s)
 static bool run_for_outputs(struct session *s)
 {
     char problem[COLUMNS_PROBLEM_SIZE];
+    const bool is_routine = read_statement(s).is_routine; /* it may commit, and must not be begun twice */
 
-    if (!run_held(s) || (s->must_run_alone ? !run_statement(s) : s->has_own_transaction && !is_closed(s))) {
+    if (!is_routine && !run_held(s)) {
+        return false;
+    }
+    if (is_routine || s->must_run_alone ? !run_statement(s) : s->has_own_transaction && !is_closed(s)) {
         return false;
     }
     bool is_usable = columns_check(&s->columns, run_outputs_of(s->thread), problem);
@@ -266,6 +270,10 @@ void transactions_run(void *job, struct run_thread *thread, struct run_end *ret)
     if (session_connect(&s) && set_values_unless_pooled(&s) &&
         (run_outputs_of(thread)->count > 0 ? run_for_outputs(&s) : run_statement(&s))) {
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
+        if (s.is_pooled && read_statement(&s).sets_session) {
+            run_outputs_of(thread)->warning =
+                strdup("behind a pool, SET also changes what other clients run; write SET LOCAL");
+        }
     }
     session_close(&s);
 }

@@ -166,12 +166,12 @@ class SqlTest(TestCase):
             CREATE FUNCTION note(t text DEFAULT '') RETURNS text LANGUAGE sql AS $$ {insert} RETURNING run $$;
             CREATE FUNCTION notes() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM note(); RETURN NULL; END $$;
             CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON watched INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION notes();
-            CREATE PROCEDURE batches(t text) LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('starts'); COMMIT; PERFORM note(); END $$""")
+            CREATE PROCEDURE batches(INOUT t text) LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('starts'); COMMIT; PERFORM note(); END $$""")
         watched = "INSERT INTO watched DEFAULT VALUES"
         forms = [{"statement": text} for text in (insert, "SELECT note()", watched, f"SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; {watched}",
                                                   "COPY (SELECT note()) TO STDOUT", "BEGIN; ROLLBACK; SELECT note()", "SELECT 1; END; SELECT note()",
                                                   "CALL batches(';')", "-- at night\nDO $$ BEGIN COMMIT; PERFORM note(); END $$;")]
-        forms += [{"statement": "SELECT note($1)", "parameters": [""]}, {"statement": "CALL batches($1)", "parameters": [""]},
+        forms += [{"statement": "SELECT note($1)", "parameters": [""]}, {"statement": "CALL batches($1)", "parameters": [""], "outputs": ["t"]},
                   {"statement": "SELECT note() AS a", "outputs": ["a"]}, {"statement": "COMMIT; SELECT note() AS a", "outputs": ["a"]}]
         runs = self.run_all("pooled", self.pool.url, forms, 3)
         self.assertEqual([(run["job_name"], run["error"]) for run in runs if run["status"] != "success"], [])
@@ -184,6 +184,11 @@ class SqlTest(TestCase):
         self.assertEqual([run["status"] for run in runs], ["success", "failed", "success", "failed", "success"])
         for _ in range(6):
             self.assertNotIn(self.database.ask("SELECT current_setting('chronos.execution_id', true)", self.pool.url), [run["id"] for run in runs])
+
+    def test_a_setting_that_stays_in_a_pool_gets_a_warning(self):
+        forms = [{"statement": f"SET {scope} work_mem = 4096; SELECT 1"} for scope in ("", "LOCAL")]
+        runs = self.run_all("setting", self.pool.url, forms, 1) + self.run_all("own-setting", self.database.url, forms[:1], 1)
+        self.assertEqual(["write SET LOCAL" in (run.get("warning") or "") for run in runs], [True, False, False])
 
     def test_a_pool_that_allows_no_transactions(self):
         forms = [{"statement": f"SELECT {RUN}"}, {"statement": f"SELECT 1; SELECT {RUN}"}, {"statement": f"SELECT {RUN} || $1", "parameters": [""]}]
@@ -206,7 +211,7 @@ class SqlTest(TestCase):
             run, output = self.run_job(f"alone-{number}", statement, url=url)
             self.assertEqual((run["status"], output), ("success", statement.split()[0] + "\n"))
         run, _ = self.run_job("not-alone", "INSERT INTO chronos.log VALUES ('b'); COMMIT; VACUUM chronos.log", url=self.pool.url)
-        self.assertIn("(25001)", run["error"])
+        self.assertIn("(25001); it must be the only statement", run["error"])
         self.assertEqual(self.database.ask("SELECT count(*) FROM chronos.log WHERE t = 'b'"), "1")
 
     def test_notices_and_copy(self):

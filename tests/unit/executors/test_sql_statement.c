@@ -28,9 +28,13 @@ static void test_kinds(void **state)
                  {"SELECT '\\'; END", STATEMENT_OWN_TRANSACTIONS}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
-        if (statement_kind_of(cases[i].text, false) != cases[i].kind)
+        if (statement_read(cases[i].text, false).kind != cases[i].kind)
             fail_msg("%s", cases[i].text);
-    assert_int_equal(statement_kind_of("SELECT '\\'; END'", true), STATEMENT_SINGLE);
+    assert_int_equal(statement_read("SELECT '\\'; END'", true).kind, STATEMENT_SINGLE);
+    assert_true(statement_read("-- all\nCALL p();", false).is_routine);
+    assert_false(statement_read("CALL p(); CALL q()", false).is_routine);
+    assert_true(statement_read("BEGIN; set role x; COMMIT", false).sets_session);
+    assert_false(statement_read("SET LOCAL a = 1; SET TRANSACTION READ ONLY; UPDATE t SET a = 1", false).sets_session);
 }
 
 /* Each piece is whole, so no sequence of them ends a statement, or hides the end that follows. */
@@ -47,9 +51,9 @@ static void test_pieces_hide_only_what_is_in_them(void **state)
         for (int count = rand_r(&seed) % 12; count > 0; count--)
             size += snprintf(text + size, sizeof text - (size_t)size, ",%s",
                              pieces[(size_t)rand_r(&seed) % (sizeof pieces / sizeof pieces[0])]);
-        const enum statement_kind alone = statement_kind_of(text, false);
+        const enum statement_kind alone = statement_read(text, false).kind;
         (void)snprintf(text + size, sizeof text - (size_t)size, ";COMMIT");
-        if (alone != STATEMENT_SINGLE || statement_kind_of(text, false) != STATEMENT_OWN_TRANSACTIONS)
+        if (alone != STATEMENT_SINGLE || statement_read(text, false).kind != STATEMENT_OWN_TRANSACTIONS)
             fail_msg("%s", text);
     }
 }
