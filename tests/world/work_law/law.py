@@ -37,7 +37,8 @@ def is_about(problem, work):
 def shows(ledger, problem, work):
     """A problem that blocks a step also stands for the earlier times at which that was blocked, because its retry covers them."""
     is_coverable = problem["kind"] == "work" and work.origin in ("schedule", "trigger") and not work.job.fields.get("every_run_counts")
-    if is_coverable and problem["job_id"] != work.job.id and not ledger.attempts(work):
+    is_of_range = work.parents and not any(map(ledger.attempts, work.parents))  # due times without a run share the round of the last
+    if is_coverable and (problem["job_id"] != work.job.id or is_of_range) and not ledger.attempts(work):
         work = replace(work, time=max(work.time, instant(problem["since"])))
     return is_about(problem, work)
 

@@ -193,6 +193,8 @@ class Ledger:
         is_plain = work.job.concurrency == "forbid" and not any(self.met(*what, work.open) for what in self.spans)
         if is_plain and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
             return YES
+        if "each" in work.job.fields:  # a set has one run for all hosts
+            others = self.attempts_in_line(replace(work, machine=None))
         return MAYBE if any(Span(one.started.begin, self.known_end(one) + RETRY_WAIT_S).meets(moment) for one in others) else answer
 
     def is_queued_already(self, work):
