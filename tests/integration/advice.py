@@ -73,3 +73,15 @@ def settings():
 
 def is_whole_file(setting):
     return "node_id:" in setting.text
+
+
+def agent_settings():
+    """The parts of agent.yaml: blocks that begin with a key that only it has, lines that a command appends, and the examples in its table of keys."""
+    manual = (ROOT / "docs/reference/agent.md").read_text().split("\n## agent.yaml\n")[1].split("\n## ")[0]
+    keys = re.findall(r"^\| `(\w+)` \|", manual, re.M)
+    own = "|".join(set(keys) - set(SECTIONS.split("|")))
+    for page in PAGES:
+        text = page.read_text()
+        found = [textwrap.dedent(body) for _, language, body in BLOCK.findall(text) if language == "yaml" and re.match(rf" *({own}):", body)]
+        found += [line + "\n" for line in re.findall(r"echo '(.*)' .*/agent\.yaml", text) + re.findall(rf"`((?:{own}): [^`]+)`", text)]
+        yield from (Setting(str(page.relative_to(ROOT)), body, [], []) for body in found)

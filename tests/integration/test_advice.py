@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 import advice
+from agents import LISTENS, Agent, token
 from harness import BUILD, ROOT, Node, TestCase
 
 # As `chronos-setup first` writes it into installation.yaml.
@@ -45,6 +46,42 @@ class Advice(TestCase):
                                       env={k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")})
                 self.assertIn(done.returncode, (0, 78), done)
                 self.assertEqual([line for line in done.stderr.splitlines() if "warning: " not in line and LACKS_FILE not in line], [])
+
+    def joined_agent(self):
+        """With the agent.yaml that `join` writes."""
+        node, agent = self.enterContext(Node(LISTENS)), Agent("db-1")
+        self.addCleanup(agent.close)
+        self.join = lambda *flags: self.assertEqual(agent.call("join", token(node), "--name", "db-1", *flags).returncode, 0)
+        self.join("--allow-user", "nobody")
+        return agent.start(), agent.data_dir / "agent.yaml"
+
+    def reload(self, agent):
+        done = agent.call("reload")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return agent.status()
+
+    def test_each_setting_of_the_agent_can_be_appended(self):
+        agent, file = self.joined_agent()
+        joined, settings = file.read_text() + "units: [first.service]\n", list(advice.agent_settings())
+        self.assertGreater(len(settings), 5)
+        for setting in settings:
+            with self.subTest(setting.place, text=setting.text):
+                file.write_text(joined + setting.text)
+                status = self.reload(agent)
+                self.assertIn("nobody", status["users"])
+                self.assertIn("first.service", status["units"])
+
+    def test_the_lines_of_migrate_can_be_appended(self):
+        agent, file = self.joined_agent()
+        users = agent.status()["users"]
+        for names in ("ab", "cd"):
+            units = "".join(f"# /{name}.timer\n[Timer]\nOnCalendar=daily\n# /{name}.service\n[Service]\nExecStart=/bin/true\n{line}\n"
+                            for name, line in zip(names, (f"User={names}", "PrivateTmp=yes")))
+            said = subprocess.run([BUILD / "bin/chronosctl", "migrate", "systemd", "-", "--hosts", "db-1"], input=units, capture_output=True, text=True).stderr
+            file.write_text(file.read_text() + "".join(re.findall(r"agent\.yaml.*: (\w+: \[.*\]\n)", said)))
+        self.join("--allow-user", "daemon")
+        status = self.reload(agent)
+        self.assertEqual((status["users"], status["units"]), ([*users, "ab", "cd", "daemon"], ["b.service", "d.service"]))
 
 
 if __name__ == "__main__":

@@ -225,6 +225,7 @@ static bool is_section(const struct tree *value)
 static bool continue_section(struct reader *reader, struct tree *first, struct tree *second)
 {
     bool is_added = true;
+    reader->depth++; /* that of the members */
     if (first->kind != TREE_MAPPING && second->kind == TREE_MAPPING) {
         free(first->text);
         *first = (struct tree){.kind = TREE_MAPPING,
@@ -238,8 +239,43 @@ static bool continue_section(struct reader *reader, struct tree *first, struct t
         is_added = add_member(reader, first, member->key, &(yaml_mark_t){.line = member->line - 1}, member);
         key_path_cut(&reader->path, before);
     }
+    reader->depth--;
     tree_free(second);
     return is_added;
+}
+
+/* A second list without entries may be meant to clear the first one. */
+static bool continues_list(const struct reader *reader, const struct tree *first, const struct tree *second)
+{
+    return reader->depth == 1 && first->kind != TREE_MAPPING && second->kind == TREE_SEQUENCE && second->count > 0;
+}
+
+/* Moves the entries of `second` to `first`, which may be a single value or none. */
+static bool continue_list(struct reader *reader, struct tree *first, struct tree *second)
+{
+    if (first->kind == TREE_SCALAR) {
+        struct tree *single = malloc(sizeof *single);
+        if (!single) {
+            tree_free(second);
+            return yaml_out_of_memory(reader);
+        }
+        *single = *first;
+        single->key = NULL;
+        single->next = NULL;
+        *first = (struct tree){.kind = TREE_SEQUENCE,
+                               .line = first->line,
+                               .value_line = first->value_line,
+                               .key = first->key,
+                               .next = first->next};
+        if (tree_is_null(single))
+            tree_free(single);
+        else
+            tree_append(first, single);
+    }
+    for (struct tree *entry; (entry = tree_take_first(second)) != NULL;)
+        tree_append(first, entry);
+    tree_free(second);
+    return true;
 }
 
 /* Takes ownership of `value` and `key`. */
@@ -251,6 +287,8 @@ static bool add_member(struct reader *reader, struct tree *mapping, char *key, c
     struct tree *first = tree_member(mapping, key);
     if (first && reader->use == YAML_CONFIGURATION && is_section(first) && is_section(value))
         return continue_section(reader, first, value);
+    if (first && reader->use == YAML_CONFIGURATION && continues_list(reader, first, value))
+        return continue_list(reader, first, value);
     if (first)
         refuse_second(reader, mark, key, first);
     else if (tree_add_member(mapping, value))
@@ -305,6 +343,8 @@ static bool read_member(struct reader *reader, struct tree *mapping, struct merg
         return false;
     }
     size_t before = reader->use == YAML_CONFIGURATION ? key_path_push(&reader->path, key) : 0;
+    if (reader->use == YAML_JOBS && value_event.type == YAML_SCALAR_EVENT)
+        yaml_check_command(reader, key, &value_event);
     struct tree *value = read_node(reader, &value_event);
     bool is_read = value != NULL;
     if (is_read && is_merge) {

@@ -2,7 +2,7 @@
  * aliases and merge keys within the limits of the file. Drops keys of the top level that only hold shared parts: they
  * begin with "x-" or "." and have an anchor. Refuses tags, duplicate keys, keys that are not text, and more than
  * YAML_DEPTH_MAX levels; the message says what to write instead. In a configuration, a repeated section continues the
- * first one. */
+ * first one, and so does a repeated list of the top level. */
 #ifndef CHRONOS_LIB_YAML_READ_H
 #define CHRONOS_LIB_YAML_READ_H
 

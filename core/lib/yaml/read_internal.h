@@ -54,6 +54,8 @@ bool yaml_merge(struct reader *reader, struct tree *mapping, struct tree *from, 
 /* --- warnings.c --- */
 
 void yaml_check_plain(struct reader *reader, const yaml_event_t *event); /* of a scalar */
+/* Of a scalar that is the value of `key`. Call it before yaml_check_plain. */
+void yaml_check_command(struct reader *reader, const char *key, const yaml_event_t *event);
 /* Finds a character that only looks like a space where YAML needs one: in the indentation of this line, or after its
  * "-" or key. NULL: there is none. */
 const struct lookalike *yaml_find_false_space(const char *text, size_t size, size_t *ret_offset);

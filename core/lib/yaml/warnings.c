@@ -59,6 +59,59 @@ static bool comment_has(struct reader *reader, const yaml_mark_t *mark, char quo
     return pass(reader, " \t", true) == '#' && pass(reader, ends, false) == quote;
 }
 
+/* --- commands --- */
+
+static bool is_in(char c, const char *set)
+{
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+/* True if YAML joins two lines that a shell would not read as one command. A line that begins with an option or an
+ * operator, or follows an operator, is meant to be joined. A backslash does not join: it escapes the new space. */
+static bool joins_commands(const char *at, const char *end)
+{
+    char last = '\0';
+    for (unsigned breaks = 0; at < end; at++) {
+        breaks += *at == '\n';
+        if (is_in(*at, " \t\r\n"))
+            continue;
+        if (breaks == 1 && (last == '\\' || (!is_in(last, "|&;") && !is_in(*at, "-|&;<>"))))
+            return true; /* after an empty line, YAML keeps the line end */
+        breaks = 0;
+        last = *at;
+    }
+    return false;
+}
+
+/* People write a comment with a space after the "#", or with several before it. */
+static bool is_cut_word(const char *at, const char *end)
+{
+    return end - at > 2 && at[0] == ' ' && at[1] == '#' && !is_in(at[2], " \t\r\n#");
+}
+
+void yaml_check_command(struct reader *reader, const char *key, const yaml_event_t *event)
+{
+    if (event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE || event->data.scalar.length == 0 ||
+        strcmp(key, "command") != 0)
+        return;
+    seek(reader, &event->start_mark);
+    const char *begin = reader->text + reader->cursor.index;
+    seek(reader, &event->end_mark);
+    const char *end = reader->text + reader->cursor.index;
+    while (event->data.scalar.anchor != NULL && begin < end && !is_in(*begin, " \t\r\n"))
+        begin++; /* the marks include the anchor */
+    while (begin < end && is_in(*begin, " \t\r\n"))
+        begin++;
+    if (joins_commands(begin, end))
+        yaml_warn(reader, &event->start_mark,
+                  "YAML joins the lines of this command with spaces; write \"command: |\" to keep the lines, or "
+                  "\"command: >-\" to join them");
+    if (is_cut_word(end, reader->text + reader->size) && open_quote((const char *)event->data.scalar.value) == '\0')
+        yaml_warn(reader, &event->end_mark,
+                  "\" #\" begins a comment, so the command ends before it; put the command on the next line after |, "
+                  "or write a space after the # of a comment");
+}
+
 /* --- characters that look like syntax --- */
 
 static const struct lookalike *space_at(const char *at, const char *end)

@@ -39,7 +39,11 @@ static void assert_has(const char *text, const char *part)
 static void settings_are_read_in_each_usual_form(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"users: [a, root]", "users:\n- a\n- root\n- a\n",
+    static const char *const texts[] = {"users: [a, root]",
+                                        "users:\n- a\n- root\n- a\n",
+                                        "users: [a]\nmax_runs: 3\nusers: [root, a]",
+                                        "users: a\nusers: [root]",
+                                        "users:\nusers: [a]\nusers:\n- root",
                                         "\xef\xbb\xbf---\r\nusers:\r\n  - \"a\"  # first\r\n  - root\r\n"};
     for (size_t i = 0; i < COUNT(texts); i++) {
         assert_int_equal(parse(texts[i]), STATUS_OK);
@@ -69,7 +73,8 @@ static void mistakes_in_settings_get_line_and_advice(void **state)
         {"users: root, backup", "write a list such as [a, b]"},
         {"users: ['*']", "patterns are not allowed"},
         {"users: {root: true}", "write a list of names"},
-        {"users: [a]\nusers: [b]", "agent.yaml:2"},
+        {"users: [a]\nusers: []", "agent.yaml:2"},
+        {"options: {x: {a: [b]}}\noptions: {x: {a: [c]}}", "agent.yaml:2"},
         {"users: [a", "agent.yaml:"},
         {"- root", "write keys and values"},
         {"max_runs: 513", "from 1 to 512"},

@@ -232,6 +232,12 @@ static void test_warnings(void **state)
     assert_warning("a:\n  b:\u00a0c", "2: YAML takes a no-break space");
     assert_warning("a: \u201cb\u201d", "1: YAML takes a curly quote (U+201C) as text; write \"");
     assert_warning("a: 10\u00a0GB \u2013 \u201cb\u201d", NULL);
+    assert_warning("command:\r\n  cd /tmp\r\n  echo hi\r\n", "2: YAML joins the lines");
+    assert_warning("config:\n  command: a \\\n    -b", "2: YAML joins the lines");
+    assert_warning("command: &c\n  a\n  --b c |\n  d\n  && e\n\n  f\ndescription: g\n  h #i", NULL);
+    assert_warning("a: \u00e4\ncommand: echo \u00e4 #b", "2: \" #\" begins a comment, so the command ends");
+    assert_int_equal(assert_warning("command: echo 'a #b'", "inside an open quote"), 1);
+    assert_warning("- command: a  # b\n- command: a # b\n- command: a  #b\n- command: >-\n    a\n    b #c", NULL);
     buffer_init(&many, 4096);
     for (int i = 0; i <= YAML_WARNINGS_MAX; i++)
         buffer_append_string(&many, "- \u00a0a\n");
