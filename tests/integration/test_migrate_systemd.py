@@ -158,8 +158,10 @@ class Migrated(CtlCase):
     def test_conditions_directories_and_retries(self):
         for lines, wanted in [("WorkingDirectory=-/nowhere", ("success", None, "/\n")),
                               ("WorkingDirectory=-/etc\n[Unit]\nConditionPathExists=|/nowhere\nConditionPathExists=|!/never", ("success", None, "/etc\n")),
-                              ("[Unit]\nConditionPathIsDirectory=/etc/passwd", ("success", "skips_rest", "")),
-                              ("ExecCondition=/bin/false", ("success", "skips_rest", ""))]:
+                              ("[Unit]\nConditionPathIsDirectory=/etc/passwd", ("success", "skips_rest", "ConditionPathIsDirectory=/etc/passwd is not met\n")),
+                              ("[Unit]\nConditionPathExists=|/it's/%N\nConditionPathExists=|!/",
+                               ("success", "skips_rest", "ConditionPathExists=/it's/a or ConditionPathExists=!/ is not met\n")),
+                              ("ExecCondition=/bin/false", ("success", "skips_rest", "ExecCondition is not met\n"))]:
             run = self.run_service(f"ExecStart=/bin/pwd\n{lines}")
             self.assertEqual((run["status"], run["reason"], run["output"] or ""), wanted, lines)
         for lines in ["ExecStart=/bin/true\n[Unit]\nAssertPathExists=/nowhere", "ExecCondition=/bin/true\nExecStart=/bin/sh -c 'exit 254'"]:

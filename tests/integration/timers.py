@@ -117,9 +117,10 @@ class Timers(GuestCase):
         lists = {"users": {"root", *users}, "units": set()}
         for key, listed in re.findall(r"agent\.yaml.*: (\w+): \[(.*)\]", said):
             lists[key] |= set(listed.split(", "))
-        self.guest.path("/etc/chronos/agent.yaml").write_text("".join(f"{key}: [{', '.join(sorted(listed))}]\n" for key, listed in lists.items()))
+        with self.guest.path("/etc/chronos/agent.yaml").open("a") as settings:
+            settings.write("".join(f"{key}: [{', '.join(sorted(listed))}]\n" for key, listed in lists.items() if listed))
         timers = " ".join(f"{name}.timer" for name in names)
-        self.guest.shell(f"systemctl reload chronos-agent; systemctl enable {timers}\n" + "\n".join(re.findall(r"both run: (systemctl .*)", said)))
+        self.guest.shell("systemctl reload chronos-agent\n" + "\n".join(re.findall(r"both run: (systemctl .*)", said)))
         self.assertNotRegex(self.guest.shell(f"systemctl is-enabled {timers} || true"), "enabled")
 
     def has_same_times(self, name, job, said):
@@ -170,6 +171,7 @@ class Timers(GuestCase):
     def judge(self, pairs):
         """Returns the timers whose jobs on a host are enabled, and those that have a command for nodes."""
         self.install(pairs)
+        self.guest.shell("systemctl enable " + " ".join(f"{name}.timer" for name in pairs))
         migrated = {name: self.migrate(name, "--hosts", "db-1") for name in pairs}
         jobs = {name: [job] for name, (job, _) in migrated.items() if job and job.get("enabled", True)}
         same = {name for name in jobs if self.has_same_times(name, *migrated[name])}

@@ -241,6 +241,21 @@ static bool take_enabled(void *arg, const char *name)
     return timers->migration->failed == STATUS_OK;
 }
 
+/* Stops at the name in *arg, and sets that to NULL. */
+static bool seek_name(void *arg, const char *name)
+{
+    const char **sought = arg;
+    if (strcmp(*sought, name) == 0)
+        *sought = NULL;
+    return *sought != NULL;
+}
+
+static bool is_unwanted(const char *name)
+{
+    struct error ignored;
+    return systemd_timer_names("", seek_name, &name, &ignored) == STATUS_OK && name != NULL;
+}
+
 /* A name is a timer of this machine. A path is a file; only one in the system's folders gets their drop-ins. */
 static enum status take_timers(struct migration *migration, const char *operand, struct systemd_options options,
                                struct error *err)
@@ -265,6 +280,7 @@ static enum status take_timers(struct migration *migration, const char *operand,
         is_of_system |= strcmp(*place, folder) == 0;
     options.folder = is_of_system ? NULL : folder;
     options.root = is_of_system ? "" : NULL;
+    options.is_unwanted = is_of_system && is_unwanted(name);
     migrate_systemd_timer(migration, name, &options);
     return STATUS_OK;
 }

@@ -286,18 +286,32 @@ static void add_work(struct timer *t, cJSON *json)
     service_deinit(&s);
 }
 
+static bool is_static(const struct unit *timer)
+{
+    return unit_value(timer, "Install.WantedBy") == NULL && unit_value(timer, "Install.RequiredBy") == NULL;
+}
+
+/* A timer without [Install] cannot be enabled; another unit may start it. */
+static void judge_state(struct timer *t)
+{
+    if (t->options->is_unwanted && is_static(&t->unit))
+        buffer_append_string(&t->remarks,
+                             "\nthe timer is not enabled; disable the job, unless another unit starts the timer");
+    else if (t->options->is_unwanted)
+        buffer_append_string(&t->remarks, MIGRATE_DISABLED
+                             "the timer is not enabled; if the job should run, enable it, and stop the timer");
+}
+
 /* A package enables a timer without [Install] by a link that `disable` does not remove. */
 static void advise_to_disable(struct timer *t, struct migrated_job *job)
 {
     const bool is_of_package = strncmp(t->unit.path, "/lib/", 5) == 0 || strncmp(t->unit.path, "/usr/", 5) == 0;
-    const bool is_static =
-        unit_value(&t->unit, "Install.WantedBy") == NULL && unit_value(&t->unit, "Install.RequiredBy") == NULL;
     struct buffer name;
     buffer_init(&name, UNIT_BYTES_MAX);
     script_quote(&name, t->unit.name, strlen(t->unit.name));
     migration_advise(t->migration, job, "once the job exists, disable the timer, or both run: systemctl %s%s --now %s",
                      strstr(t->unit.path, "/systemd/user/") != NULL ? "--user " : "",
-                     is_of_package && is_static ? "mask" : "disable", text_of(&name));
+                     is_of_package && is_static(&t->unit) ? "mask" : "disable", text_of(&name));
     buffer_deinit(&name);
 }
 
@@ -306,6 +320,7 @@ static enum status add_job(struct timer *t, struct error *err)
     char name[UNIT_NAME_SIZE];
     cJSON *json = cJSON_CreateObject();
     timer_read_times(&t->unit, &t->times, &t->remarks);
+    judge_state(t);
     add_description(t, json);
     add_schedule(t, json);
     const enum status status = check_times(t, json, err);

@@ -10,6 +10,7 @@ struct systemd_options {
     const char *timezone; /* of the machine that ran them; must exist */
     const char *user;     /* of a service that names none */
     const cJSON *hosts;   /* a list: the jobs are autonomous on these hosts; NULL: they run on nodes */
+    bool is_unwanted;     /* the timer is one of this machine, and no link enables it */
 };
 
 void migrate_systemd_timer(struct migration *migration, const char *name, const struct systemd_options *options);

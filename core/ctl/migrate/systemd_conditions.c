@@ -64,10 +64,17 @@ bool timer_has_own_condition(const struct unit *timer, const struct unit *servic
     return false;
 }
 
+/* Tests of which one must hold. */
+struct choice {
+    struct buffer shell; /* each ends with "||" */
+    struct buffer names; /* as the unit has them */
+};
+
 /* False: the shell has no such test. */
-static bool append_test(struct service *s, const struct unit *unit, const char *kind, const char *value,
-                        struct buffer *out)
+static bool append_test(struct service *s, const struct unit *unit, const char *key, const char *kind,
+                        const char *value, struct choice *to)
 {
+    struct buffer *out = &to->shell;
     const bool is_negated = *value == '!';
     const char *path = service_expand(s, unit, value + is_negated + strspn(value + is_negated, " \t"));
     size_t i = 0;
@@ -86,33 +93,46 @@ static bool append_test(struct service *s, const struct unit *unit, const char *
         else
             buffer_append_char(out, *at);
     buffer_append_string(out, " || ");
+    buffer_appendf(&to->names, "%s%s=%s%s", to->names.size > 0 ? " or " : "", strchr(key, '.') + 1,
+                   is_negated ? "!" : "", path);
     return true;
+}
+
+/* Moves the tests to the script. */
+static void end_tests(struct service *s, struct choice *from, int exit_code)
+{
+    if (from->shell.size > 0) {
+        buffer_appendf(&s->script, "\n%s{ ", from->shell.data);
+        script_say_unmet(&s->script, text_of(&from->names));
+        buffer_appendf(&s->script, "; exit %d; }", exit_code);
+    }
+    s->script.failed = from->shell.failed != STATUS_OK ? from->shell.failed : s->script.failed;
+    buffer_clear(&from->shell);
+    buffer_clear(&from->names);
 }
 
 /* All checks must hold, and one of those with "|". */
 static void add_checks(struct service *s, const struct unit *unit, const char *prefix, int exit_code)
 {
-    struct buffer test, any;
-    buffer_init(&test, SCRIPT_MAX);
-    buffer_init(&any, SCRIPT_MAX);
-    for (struct unit_setting one = {NULL, NULL}; next_check(unit, prefix, &one); buffer_clear(&test)) {
+    struct choice test, any;
+    struct buffer *const buffers[] = {&test.shell, &test.names, &any.shell, &any.names};
+    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
+        buffer_init(buffers[i], SCRIPT_MAX);
+    for (struct unit_setting one = {NULL, NULL}; next_check(unit, prefix, &one);) {
         const bool is_any = *one.value == '|';
         const char *value = one.value + is_any + strspn(one.value + is_any, " \t");
-        if (!append_test(s, unit, one.key + strlen(prefix), value, is_any ? &any : &test)) {
+        if (!append_test(s, unit, one.key, one.key + strlen(prefix), value, is_any ? &any : &test)) {
             service_differs(s, GAP_MAJOR, one.key, "only systemd can test it");
             continue;
         }
-        if (!is_any)
-            buffer_appendf(&s->script, "\n%sexit %d", text_of(&test), exit_code);
+        end_tests(s, &test, exit_code);
         service_needs_file(s, one.key);
         s->checks++;
         s->skips |= exit_code == SCRIPT_SKIP_CODE;
     }
-    if (any.size > 0)
-        buffer_appendf(&s->script, "\n%sexit %d", any.data, exit_code);
-    s->script.failed = any.failed != STATUS_OK ? any.failed : s->script.failed;
-    buffer_deinit(&test);
-    buffer_deinit(&any);
+    end_tests(s, &any, exit_code);
+    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
+        buffer_deinit(buffers[i]);
 }
 
 void service_add_conditions(struct service *s)

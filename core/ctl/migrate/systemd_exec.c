@@ -123,6 +123,14 @@ static void add_program(struct commands *c, const char *word, size_t marks)
     end_word(c);
 }
 
+/* The shell reports a signal as a code above 128. */
+static void skip_on_failure(struct buffer *script)
+{
+    buffer_append_string(script, " || { test $? -le 128 || exit 1; ");
+    script_say_unmet(script, "ExecCondition");
+    buffer_appendf(script, "; exit %d; }", SCRIPT_SKIP_CODE);
+}
+
 static void add_command(struct commands *c, const char **at, bool is_condition)
 {
     struct service *s = c->service;
@@ -143,8 +151,8 @@ static void add_command(struct commands *c, const char **at, bool is_condition)
                    text_of(line) + (!c->needs_eval && line->size > 0));
     if (may_fail)
         buffer_append_string(&s->script, " || true");
-    else if (is_condition) /* the shell reports a signal as a code above 128 */
-        buffer_appendf(&s->script, " || exit $(($? > 128 ? 1 : %d))", SCRIPT_SKIP_CODE);
+    else if (is_condition)
+        skip_on_failure(&s->script);
     s->script.failed = line->failed != STATUS_OK ? line->failed : s->script.failed;
     s->skips |= is_condition;
     s->checks += 1 + (c->files.size > 0);

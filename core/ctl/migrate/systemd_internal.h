@@ -80,6 +80,7 @@ void service_add_commands(struct service *s);
 
 /* Appends a word for the shell. */
 void script_quote(struct buffer *out, const char *text, size_t size);
+void script_say_unmet(struct buffer *out, const char *condition); /* appends a command that prints its name */
 /* Gives the job the script, with the functions that it calls, and `skip_exit_codes`. */
 void script_finish(struct service *s);
 

@@ -45,6 +45,13 @@ void script_quote(struct buffer *out, const char *text, size_t size)
     buffer_append_string(out, is_plain ? "" : "'");
 }
 
+void script_say_unmet(struct buffer *out, const char *condition)
+{
+    buffer_append_string(out, "printf '%s is not met\\n' ");
+    script_quote(out, condition, strlen(condition));
+    buffer_append_string(out, " >&2");
+}
+
 void script_finish(struct service *s)
 {
     const char *lines = s->script.size > 0 ? s->script.data + 1 : "";
