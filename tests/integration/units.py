@@ -1,5 +1,6 @@
 """Jobs start units under a real systemd: `sh tests/run.sh long timers`, as root. The host allows no user, and no timer refers to its units."""
 import json
+import re
 
 from guests import AGENT, GuestCase, main
 from harness import wait_for
@@ -88,7 +89,7 @@ class Units(GuestCase):
         self.gives("forking", "success", "child\n")
         self.gives("restarts", "success", "try 1\ntry 2\ntry 3\n")
         self.gives("oneshot_restarts", "success", "try 1\ntry 2\n")
-        self.gives("gives_up", "failed", "try 1\ntry 2\n", exit_code=5)
+        self.gives("gives_up", "failed", "try 1\ntry 2\ngives_up.service: Start request repeated too quickly.\n", exit_code=5)
         self.gives("gives_up", "failed", "", "gives_up.service was not started")
         self.gives("collected", "failed", exit_code=6)
         self.gives("allowed_code", "success", exit_code=7)
@@ -130,6 +131,21 @@ class Units(GuestCase):
         self.job("own-skips", "asks", schedule="@every 5s", autonomous=True)
         self.ends(wait_for(lambda: self.node.executions("own", status="success"), "an autonomous run")[0]["id"], "success", "ran\n")
         self.ends(wait_for(lambda: self.node.executions("own-skips", status="success"), "an autonomous run")[0]["id"], "success", reason="skips_rest")
+
+    def test_a_failure_has_the_warnings_of_systemd(self):
+        self.host(variables=oneshot("true", "EnvironmentFile=/root/missing"), folder=oneshot("true", "WorkingDirectory=/root/missing"))
+        for job, line in 2 * [("variables", "Failed to load environment files"), ("folder", "Failed at step CHDIR")]:
+            run = self.node.trigger(job)["id"]
+            self.ends(run, "failed")
+            self.assertEqual(self.output(run).count(line), 1, self.output(run))
+
+    def test_a_timer_that_is_not_enabled_gives_a_disabled_job(self):
+        self.host(held=oneshot("true"))
+        for name, install in (("on", True), ("off", True), ("static", False)):
+            self.guest.path(f"/etc/systemd/system/{name}.timer").write_text("[Timer]\nOnCalendar=yearly\nUnit=held.service\n" + install * "[Install]\nWantedBy=timers.target\n")
+        said = self.guest.shell("systemctl -q enable on.timer; chronosctl migrate systemd on off.timer /etc/systemd/system/static.timer >/dev/null")
+        self.assertEqual(re.findall(r"(\w+): warning: (?:disabled: )?the timer is not enabled", said), ["off", "static"], said)
+        self.assertRegex(said, r"1 of 3 jobs \w+ disabled: off\n")
 
     def test_a_cancel_or_timeout_stops_the_unit(self):
         self.host(held=oneshot(HELD, "ExecStopPost=/bin/echo cleaned"), deaf=service('trap "" TERM; ' + HELD, "Restart=always\nTimeoutStopSec=1h"),

@@ -115,6 +115,34 @@ static enum status read_new(struct unit_output *output, const struct service *se
                         invocations, stop_fd, err);
 }
 
+/* The run has the service's own lines, and its error says how systemd's job has ended. */
+static bool is_news(const cJSON *entry, const struct service *service)
+{
+    return !json_has_string(entry, "_SYSTEMD_UNIT", service->id) && json_get(entry, "UNIT_RESULT") == NULL &&
+           json_get(entry, "JOB_TYPE") == NULL;
+}
+
+/* Not only process 1: its child reports what fails between fork and exec. */
+void unit_output_explain(const struct unit_output *output, const struct service *service)
+{
+    char invocation[ARGUMENT_SIZE];
+    struct tool tool;
+    struct error err;
+    (void)snprintf(invocation, sizeof invocation, "INVOCATION_ID=%s", service->invocation);
+    const char *const arguments[] = {AS_JSON, "--boot", "--priority=warning", "--lines=20", "_UID=0", invocation, NULL};
+    if (output->is_lost || tool_start(arguments, &tool, &err) != STATUS_OK)
+        return;
+    for (const char *line; (line = tool_next_line(&tool, -1)) != NULL;) {
+        cJSON *entry = cJSON_Parse(line);
+        const char *message = json_get_string(entry, "MESSAGE");
+        if (message != NULL && is_news(entry, service))
+            unit_output_say(output, message);
+        cJSON_Delete(entry);
+    }
+    if (tool_end(&tool, &err) != STATUS_OK)
+        LOG_DEBUG("cannot read the journal", LOG_ERROR_FIELD(&err));
+}
+
 void unit_output_begin(struct unit_output *output, const struct service *service)
 {
     char space[ARGUMENT_SIZE];

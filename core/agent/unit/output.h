@@ -30,6 +30,8 @@ void unit_output_continue(struct unit_output *output, const struct service *serv
 /* All the rest, after the end of the service. */
 void unit_output_end(struct unit_output *output, const struct service *service,
                      const struct unit_invocations *invocations);
+/* After unit_output_end: systemd's own warnings and errors about the service's last invocation, to standard error. */
+void unit_output_explain(const struct unit_output *output, const struct service *service);
 void unit_output_say(const struct unit_output *output, const char *line); /* to standard error */
 
 #endif

@@ -221,6 +221,7 @@ static void judge_failure(struct run *run)
 {
     const char *result = run->own.result;
     char detail[40] = "";
+    unit_output_explain(&run->output, &run->own);
     if (run->result.exit_code == 0) /* another command of the service has failed */
         run->result.exit_code = -1;
     if (run->result.exit_code > 0)
