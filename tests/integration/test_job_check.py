@@ -4,7 +4,7 @@ import json
 import os
 import unittest
 
-from ctl import REFUSED, RUN_FAILED, CtlCase
+from ctl import REFUSED, RUN_FAILED, USAGE, CtlCase
 from harness import rfc3339, wait_for
 
 
@@ -71,6 +71,11 @@ class Check(CtlCase):
         self.assertEqual(self.out("job", "check", "-f", "-", "-o", "name", stdin=jobs, code=REFUSED), "a\n")
         enabled = json.dumps({**json.loads(jobs)["jobs"][0], "enabled": True})
         self.assertIn("/nonexistent/set-cwd", self.out("job", "check", "-f", "-", stdin=enabled, code=REFUSED))
+
+    def test_the_name_of_a_stored_job(self):
+        self.node.create(name="backup", schedule="@yearly", command="no-such-program", env={"PASSWORD": "a secret"})
+        self.assertIn("chronosctl job get backup -o json | chronosctl job check -f -", self.err("job", "check", "backup", code=USAGE))
+        self.assertIn("no-such-program is not in PATH", self.out("job", "check", "-f", "-", stdin=self.out("job", "get", "backup", "-o", "json"), code=REFUSED))
 
     def test_a_pause_of_all_jobs(self):
         job = "{name: a, schedule: '@manually', command: 'true'}"

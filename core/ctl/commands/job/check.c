@@ -1,5 +1,6 @@
 /* job check: finds out whether the jobs of files could start, without storing or running them. */
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -450,9 +451,23 @@ static int check_items(struct checking *checking)
     return code == EXIT_CODE_OK ? shown : code;
 }
 
+/* Other commands of the group take the name of a job there. */
+static bool may_name_job(const char *operand)
+{
+    return strcmp(operand, "-") != 0 && strchr(operand, '/') == NULL && strstr(operand, ".yaml") == NULL &&
+           strstr(operand, ".yml") == NULL && strstr(operand, ".json") == NULL && access(operand, F_OK) != 0;
+}
+
 static int run_job_check(struct invocation *invocation)
 {
     struct checking checking = {.invocation = invocation};
+    for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
+        const char *operand = invocation->arguments.operands[i];
+        if (may_name_job(operand))
+            return complain_usage(
+                "%s is not a file; to check a stored job, run: chronosctl job get %s -o json | chronosctl job check -f -",
+                operand, operand);
+    }
     arguments_take_operands(&invocation->arguments, "file");
     if (!arguments_has(&invocation->arguments, "file"))
         return complain_usage("job check needs -f FILE (-f - for standard input)");
