@@ -334,13 +334,48 @@ const char *events_newest(const cJSON *list)
 }
 
 #define OPENSHIFT_REFUSES "unable to validate against any security context constraint"
+#define POD_SECURITY_REFUSES "violates PodSecurity"
 
 /* Events have no code for these. If the words change, the attempt ends at start_timeout with the same message. */
 bool refusal_is_final(const char *message)
 {
-    return strstr(message, "violates PodSecurity") != NULL || strstr(message, " is invalid: ") != NULL ||
+    return strstr(message, POD_SECURITY_REFUSES) != NULL || strstr(message, " is invalid: ") != NULL ||
            strstr(message, "denied the request") != NULL || strstr(message, "denied request") != NULL ||
            strstr(message, OPENSHIFT_REFUSES) != NULL;
+}
+
+/* A check keeps 239 bytes of the sentence. `text` is: violates PodSecurity "LEVEL": RULE (WHO must set FIELD), ... */
+static void explain_pod_security(const char *text, char out[SENTENCE_SIZE])
+{
+    static const char context[] = "securityContext.";
+    const char *rules = strstr(text, "\": "), *separator = ": ";
+    const int level_size = rules != NULL && rules - text < 80 ? (int)(rules + 1 - text) : 0;
+
+    if (level_size == 0 || strchr(rules, '(') == NULL) {
+        (void)snprintf(out, SENTENCE_SIZE, "the pod %s", text);
+        return;
+    }
+    if (strstr(rules, "runAsUser=0") != NULL) {
+        (void)snprintf(out, SENTENCE_SIZE,
+                       "the pod %.*s, because it runs as root; set user, or runAsUser in pod_template, to an id above "
+                       "0, or use a namespace with a weaker level",
+                       level_size, text);
+        return;
+    }
+    size_t size = (size_t)snprintf(out, SENTENCE_SIZE, "the pod %.*s", level_size, text);
+    for (const char *at = rules; size + 3 < SENTENCE_SIZE && (at = strchr(at, '(')) != NULL; separator = ", ") {
+        const char *end = at + strcspn(at, ")"), *must = strstr(at, " must ");
+
+        size += (size_t)snprintf(out + size, SENTENCE_SIZE - size, "%s", separator);
+        for (at = (must != NULL && must < end ? must : at) + 1; at < end && size + 1 < SENTENCE_SIZE;) {
+            if (strncmp(at, context, strlen(context)) == 0) {
+                at += strlen(context);
+            } else {
+                out[size++] = *at++;
+            }
+        }
+        out[size] = '\0';
+    }
 }
 
 /* OpenShift lists all its constraints, so the end of the sentence would hide the one that counts. */
@@ -353,6 +388,8 @@ void refusal_explain(const char *noun, const char *message, char out[SENTENCE_SI
                        "OpenShift refused the pod's user; set user or executors.kubernetes.default_user to \"image\", "
                        "or remove runAsUser from pod_template: %.*s%s",
                        (int)strcspn(user, "]"), user, strchr(user, ']') != NULL ? "]" : "");
+    } else if (strstr(message, POD_SECURITY_REFUSES) != NULL) {
+        explain_pod_security(strstr(message, POD_SECURITY_REFUSES), out);
     } else {
         (void)snprintf(out, SENTENCE_SIZE, "Kubernetes refused the %s: %s", noun, message);
     }

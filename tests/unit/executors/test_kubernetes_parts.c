@@ -559,9 +559,34 @@ static void test_refusals_of_openshift(void **state)
     assert_true(strlen(sentence) < sizeof(((struct chronos_error *)0)->msg));
 }
 
+static void test_pod_security_says_what_to_do(void **state)
+{
+#define REFUSAL "pods \"job-e4192fd924a1519f-0\" is forbidden: violates PodSecurity \"restricted:latest\": "
+#define RULES                                                                                                          \
+    "unrestricted capabilities (container \"main\" must set securityContext.capabilities.drop=[\"ALL\"]), runAsNonRoot != true (pod or container \"main\" must set securityContext.runAsNonRoot=true), "
+    static const char *const cases[][2] = {
+        {REFUSAL RULES "runAsUser=0 (container \"main\" must not set runAsUser=0)", "set user, or runAsUser"},
+        {REFUSAL
+         "allowPrivilegeEscalation != false (container \"main\" must set securityContext.allowPrivilegeEscalation=false), " RULES
+         "seccompProfile (pod or container \"main\" must set securityContext.seccompProfile.type to \"RuntimeDefault\" or \"Localhost\")",
+         "must set runAsNonRoot=true, must set seccompProfile.type to \"RuntimeDefault\" or \"Localhost\""},
+        {REFUSAL "host namespaces (hostPID=true)", "violates PodSecurity \"restricted:latest\": hostPID=true"},
+        {REFUSAL "other words", "other words"},
+    };
+    char sentence[SENTENCE_SIZE];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        refusal_explain("pod", cases[i][0], sentence);
+        assert_has(sentence, cases[i][1]);
+        assert_true(strlen(sentence) < sizeof(((struct chronos_error *)0)->msg));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_rules_admit),
+                                       cmocka_unit_test(test_pod_security_says_what_to_do),
                                        cmocka_unit_test(test_wrong_rules),
                                        cmocka_unit_test(test_wrong_configs),
                                        cmocka_unit_test(test_secrets_stand_only_in_env),
