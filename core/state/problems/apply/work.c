@@ -137,7 +137,7 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
 /* Nothing replaces these, so they say nothing about the runs around them. */
 static bool is_beside_the_row(const struct execution_row *run)
 {
-    return run->trigger == TRIGGER_CALL || (run->trigger == TRIGGER_REPLAY && run_status_is_failure(run->status));
+    return run->trigger == TRIGGER_CALL || (run->trigger == TRIGGER_REPLAY && run->status != RUN_SUCCESS);
 }
 
 /* Under `placement: all` a due time has several runs, and counts if one of them was replaced. */
