@@ -35,6 +35,10 @@ class Units(CtlCase):
     def check(self, **more):
         return self.out("job", "check", "-f", self.file("job.json", json.dumps(job())), **more)
 
+    def test_the_short_form(self):
+        answer = self.node.post(JOBS, {"name": "short", "schedule": "@manually", "unit": "a.service", "placement": {"hosts": ["db-1"]}}).json
+        self.assertEqual((answer["executor"], answer["config"]), ("systemd", {"unit": "a.service"}))
+
     def test_a_unit_that_is_not_listed_is_refused_with_the_line_to_add(self):
         line = '"units: [backup.service]"'
         self.assertIn(line, *self.warnings())

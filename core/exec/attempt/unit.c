@@ -29,6 +29,7 @@ enum status unit_component_new(struct plugin_component **ret, struct error *err)
         return error_no_memory(err);
     *component = (struct plugin_component){.id = UNIT_EXECUTOR,
                                            .summary = "Starts a systemd service on a host",
+                                           .shorthand = "unit",
                                            .kind = CHRONOS_KIND_EXECUTOR,
                                            .plugin_name = UNIT_EXECUTOR,
                                            .plugin_version = CHRONOS_VERSION,

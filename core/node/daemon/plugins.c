@@ -328,9 +328,12 @@ static void add_unit_component(struct loading *loading)
     struct plugins *plugins = &loading->plugins;
     struct plugin_component *component = NULL; /* the registry frees each one that is not isolated */
     struct error err;
-    if (plugin_find(plugins->registry, CHRONOS_KIND_EXECUTOR, UNIT_EXECUTOR) == NULL &&
-        (unit_component_new(&component, &err) != STATUS_OK ||
-         plugin_registry_add(plugins->registry, component, &err) != STATUS_OK)) {
+    if (plugin_find(plugins->registry, CHRONOS_KIND_EXECUTOR, UNIT_EXECUTOR) != NULL)
+        return;
+    const enum status status = unit_component_new(&component, &err);
+    if (status == STATUS_OK && plugin_find_shorthand(plugins->registry, component->shorthand) != NULL)
+        component->shorthand = NULL; /* a plugin had it first */
+    if (status != STATUS_OK || plugin_registry_add(plugins->registry, component, &err) != STATUS_OK) {
         unit_component_free(component);
         report_key(loading, "executors", &err);
     }
