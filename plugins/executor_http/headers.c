@@ -67,17 +67,20 @@ int32_t header_value_check(const char *option, const char *name, const char *val
 
 bool header_add(struct curl_slist **list, const char *name, const char *value)
 {
+    char short_line[256];
     size_t size = strlen(name) + strlen(value) + 3;
-    char *line = malloc(size);
+    char *line = size <= sizeof(short_line) ? short_line : malloc(size);
 
     if (line == NULL) {
         return false;
     }
     value += strspn(value, " \t");
     /* libcurl reads "Name:" as "omit this header" and "Name;" as "send it empty". */
-    (void)snprintf(line, size, value[0] == '\0' ? "%s;" : "%s: %s", name, value);
+    (void)stpcpy(stpcpy(stpcpy(line, name), value[0] == '\0' ? ";" : ": "), value);
     struct curl_slist *longer = curl_slist_append(*list, line);
-    free(line);
+    if (line != short_line) {
+        free(line);
+    }
     if (longer == NULL) {
         return false;
     }

@@ -115,21 +115,29 @@ static bool add_credentials(struct http_job *job, const struct job_view *view)
     return true;
 }
 
+#define AGENT "Chronos/" CHRONOS_VERSION
+#define NO_CONTENT_TYPE "Content-Type:" /* libcurl would send an empty POST with the type of a form */
+
+/* For another origin, after a redirect. */
+static bool make_foreign_headers(struct http_job *job, const struct job_view *view)
+{
+    struct curl_slist **list = &job->foreign_headers;
+
+    return add_own_headers(list, view->run) && header_add(list, "User-Agent", AGENT) &&
+           (job->body != NULL ? add_filled_in(list, "Content-Type", content_type(view), view->run)
+                              : curl_slist_append(*list, NO_CONTENT_TYPE) != NULL);
+}
+
 static bool make_headers(struct http_job *job, const struct job_view *view)
 {
-    const char *agent = "Chronos/" CHRONOS_VERSION;
-    bool ok = add_own_headers(&job->foreign_headers, view->run) && add_own_headers(&job->headers, view->run) &&
-              header_add(&job->foreign_headers, "User-Agent", agent) &&
-              (view->has_user_agent || header_add(&job->headers, "User-Agent", agent));
+    bool ok = (!view->follow_redirects || make_foreign_headers(job, view)) &&
+              add_own_headers(&job->headers, view->run) &&
+              (view->has_user_agent || header_add(&job->headers, "User-Agent", AGENT));
 
-    if (ok && job->body != NULL) {
-        const char *type = content_type(view);
-        ok = add_filled_in(&job->foreign_headers, "Content-Type", type, view->run) &&
-             (view->content_type != NULL || header_add(&job->headers, "Content-Type", type));
-    }
-    if (ok && job->body == NULL) { /* libcurl would send an empty POST with the type of a form */
-        ok = curl_slist_append(job->headers, "Content-Type:") != NULL &&
-             curl_slist_append(job->foreign_headers, "Content-Type:") != NULL;
+    if (ok && job->body == NULL) {
+        ok = curl_slist_append(job->headers, NO_CONTENT_TYPE) != NULL;
+    } else if (ok && view->content_type == NULL) {
+        ok = header_add(&job->headers, "Content-Type", content_type(view));
     }
     return ok && add_job_headers(job, view) && add_credentials(job, view);
 }

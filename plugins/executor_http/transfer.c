@@ -273,7 +273,9 @@ static bool set_reuse(struct transfer *t)
 #if LIBCURL_VERSION_NUM >= 0x075000
     /* 0 means "less than 1 s" up to libcurl 8.14, and "no limit" from 8.15, where 1 means 1000 ms instead of 1999
      * ms. */
-    SET(CURLOPT_MAXAGE_CONN, curl_version_info(CURLVERSION_NOW)->version_num >= 0x080f00 ? 1L : 0L);
+    static _Thread_local unsigned version; /* curl_version_info asks each library that libcurl uses */
+    version = version != 0 ? version : curl_version_info(CURLVERSION_NOW)->version_num;
+    SET(CURLOPT_MAXAGE_CONN, version >= 0x080f00 ? 1L : 0L);
     SET(CURLOPT_PREREQFUNCTION, on_send);
     SET(CURLOPT_PREREQDATA, t);
 #else
@@ -405,13 +407,15 @@ static bool set_limits(struct transfer *t)
 
 bool transfer_prepare(struct transfer *t)
 {
+    if (t->begun_ns != 0) { /* the handle has the options of the hop before */
+        curl_easy_reset(t->easy);
+    }
     t->begun_ns = transfer_now_ns(t);
     t->has_location = t->sent = t->repeat_refused = false;
     t->retry_after_ms = 0;
     t->curl_error[0] = t->denied[0] = '\0';
     t->answer_size = 0;
     t->answer_lost = false;
-    curl_easy_reset(t->easy);
     return set_limits(t) && set_protocol(t) && set_reuse(t) && set_callbacks(t) && set_method(t) && set_request(t);
 }
 
