@@ -34,14 +34,28 @@ struct capture {
     struct output_marks marks; /* with offsets in all of the output */
 };
 
+static EVP_MD *fetched;
+
+static void fetch_sha256(void)
+{
+    fetched = EVP_MD_fetch(NULL, "SHA256", NULL);
+}
+
+/* With EVP_sha256(), OpenSSL would look the algorithm up for each run. */
+static const EVP_MD *sha256(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, fetch_sha256);
+    return fetched != NULL ? fetched : EVP_sha256();
+}
+
 enum status capture_new(struct capture_budget *budget, size_t limit_bytes, size_t tail_bytes, struct capture **ret,
                         struct error *err)
 {
     struct capture *capture = calloc(1, sizeof *capture);
     if (capture != NULL)
         capture->digesting = EVP_MD_CTX_new();
-    if (capture == NULL || capture->digesting == NULL ||
-        EVP_DigestInit_ex(capture->digesting, EVP_sha256(), NULL) != 1) {
+    if (capture == NULL || capture->digesting == NULL || EVP_DigestInit_ex(capture->digesting, sha256(), NULL) != 1) {
         if (capture != NULL)
             EVP_MD_CTX_free(capture->digesting);
         free(capture);

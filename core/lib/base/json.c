@@ -321,7 +321,7 @@ struct key_check {
 static must_use enum status check_tree(const cJSON *value, struct key_check *check);
 
 /* Comparing all keys with each other is fastest for small objects; larger ones use a map. */
-enum { SMALL_OBJECT = 16 };
+enum { SMALL_OBJECT = 32 }; /* a job's document is one; a map costs a call of the kernel */
 
 static bool is_small(const cJSON *object)
 {
