@@ -1,11 +1,25 @@
 /* Keeps the end of a run, or that it never started, until the cluster knows it: after its next start the node sends
- * what is in the outbox. Usually the cluster knows it within milliseconds, so only what takes longer or is refused is
- * stored. Storing all would nearly double the syncs of a busy node. */
+ * what is in the outbox. Usually the cluster knows it within milliseconds, so only what takes longer than usual or is
+ * refused is stored. Storing all would nearly double the syncs of a busy node. */
 #include "lib/base/codec.h"
 #include "lib/base/timer.h"
 #include "node/runner/runner_internal.h"
 
-enum { COMMIT_EXPECTED_MS = 10, FLUSH_BYTES = 1 << 20 };
+enum { EXPECTED_MS_MIN = 10, EXPECTED_MS_MAX = 50, FLUSH_BYTES = 1 << 20 };
+
+/* On a slow disk, a row of the outbox would be durable no sooner than the commit, and would delay the log. */
+static uint64_t expected_ms(const struct runner *runner)
+{
+    const uint64_t ms = 2 * runner->reports.usual_commit_us / 1000;
+    return ms < EXPECTED_MS_MIN ? EXPECTED_MS_MIN : ms < EXPECTED_MS_MAX ? ms : EXPECTED_MS_MAX;
+}
+
+void outbox_note_commit(struct runner *runner, const struct report_batch *batch)
+{
+    const uint64_t ms = timer_now_ms(runner->config.loop) - batch->sent_ms;
+    uint64_t *usual_us = &runner->reports.usual_commit_us;
+    *usual_us = (7 * *usual_us + 1000 * (ms < EXPECTED_MS_MAX ? ms : EXPECTED_MS_MAX)) / 8;
+}
 
 /* Stores what was added. */
 static void flush(struct runner *runner)
@@ -53,7 +67,7 @@ static void on_due(uv_timer_t *timer)
     uint32_t cursor = 0;
     struct report_batch *batch;
     while ((batch = map_next(&runner->reports.in_flight, &cursor)) != NULL) {
-        const uint64_t due_ms = batch->sent_ms + COMMIT_EXPECTED_MS;
+        const uint64_t due_ms = batch->sent_ms + expected_ms(runner);
         if (due_ms <= now_ms)
             add_batch(runner, batch);
         else if (due_ms < next_ms)
@@ -68,7 +82,7 @@ void outbox_watch(struct runner *runner, struct report_batch *batch)
 {
     batch->sent_ms = timer_now_ms(runner->config.loop);
     if (runner->handles != NULL && !uv_is_active((uv_handle_t *)&runner->handles->outbox))
-        timer_start(&runner->handles->outbox, on_due, COMMIT_EXPECTED_MS, 0);
+        timer_start(&runner->handles->outbox, on_due, expected_ms(runner), 0);
 }
 
 void outbox_keep_all(struct runner *runner)

@@ -130,6 +130,8 @@ static void on_reported(void *arg, uint64_t number, const struct outcome *outcom
         LOG_WARN("reports of runs were not committed; they are sent again", LOG_U64("count", batch->count),
                  LOG_STRING("reason", outcome->message));
         retry_later(runner);
+    } else {
+        outbox_note_commit(runner, batch);
     }
     if (runner->stage < RUNNER_FLUSHING)
         answered(runner, batch, outcome->status);

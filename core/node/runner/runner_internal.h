@@ -67,8 +67,9 @@ struct reports {
     struct run_report *items;  /* REPORTS_PER_COMMAND elements */
     struct attempt **attempts; /* REPORTS_PER_COMMAND elements */
     struct buffer command, row, outbox_rows, outbox_keys;
-    bool refused;     /* the last proposal was refused */
-    uint64_t sent_ms; /* loop time of the last command; 0: none */
+    bool refused;             /* the last proposal was refused */
+    uint64_t sent_ms;         /* loop time of the last command; 0: none */
+    uint64_t usual_commit_us; /* a moving average */
 };
 
 struct start_reports {
@@ -237,8 +238,9 @@ void retry_later(struct runner *runner);
 void on_retry(uv_timer_t *timer);
 
 /* outbox.c */
-/* Stores the reports of a batch that was just proposed, unless it is committed within 10 ms. */
+/* Stores the reports of a batch that was just proposed, unless it is committed in the usual time. */
 void outbox_watch(struct runner *runner, struct report_batch *batch);
+void outbox_note_commit(struct runner *runner, const struct report_batch *batch);
 void outbox_keep_all(struct runner *runner); /* stores all reports that are not committed */
 
 /* start_reports.c */
