@@ -112,15 +112,23 @@ static bool starts_at_once(const struct scheduler *s, const struct job *job)
            !job->demand->head.is_on_hosts && !job_awaits_start(s, job);
 }
 
-static void complete(struct scheduler *s, struct flight *flight, struct job *job, struct offer *offer, int64_t now_ms)
+/* The leader learns of the commit first, and its report needs no trip. So it gets the step, unless it is busier than
+ * another node by more than the step that is ending. */
+static int choose_node(struct scheduler *s, struct job *job)
 {
     enum reason ignored;
+    const int best = node_choose(s, job, false, &ignored), own = node_find(s, s->node_id);
+    const bool is_own_as_good = best >= 0 && own >= 0 && s->nodes[own].active <= s->nodes[best].active + 1;
+    return is_own_as_good && node_takes(s, job, own, false, &ignored) ? own : best;
+}
+
+static void complete(struct scheduler *s, struct flight *flight, struct job *job, struct offer *offer, int64_t now_ms)
+{
     offer->job_version = job->version;
     offer->execution = id_next(&s->ids, now_ms);
     offer->reason = step_refusal(s, job, offer->scheduled_ms, now_ms);
-    const int node = offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job)
-                         ? node_choose(s, job, false, &ignored)
-                         : -1;
+    const int node =
+        offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job) ? choose_node(s, job) : -1;
     if (node < 0)
         return;
     memcpy(offer->node.name, s->nodes[node].name, sizeof offer->node.name);
