@@ -13,7 +13,7 @@ FILL_BYTES = (256 + 64 + 8) << 20  # what stays, the first file, and a margin fo
 
 
 def fill(node):
-    """Writes so much log, by editing a few jobs, that a snapshot cuts the first file of 64 MiB: 256 MiB stay. The entry of an edit
+    """Writes so much log, by editing a few jobs, that a snapshot cuts the first file of up to 64 MiB: 256 MiB stay. The entry of an edit
     has the whole job, however small the change."""
     def edit(number):
         job = node.create(name=f"big-{number}", **QUIET)
@@ -24,7 +24,7 @@ def fill(node):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(edit, range(8)))
     take(node)
-    wait_for(lambda: node.metric("chronos_log_bytes") <= (256 + 64) << 20, "the log to be cut")
+    wait_for(lambda: not (node.data_dir / "log" / "segment-0000000000000001").exists(), "the log to be cut")
 
 
 class Sending(TestCase):

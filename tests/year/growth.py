@@ -19,7 +19,7 @@ RULES: dict[str, tuple[Callable[[list[int]], int], int]] = {
     "children-files": (min, 2),
     "data": (statistics.median_low, MIB),  # a store grows in steps, and never shrinks
     "snapshots": (statistics.median_low, 32 * KIB),  # the state without free pages
-    "log": (max, 32 * MIB),  # it shrinks by files of 64 MiB
+    "log": (max, 32 * MIB),  # it shrinks by files of up to 64 MiB
 }
 
 

@@ -12,7 +12,7 @@ enum { STEP = 1 << 20, SPARE_FILES = 4 /* free space needed, in files: prealloca
 
 struct next_file {
     char directory[DATA_DIR_PATH_SIZE];
-    uint64_t number;
+    uint64_t number, size;
     pthread_t thread;
     atomic_bool is_ready, is_cancelled;
     bool is_made;
@@ -21,7 +21,7 @@ struct next_file {
 
 static bool fill(struct next_file *next, struct error *err)
 {
-    while (next->segment.filled < SEGMENT_BYTES) { /* a file that was used before is long enough */
+    while (next->segment.filled < next->size) { /* a file that was used before may be long enough */
         if (atomic_load(&next->is_cancelled) || segment_fill(&next->segment, STEP, err) != STATUS_OK)
             return false;
     }
@@ -44,13 +44,14 @@ static void *run(void *arg)
     return NULL;
 }
 
-struct next_file *next_file_begin(const char *directory, uint64_t number)
+struct next_file *next_file_begin(const char *directory, uint64_t number, uint64_t size)
 {
     struct next_file *next = calloc(1, sizeof *next);
     if (next == NULL)
         return NULL;
     (void)snprintf(next->directory, sizeof next->directory, "%s", directory);
     next->number = number;
+    next->size = size;
     next->segment.fd = -1;
     if (pthread_create(&next->thread, NULL, run, next) == 0)
         return next;

@@ -7,8 +7,8 @@
 
 struct next_file;
 
-/* NULL: no thread or memory is free; the log then makes its file itself. */
-struct next_file *next_file_begin(const char *directory, uint64_t number);
+/* The file gets at least `size` bytes. NULL: no thread or memory is free; the log then makes its file itself. */
+struct next_file *next_file_begin(const char *directory, uint64_t number, uint64_t size);
 bool next_file_is_ready(const struct next_file *next); /* accepts NULL */
 /* Ends the work and frees it; blocks if it is not ready. False: the file could not be made. */
 bool next_file_take(struct next_file *next, struct segment *ret);

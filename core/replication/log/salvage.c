@@ -155,7 +155,7 @@ static bool is_end_intact(const struct scanning *s)
         if (!is_blank(s->log->files[i]) && !record_read(s->log->files[i], &old))
             return false;
     const struct bytes file = s->log->files[s->newest_file], rest = rest_of(file, s->newest_end);
-    const bool may_be_used_again = file.size >= SEGMENT_BYTES;
+    const bool may_be_used_again = file.size >= SEGMENT_BYTES_MIN;
     return is_blank(rest) ||
            (may_be_used_again && s->newest.type == RECORD_SEAL && !record_may_follow(rest, &s->newest));
 }

@@ -156,7 +156,7 @@ void segment_retire(const char *directory, struct segment *segment)
     segment_close(segment);
     /* The first file may name a node that an upgrade or the right disk has replaced. If it were used again, a power cut
      * before the first write would leave a file of another node. */
-    bool is_reusable = segment->number > 1 && segment->filled >= SEGMENT_BYTES;
+    bool is_reusable = segment->number > 1 && segment->filled >= SEGMENT_BYTES_MIN;
     /* If this fails, the next start finds the file and deletes it again. */
     if (!is_reusable || access(spare, F_OK) == 0 || rename(path, spare) != 0)
         (void)unlink(path);

@@ -9,7 +9,11 @@
 #include "lib/base/data_dir.h"
 #include "lib/base/error.h"
 
-enum { SEGMENT_BYTES = 64 << 20 /* a file that has reached it is not written any more */, SEGMENTS_MAX = 1 << 16 };
+enum {
+    SEGMENT_BYTES = 64 << 20 /* a file that has reached it is not written any more */,
+    SEGMENT_BYTES_MIN = SEGMENT_BYTES / 8, /* of a file that is made ahead, or used again */
+    SEGMENTS_MAX = 1 << 16,
+};
 
 struct segment {
     uint64_t number; /* the name of the file; later files have higher ones */

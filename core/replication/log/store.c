@@ -265,6 +265,13 @@ static void add_hard(struct writing *w, enum record_type type, const struct log_
     add_record(w, type, buffer_bytes(&w->log->scratch));
 }
 
+/* A quarter of the entries that the log keeps, so that the zeros ahead of them take less space than they do. */
+static uint64_t next_file_size(const struct log_store *log)
+{
+    const uint64_t size = (log->last.offset - log->hard.base.offset) / 4;
+    return size < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : size > SEGMENT_BYTES ? SEGMENT_BYTES : size;
+}
+
 static bool is_file_full(struct log_store *log)
 {
     if (log->file_count == 0)
@@ -272,7 +279,7 @@ static bool is_file_full(struct log_store *log)
     const struct log_file *file = newest_file(log);
     const struct segment *segment = &file->segment;
     if (log->next == NULL && segment->end >= BUSY_BYTES)
-        log->next = next_file_begin(log->directory, segment->number + 1);
+        log->next = next_file_begin(log->directory, segment->number + 1, next_file_size(log));
     return segment->end >= SEGMENT_BYTES || log->last.index - file->start.index >= FILE_ENTRIES_MAX ||
            (segment->end + GROW_BYTES > segment->filled && segment->filled < SEGMENT_BYTES &&
             next_file_is_ready(log->next));

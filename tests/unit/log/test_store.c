@@ -581,6 +581,25 @@ static void test_a_reused_file_of_the_node_before_an_upgrade(void **state)
     assert_memory_equal(&last, log_store_last(f->log), sizeof last);
 }
 
+static void test_a_busy_log_makes_small_files_first(void **state)
+{
+    static const char data[1 << 19];
+    struct log_fixture *f = *state;
+    struct segment next = {.fd = -1};
+    for (uint64_t index = 1; f->log->next == NULL; index++) {
+        const struct log_entry entry = {
+            .index = index, .term = 1, .data = {data, sizeof data}, .type = LOG_ENTRY_NORMAL};
+        OK(log_store_append(f->log, &entry, 1, NULL, &failure));
+    }
+    assert_true(next_file_take(f->log->next, &next));
+    f->log->next = NULL;
+    assert_int_equal(next.filled, SEGMENT_BYTES_MIN);
+    segment_retire(f->folder, &next);
+    OK(segment_create(f->folder, 3, &next, &failure));
+    assert_int_equal(next.filled, SEGMENT_BYTES_MIN); /* it is used again */
+    segment_close(&next);
+}
+
 static uint64_t next_random(uint64_t *seed, uint64_t below)
 {
     *seed = *seed * 6364136223846793005U + 1442695040888963407U;
@@ -750,6 +769,7 @@ int main(void)
         TEST(test_a_cut_that_is_interrupted),
         TEST(test_two_logs_in_a_folder),
         TEST(test_a_reused_file_of_the_node_before_an_upgrade),
+        TEST(test_a_busy_log_makes_small_files_first),
         TEST(test_random_changes),
         TEST(test_configurations),
         TEST(test_committed),
