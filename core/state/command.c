@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "lib/base/text/phrases.h"
 #include "state/command_decode.h"
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
@@ -275,6 +276,15 @@ void decide_end(struct decide_builder *b)
 
 enum { JOB_PUT_REST_SIZE = 384 }; /* usual size of everything except the document */
 
+static void put_packed_blob(struct buffer *out, struct bytes plain)
+{
+    const size_t at = out->size;
+    put_u32(out, 0);
+    phrases_pack(plain, out);
+    if (!out->failed)
+        store_le32(out->data + at, (uint32_t)(out->size - at - sizeof(uint32_t)));
+}
+
 void job_put_encode(const struct job_put *put, struct buffer *out)
 {
     buffer_expect(out, put->document.size + JOB_PUT_REST_SIZE);
@@ -284,7 +294,10 @@ void job_put_encode(const struct job_put *put, struct buffer *out)
     put_u8(out, put->resets_mark);
     put_i64(out, put->mark_ms);
     put_due(out, put->due);
-    put_blob(out, put->document.data, put->document.size);
+    if (put->is_packed)
+        put_packed_blob(out, put->document);
+    else
+        put_blob(out, put->document.data, put->document.size);
     job_spec_encode(&put->spec, out); /* last, because it extends to the end of the command */
 }
 

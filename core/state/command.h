@@ -41,6 +41,7 @@ enum {
     COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,        /* of DRAIN: drain.name */
     COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,     /* of JOB_PUT: struct depends_item, packed */
     COMMAND_FIELD_SHOWN = COMMAND_FIELD_OWN + 1,   /* of JOB_PUT, empty: audit.after is the document with `enabled` */
+    COMMAND_FIELD_PACKED = COMMAND_FIELD_OWN + 2,  /* of JOB_PUT, empty: see job_put.is_packed */
     COMMAND_FIELD_TRIGGER = COMMAND_FIELD_OWN,     /* of TRIGGER: struct trigger_cause */
     COMMAND_FIELD_FOUND = COMMAND_FIELD_OWN,       /* of NODE_UP: surviving runs, {id execution, u32 attempt}, packed */
     COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,       /* of SWEEP: i64, deletes rows of `audit` that are older */
@@ -182,6 +183,8 @@ struct job_put {
     const struct decision *due; /* the old version's due times up to now, whose to_mark is the new mark; or NULL */
     struct job_spec spec;       /* apply sets serial, version and, for a new job, anchor_ms */
     struct bytes document;      /* normalised JSON, see job_row */
+    /* Level 4: the command has the document packed. The proposer adds COMMAND_FIELD_PACKED after its other fields. */
+    bool is_packed;
 };
 void job_put_encode(const struct job_put *put, struct buffer *out);
 

@@ -393,6 +393,22 @@ enum status state_open_tables(struct store *store, uint32_t ret[STATE_TABLE_COUN
     return STATUS_OK;
 }
 
+void state_pack_tables(struct store *store, const uint32_t ids[STATE_TABLE_COUNT], uint32_t level)
+{
+    if (level < LEVEL_POLICY)
+        return;
+    store_pack_table(store, ids[STATE_JOBS]);
+    store_pack_table(store, ids[STATE_VERSIONS]);
+    store_pack_table(store, ids[STATE_AUDIT]);
+}
+
+enum status state_stored_level(struct store_txn *txn, const uint32_t ids[STATE_TABLE_COUNT], uint32_t *ret,
+                               struct error *err)
+{
+    const struct state state = {.tables[STATE_META] = ids[STATE_META]};
+    return get_feature_level(&state, txn, ret, err);
+}
+
 static enum status open_state(struct state *state, bool may_found, struct error *err)
 {
     struct store_txn txn;
@@ -430,6 +446,7 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->params, ROW_BYTES_MAX);
     buffer_init(&state->people, ROW_BYTES_MAX);
     buffer_init(&state->own_params, ROW_BYTES_MAX);
+    buffer_init(&state->document, JOB_DOCUMENT_MAX);
     buffer_init(&state->inputs, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
     if (status) {
@@ -470,6 +487,7 @@ void state_free(struct state *state)
     buffer_deinit(&state->people);
     buffer_deinit(&state->own_params);
     buffer_deinit(&state->inputs);
+    buffer_deinit(&state->document);
     free(state->open_runs);
     free(state);
 }

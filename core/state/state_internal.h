@@ -81,6 +81,7 @@ struct state {
     struct buffer copied_row;         /* likewise the spec of the job whose copies are open */
     struct buffer params, people;     /* the run that is being created borrows from them */
     struct buffer own_params, inputs; /* likewise */
+    struct buffer document;           /* of the JOB_PUT that is being applied, unpacked */
     struct job_open_run *open_runs;
     uint32_t open_run_capacity;
 };

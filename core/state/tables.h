@@ -82,5 +82,10 @@ must_use enum status state_parse_key(enum state_table store, struct bytes key, s
 
 /* For code that copies whole stores. Creates missing tables. */
 must_use enum status state_open_tables(struct store *store, uint32_t ret[STATE_TABLE_COUNT], struct error *err);
+/* [writer] Lets the store pack the tables with documents of jobs, if each version that supports `level` reads that. */
+void state_pack_tables(struct store *store, const uint32_t ids[STATE_TABLE_COUNT], uint32_t level);
+/* The feature level in force, in a store on which no state is open. */
+must_use enum status state_stored_level(struct store_txn *txn, const uint32_t ids[STATE_TABLE_COUNT], uint32_t *ret,
+                                        struct error *err);
 
 #endif

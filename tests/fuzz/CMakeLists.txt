@@ -87,6 +87,7 @@ chronos_fuzz_target(fuzz_event CORPUS event USES chronos_api)
 chronos_fuzz_target(fuzz_variable CORPUS variable USES chronos_secrets)
 chronos_fuzz_target(fuzz_values CORPUS values USES chronos_values)
 chronos_fuzz_target(fuzz_otlp_answer CORPUS otlp_answer USES chronos_trace)
+chronos_fuzz_target(fuzz_phrases CORPUS phrases USES chronos_base)
 chronos_fuzz_target(fuzz_traceparent CORPUS traceparent USES chronos_trace)
 
 get_property(targets DIRECTORY PROPERTY FUZZ_TARGETS)

@@ -204,8 +204,8 @@ class ZeroedPageTest(StoreCheckCase):
     def test_of_the_state(self):
         self.fill()
         self.assertEqual(self.node.stop(), 0)
-        # A document, which no start reads. The audit log has it too.
-        self.zero_page("state-1", b'"job-100"', without=b"job.create")
+        # A document, which no start reads. The audit log has it too, with the client's address.
+        self.zero_page("state-1", b'job-100"', without=b"127.0.0.1")
         self.assertIn("problem: ", self.unsound(self.node.data_dir))
         with self.assertRaises((OSError, http.client.HTTPException)):
             self.node.start()  # can meet the page, too

@@ -82,6 +82,21 @@ class ConvertTest(StoreCase):
         self.node.start()
         self.assertEqual(self.seen(), before)
 
+    def test_defaults_take_no_space(self):
+        """If this fails, a default or the order of the fields has changed, and core/lib/base/text/phrases.c needs the new text."""
+        def plain_in(pattern):
+            files = list(self.node.data_dir.glob(pattern))
+            self.assertTrue(files)
+            return any(re.search(rb'"dst_gap"|"timeout":"1h"|"catchup_limit"', file.read_bytes()) for file in files)
+        self.node.start()
+        self.node.create(name="small", schedule="0 3 * * *", command="true")
+        self.assertEqual(self.node.stop(), 0)
+        self.assertEqual((plain_in("log/segment-*"), plain_in("state-1/data.mdb")), (False, False))
+        self.done("convert", "--to", "sqlite", self.node.data_dir)
+        self.assertTrue(plain_in("state-1/store.db"))
+        self.done("convert", "--to", "lmdb", self.node.data_dir)
+        self.assertFalse(plain_in("state-1/data.mdb"))
+
     def test_interrupted(self):
         data = self.node.data_dir
         self.fill()

@@ -85,7 +85,7 @@ class RepairCase(TestCase):
 
     def damage_state(self):
         path, = self.data.glob(f"state-*/{STORE_FILE}")
-        path.write_bytes(path.read_bytes().replace(b'"job-2"', b'"job-X"'))
+        path.write_bytes(path.read_bytes().replace(b'job-2"', b'job-X"'))
 
     def snapshots(self):
         return sorted((self.data / "snapshots").iterdir(), key=lambda path: int(path.name.split("-")[1]))

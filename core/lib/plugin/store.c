@@ -10,6 +10,7 @@
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
+#include "lib/base/text/phrases.h"
 #include "lib/plugin/plugin_internal.h"
 
 enum { CHECKSUM_SIZE = 4 };
@@ -18,6 +19,7 @@ struct table {
     uint32_t id;
     uint32_t seed; /* checksum of the name */
     char *name;
+    bool packs; /* [writer] */
 };
 
 struct store {
@@ -28,6 +30,7 @@ struct store {
     struct buffer *sealed; /* [writer] a value with its checksum; NULL: the rows have none */
     struct table *tables;  /* only with checksums */
     size_t table_count;
+    bool is_never_packed;
     void (*damaged)(void *arg, const struct error *err); /* may be NULL */
     void *damaged_arg;
 };
@@ -89,7 +92,7 @@ static enum status set_up_checksums(struct store *store, uint64_t max_value, str
 }
 
 /* NULL: the rows have no checksums, or the backend will refuse this id. */
-static const struct table *find_table(const struct store *store, uint32_t id)
+static struct table *find_table(const struct store *store, uint32_t id)
 {
     if (id < store->table_count && store->tables[id].id == id) /* most backends count from 0 */
         return &store->tables[id];
@@ -118,7 +121,26 @@ static uint32_t checksum(const struct table *table, struct bytes key, const void
     return crc32c(crc32c(table->seed, key.data, key.size), value, size);
 }
 
-/* Replaces the value by a copy that ends in its checksum. The copy is valid until the next call. */
+void store_pack_table(struct store *store, uint32_t id)
+{
+    struct table *table = find_table(store, id);
+    if (table != NULL)
+        table->packs = !store->is_never_packed;
+}
+
+/* False: the packed form is not smaller, and `out` is empty. */
+static bool pack(struct bytes value, struct buffer *out)
+{
+    if (value.size <= STORE_VALUE_MIN)
+        phrases_pack(value, out);
+    if (!out->failed && out->size > 0 && out->size < value.size)
+        return true;
+    buffer_clear(out);
+    return false;
+}
+
+/* Replaces the value by a copy that ends in its checksum, which is inverted if the copy is packed. The copy is valid
+ * until the next call. */
 static enum status seal(const struct store *store, uint32_t id, struct bytes key, struct bytes *value,
                         struct error *err)
 {
@@ -127,27 +149,50 @@ static enum status seal(const struct store *store, uint32_t id, struct bytes key
         return STATUS_OK;
     struct buffer *sealed = store->sealed;
     buffer_clear(sealed);
-    buffer_append(sealed, value->data, value->size);
-    put_u32(sealed, checksum(table, key, value->data, value->size));
+    if (table->packs && pack(*value, sealed)) {
+        put_u32(sealed, ~checksum(table, key, sealed->data, sealed->size));
+    } else {
+        buffer_append(sealed, value->data, value->size);
+        put_u32(sealed, checksum(table, key, value->data, value->size));
+    }
     if (sealed->failed)
         return error_set(err, sealed->failed, "a value of %zu bytes is too large, or memory is short", value->size);
     *value = buffer_bytes(sealed);
     return STATUS_OK;
 }
 
-/* Checks the checksum of a stored value, and removes it. */
+static enum status unpack(struct bytes packed, struct buffer *out, struct bytes *ret, struct error *err)
+{
+    if (out->limit == 0)
+        buffer_init(out, STORE_VALUE_MIN);
+    enum status status = phrases_unpack(packed, out);
+    if (status == STATUS_CORRUPT)
+        return error_set(err, status, "the packed row is damaged");
+    if (status != STATUS_OK)
+        return error_no_memory(err);
+    *ret = buffer_bytes(out);
+    return STATUS_OK;
+}
+
+/* Checks the checksum of a stored value, and removes it. A packed value goes to `unpacked`. */
 static enum status unseal(const struct store *store, uint32_t id, struct bytes key, struct bytes *value,
-                          struct error *err)
+                          struct buffer *unpacked, struct error *err)
 {
     const struct table *table = find_table(store, id);
     if (!table)
         return STATUS_OK;
     if (value->size >= CHECKSUM_SIZE) {
-        size_t size = value->size - CHECKSUM_SIZE;
-        if (load_le32((const uint8_t *)value->data + size) == checksum(table, key, value->data, size)) {
+        const size_t size = value->size - CHECKSUM_SIZE;
+        const uint32_t stored = load_le32((const uint8_t *)value->data + size);
+        const uint32_t computed = checksum(table, key, value->data, size);
+        if (stored == computed) {
             value->size = size;
             return STATUS_OK;
         }
+        if (stored == ~computed)
+            return unpack((struct bytes){value->data, size}, unpacked, value, err) == STATUS_OK
+                       ? STATUS_OK
+                       : store_wrap_row(err, table->name, key);
     }
     (void)error_set(err, STATUS_CORRUPT, "the row does not match its checksum"); /* returned below */
     return store_wrap_row(err, table->name, key);
@@ -272,6 +317,7 @@ enum status store_open(const struct plugin_component *backend, const char *label
     if (status == STATUS_OK) {
         store->ops = &backend->ops.storage;
         store->self = store->instance->self;
+        store->is_never_packed = options->is_never_packed;
         store->reading_thread = options->role == CHRONOS_STORAGE_LOG ? CHRONOS_THREAD_WRITER : CHRONOS_THREAD_READERS;
         status = open_backend(store, options, err);
     }
@@ -340,6 +386,7 @@ enum status store_commit(struct store_txn *txn, struct error *err)
     if (!handle)
         return error_set(err, STATUS_MISUSE, "commit without an open transaction");
     txn->handle = NULL;
+    buffer_deinit(&txn->unpacked);
     return tell_loss(txn->store, plugin_status(txn_ops(txn)->commit(handle, &from), &from, err), err);
 }
 
@@ -349,6 +396,7 @@ void store_abort(struct store_txn *txn)
         return;
     txn_ops(txn)->abort(txn->handle);
     txn->handle = NULL;
+    buffer_deinit(&txn->unpacked);
 }
 
 /* -- rows ---------------------------------------------------------------------------------------------------------- */
@@ -363,7 +411,7 @@ enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, s
     if (status == STATUS_OK)
         status = from_abi(txn->store, &abi_value, &value, err);
     if (status == STATUS_OK)
-        status = unseal(txn->store, table, key, &value, err);
+        status = unseal(txn->store, table, key, &value, &txn->unpacked, err);
     if (status == STATUS_OK)
         *ret = value;
     return tell_damage(txn->store, status, err);
@@ -422,6 +470,7 @@ void store_cursor_close(struct store_cursor *cursor)
         return;
     cursor_ops(cursor)->cursor_close(cursor->handle);
     cursor->handle = NULL;
+    buffer_deinit(&cursor->unpacked);
 }
 
 enum status store_cursor_move(struct store_cursor *cursor, int32_t op, struct bytes seek, struct bytes *ret_key,
@@ -440,7 +489,7 @@ enum status store_cursor_move(struct store_cursor *cursor, int32_t op, struct by
     if (status != STATUS_OK)
         return tell_damage(cursor->store, status, err);
     *ret_key = key;
-    status = unseal(cursor->store, cursor->table, key, &value, err);
+    status = unseal(cursor->store, cursor->table, key, &value, &cursor->unpacked, err);
     if (status == STATUS_OK)
         *ret_value = value;
     return tell_damage(cursor->store, status, err);

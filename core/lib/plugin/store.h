@@ -11,12 +11,14 @@ struct store_txn {
     const struct store *store;
     struct chronos_txn *handle; /* NULL: not open */
     enum chronos_thread thread;
+    struct buffer unpacked; /* the value of the newest get, if it was packed */
 };
 struct store_cursor {
     const struct store *store;
     struct chronos_cursor *handle;
     uint32_t table;
     enum chronos_thread thread;
+    struct buffer unpacked; /* likewise, of the newest move */
 };
 
 struct store_options {
@@ -30,6 +32,7 @@ struct store_options {
      * store_cursor_move return CORRUPT with table and key if it does not match. Always set it for the same directory. A
      * backend whose values have exactly the smallest permitted limit has no space for it: it stores plain values. */
     bool has_checksums;
+    bool is_never_packed; /* other programs read the values: store_pack_table has no effect */
 };
 
 /* Creates and opens the instance, and checks that its limits reach the minimum. */
@@ -44,6 +47,10 @@ void store_close(struct store *store); /* [setup] No transaction may be open; ac
 bool store_is_volatile(const struct store *store);
 must_use enum status store_table(struct store *store, const char *name, uint32_t flags, uint32_t *ret,
                                  struct error *err);
+/* [writer] From here until the store is closed, store_put packs the table's values (lib/base/text/phrases.h). Reads
+ * always unpack, so the caller sees no difference. It has no effect without checksums, which tell the two forms apart.
+ */
+void store_pack_table(struct store *store, uint32_t table);
 
 must_use enum status store_begin(const struct store *store, uint32_t flags, struct store_txn *ret, struct error *err);
 /* Ends the transaction in every case. NO_SPACE: the store stays usable. After any other error the caller must end the

@@ -21,7 +21,9 @@ enum status state_store_open(const struct state_store_config *config, const char
                                     .directory = directory,
                                     .max_readers = READERS,
                                     .is_cache = !config->is_plain,
-                                    .has_checksums = !config->is_plain};
+                                    .has_checksums = !config->is_plain,
+                                    /* the manual reads the documents of jobs with the SQLite shell */
+                                    .is_never_packed = strcmp(config->backend->id, "sqlite") == 0};
     enum status status = config->is_settled ? STATUS_OK : directory_settle(directory, err);
     return status == STATUS_OK
                ? store_open(config->backend, "state", config->backend_options, config->clock, &options, ret, err)

@@ -134,9 +134,20 @@ static enum status copy_table(struct converting *c, uint32_t table, struct error
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+static enum status pack_copy(struct converting *c, struct error *err)
+{
+    uint32_t level;
+    enum status status = state_stored_level(&c->read, c->tables, &level, err);
+    if (status == STATUS_OK)
+        state_pack_tables(c->copy, c->copy_tables, level);
+    return status;
+}
+
 static enum status copy_rows(struct converting *c, struct error *err)
 {
     enum status status = open_copy(c, err);
+    if (status == STATUS_OK && c->is_state)
+        status = pack_copy(c, err);
     for (uint32_t i = 0; i < c->table_count && status == STATUS_OK; i++)
         status = copy_table(c, i, err);
     if (status == STATUS_OK)

@@ -157,6 +157,7 @@ enum status state_apply(struct state *state, const struct state_entry *entries, 
     struct apply a = {.state = state, .view.state = state, .changes = changes, .err = err};
     struct state_changes_mark mark = state_changes_mark(changes);
     state->work = state->meta;
+    state_pack_tables(state->store, state->tables, state->meta.feature_level);
     enum status status = store_begin(state->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &a.view.txn, err);
     if (status)
         return status;

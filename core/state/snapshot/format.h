@@ -60,6 +60,9 @@ must_use enum status snapshot_piece_check(const struct snapshot_piece *piece, co
 /* CORRUPT: the counts in the end piece differ from what was read. */
 must_use enum status snapshot_end_check(struct bytes end, const struct snapshot_summary *read, struct error *err);
 
+/* The feature level in the file's rows of `meta`; 0: none was found. It checks no checksum: snapshot_read does. */
+uint32_t snapshot_peek_level(const char *path);
+
 /* --- reading a whole file --- */
 
 /* Gets the rows, which are borrowed for the call. */

@@ -181,8 +181,11 @@ static enum status load(struct loader *l, struct reading *reading, struct error 
         status = check_empty(l, err);
     if (status == STATUS_OK)
         status = mark_loading(l, err);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK) {
+        /* A rebuilt state must fit into the space of the one before it. */
+        state_pack_tables(l->store, l->tables, snapshot_peek_level(reading->path));
         status = begin_block(l, err);
+    }
     if (status == STATUS_OK)
         status = load_file(l, reading, err);
     return status == STATUS_OK ? load_meta(l, err) : status;

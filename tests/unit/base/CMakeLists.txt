@@ -1,5 +1,5 @@
 # One test for each module: test_<name>.c.
-foreach(name array escape fd json_get relay turn budget address status error buffer codec encoding clock id heap map order json json_members json_write logging file data_dir scalar secret_reference job_graph written_time)
+foreach(name array escape fd json_get relay turn budget address status error buffer codec encoding clock id heap map order json json_members json_write logging file data_dir scalar secret_reference job_graph written_time phrases)
   chronos_unit_test(base_${name} SOURCES test_${name}.c USES chronos_base)
 endforeach()
 

@@ -310,23 +310,27 @@ static bool moves_due_times(const struct job_spec *before, const struct job_spec
            has_new_schedule(before, after);
 }
 
-static void encode_put(struct edit *edit, const struct job_put *put, const struct job_current *present)
+static void encode_put(struct edit *edit, struct job_put *put, const struct job_current *present)
 {
     struct change *change = &edit->change;
     const struct job_change audited = edit_audited(edit, put->spec.name);
     const struct job_after after = {put->document, put->spec.enabled, buffer_bytes(&edit->depends)};
     const struct bytes empty = {"", 0};
+    const uint32_t level = cluster_feature_level(change->api->config.cluster);
+    /* Apply refuses a plain document that is too large; a packed one would stop it. */
+    put->is_packed = level >= LEVEL_POLICY && put->document.size <= JOB_DOCUMENT_MAX;
     job_put_encode(put, change->command);
     if (present != NULL ? edit_depends_differ(edit, present) : edit->depends.size > 0)
         command_add_field(change->command, COMMAND_FIELD_DEPENDS, edit->depends.size > 0 ? after.depends : empty);
     if (present != NULL || !job_audit_shows_document(change->api, &after)) {
         change->audit = job_audit_document(&audited, present, &after);
-        return;
+    } else {
+        change->audit = job_audit_shown(&audited);
+        if (level >= COMMAND_FORMAT_TAGGED) /* otherwise there is no audit log */
+            command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
     }
-    change->audit = job_audit_shown(&audited);
-    if (cluster_feature_level(change->api->config.cluster) >=
-        COMMAND_FORMAT_TAGGED) /* otherwise there is no audit log */
-        command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
+    if (put->is_packed)
+        command_add_field(change->command, COMMAND_FIELD_PACKED, empty);
 }
 
 /* `present` NULL: a new job. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/text/phrases.h"
 #include "state/calls/apply_internal.h"
 #include "state/copies/apply/copies.h"
 #include "state/jobs/selection.h"
@@ -493,6 +494,17 @@ enum status move_job_to_zone(struct apply *a, const struct id *id, const char *z
     return status;
 }
 
+static enum status unpack_document(struct apply *a, struct job_put *put)
+{
+    enum status status = phrases_unpack(put->document, &a->state->document);
+    if (status == STATUS_NO_MEMORY)
+        return error_no_memory(a->err);
+    if (status || !has_rule(a, RULE_PACKED_DOCUMENTS))
+        return apply_malformed(a);
+    put->document = buffer_bytes(&a->state->document);
+    return STATUS_OK;
+}
+
 enum status apply_job_put(struct apply *a)
 {
     struct job_put put;
@@ -500,6 +512,10 @@ enum status apply_job_put(struct apply *a)
     take_job_put(&a->body, &put, &due);
     if (!reader_done(&a->body))
         return apply_malformed(a);
+    const bool is_packed = a->own.values[COMMAND_FIELD_PACKED - COMMAND_FIELD_OWN].data != NULL;
+    enum status status = is_packed ? unpack_document(a, &put) : STATUS_OK;
+    if (status)
+        return status;
     put.spec.id = put.id;
     a->result->id = put.id;
     if (put.spec.name[0] == '\0')
