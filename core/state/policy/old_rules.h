@@ -93,9 +93,8 @@ enum rule {
     /* A step gets all parameters of its round, also those of another team, and stores a copy. Nobody notes who gave a
      * value, and an approval binds no output. The people of other rounds may approve a join. */
     RULE_INPUTS = 4,
-    RULE_HISTORY_SHARES = 4,   /* the size limit of the history deletes the oldest runs, whoever has filled it */
-    RULE_PACKED_DOCUMENTS = 4, /* a JOB_PUT has its document as plain text */
-    RULE_AFTER = 4,            /* no schedule counts from the end of a run */
+    RULE_HISTORY_SHARES = 4, /* the size limit of the history deletes the oldest runs, whoever has filled it */
+    RULE_AFTER = 4,          /* no schedule counts from the end of a run */
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

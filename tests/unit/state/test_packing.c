@@ -109,16 +109,14 @@ static void a_packed_command_gives_the_same_state(void **state)
     fixture_close(packed);
 }
 
-static void a_packed_document_is_damage_if_it_is_early_or_plain(void **state)
+static void a_plain_document_with_the_tag_is_damage(void **state)
 {
+    struct fixture *f = open_at(4);
+    struct buffer command = put_command(f, 0, false, true);
+    struct error err;
     (void)state;
-    for (uint32_t level = 3; level <= 4; level++) {
-        struct fixture *f = open_at(level);
-        struct buffer command = put_command(f, 0, level == 3, true);
-        struct error err;
-        assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_CORRUPT);
-        fixture_close(f);
-    }
+    assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_CORRUPT);
+    fixture_close(f);
 }
 
 int main(void)
@@ -126,7 +124,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_level_decides_also_in_a_loaded_snapshot),
         cmocka_unit_test(a_packed_command_gives_the_same_state),
-        cmocka_unit_test(a_packed_document_is_damage_if_it_is_early_or_plain),
+        cmocka_unit_test(a_plain_document_with_the_tag_is_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

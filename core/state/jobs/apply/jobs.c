@@ -499,7 +499,7 @@ static enum status unpack_document(struct apply *a, struct job_put *put)
     enum status status = phrases_unpack(put->document, &a->state->document);
     if (status == STATUS_NO_MEMORY)
         return error_no_memory(a->err);
-    if (status || !has_rule(a, RULE_PACKED_DOCUMENTS))
+    if (status)
         return apply_malformed(a);
     put->document = buffer_bytes(&a->state->document);
     return STATUS_OK;
