@@ -2,6 +2,7 @@
 #include "node/api/monitoring/metrics.h"
 
 #include <dirent.h>
+#include <sys/stat.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -269,6 +270,9 @@ static void loop_metrics(struct buffer *out)
 
 static uint64_t count_descriptors(void)
 {
+    struct stat status;
+    if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0) /* from Linux 6.2; a list costs 4 ms for 1,000 */
+        return (uint64_t)status.st_size;
     DIR *directory = opendir("/proc/self/fd");
     uint64_t count = 0;
     if (directory == NULL)
