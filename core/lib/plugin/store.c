@@ -420,7 +420,8 @@ enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, s
 enum status store_put(struct store_txn *txn, uint32_t table, struct bytes key, struct bytes value, uint32_t flags,
                       struct error *err)
 {
-    struct chronos_error from = plugin_error_ready();
+    struct chronos_error from;
+    plugin_error_prepare(&from);
     enum status status = seal(txn->store, table, key, &value, err);
     if (status != STATUS_OK)
         return status;
@@ -431,7 +432,8 @@ enum status store_put(struct store_txn *txn, uint32_t table, struct bytes key, s
 
 enum status store_delete(struct store_txn *txn, uint32_t table, struct bytes key, struct error *err)
 {
-    struct chronos_error from = plugin_error_ready();
+    struct chronos_error from;
+    plugin_error_prepare(&from);
     struct chronos_bytes abi_key = to_abi(key);
     return tell_loss(txn->store, answer(txn_ops(txn)->del(txn->handle, table, &abi_key, &from), &from, err), err);
 }
@@ -453,7 +455,8 @@ enum status store_stat(struct store_txn *txn, uint32_t table, uint64_t *ret_entr
 
 enum status store_cursor_open(struct store_txn *txn, uint32_t table, struct store_cursor *ret, struct error *err)
 {
-    struct chronos_error from = plugin_error_ready();
+    struct chronos_error from;
+    plugin_error_prepare(&from);
     struct chronos_cursor *handle = NULL;
     enum status status = plugin_status(txn_ops(txn)->cursor_open(txn->handle, table, &handle, &from), &from, err);
     if (status != STATUS_OK)

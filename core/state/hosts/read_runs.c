@@ -109,12 +109,14 @@ static enum status give_all(struct state_view *view, struct merging *m)
     return STATUS_OK;
 }
 
-static enum status merge(struct state_view *view, struct merging *m)
+static enum status merge(struct state_view *view, struct merging *m, bool may_have_rows)
 {
     buffer_init(&m->packed, ENTRY_SIZE_MAX);
     enum status status = collect_packed(view, m);
-    if (!status)
+    if (!status && may_have_rows)
         status = give_all(view, m);
+    else if (!status)
+        (void)give_packed(m, m->last); /* nothing follows */
     buffer_deinit(&m->packed);
     return status;
 }
@@ -122,9 +124,9 @@ static enum status merge(struct state_view *view, struct merging *m)
 enum status state_walk_host_runs(struct state_view *view, const struct id *execution, uint32_t after,
                                  host_run_walk walk, void *arg, struct error *err)
 {
-    return merge(view,
-                 &(struct merging){
-                     .execution = execution, .after = after, .last = UINT32_MAX, .walk = walk, .arg = arg, .err = err});
+    struct merging m = {
+        .execution = execution, .after = after, .last = UINT32_MAX, .walk = walk, .arg = arg, .err = err};
+    return merge(view, &m, true);
 }
 
 static bool keep_run(void *arg, const struct host_run *run)
@@ -141,7 +143,7 @@ enum status state_get_host_run(struct state_view *view, const struct id *executi
         return status;
     struct merging m = {
         .execution = execution, .after = host - 1, .last = host, .walk = keep_run, .arg = ret, .err = err};
-    status = merge(view, &m);
+    status = merge(view, &m, false);
     return status || m.is_stopped ? status : STATUS_NOT_FOUND;
 }
 

@@ -1,6 +1,15 @@
 #include "state/rows/fields.h"
 
+#include <endian.h>
+#include <string.h>
+
 enum { TAIL_SIZE = 4 };
+
+/* Read in one piece, because apply spends much of its time on fields. */
+struct __attribute__((packed)) field_head {
+    uint16_t tag;
+    uint32_t size;
+};
 
 size_t fields_begin(const struct buffer *out)
 {
@@ -34,10 +43,19 @@ bool next_field(struct reader *fields, uint16_t *tag, struct bytes *ret_value)
 {
     if (fields->failed || fields->at == fields->end)
         return false;
-    uint16_t next = take_u16(fields);
-    *ret_value = take_blob(fields);
-    if (next <= *tag)
-        fields->failed = true;
+    struct field_head head;
+    const size_t left = (size_t)(fields->end - fields->at);
+    fields->failed = left < sizeof head;
+    if (fields->failed)
+        return false;
+    memcpy(&head, fields->at, sizeof head);
+    const uint16_t next = le16toh(head.tag);
+    const uint32_t size = le32toh(head.size);
+    fields->failed = size > left - sizeof head || next <= *tag;
+    if (fields->failed)
+        return false;
     *tag = next;
-    return !fields->failed;
+    *ret_value = (struct bytes){fields->at + sizeof head, size};
+    fields->at += sizeof head + size;
+    return true;
 }
