@@ -193,7 +193,7 @@ agents:
   #public_address: chronos-1.example.org:7100
   # For `chronos agent join --local`. The service of the package sets it.
   #socket: /run/chronos/agents.sock
-  #max_connections: 16384
+  #max_connections: 32768
   # install.sh and the agent archives of a release, for `chronosctl host token create --install`.
   #install_directory: /usr/share/chronos/agents
 

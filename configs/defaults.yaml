@@ -121,7 +121,7 @@ agents:
   address: ""               # none: no other machine can join as a host
   public_address: []        # agents.address
   socket: ""
-  max_connections: 16384
+  max_connections: 32768
 
 secrets:
   key_file: ""              # none: variables cannot be secret

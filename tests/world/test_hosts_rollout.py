@@ -8,6 +8,7 @@ from agents import token
 from harness import ENDED, Receiver, TestCase, wait_for
 
 WEB = ["web-1", "web-2", "web-3", "web-4"]
+ROLLOUT_NUMBER_MAX = 20000
 
 
 class RolloutTest(TestCase):
@@ -25,6 +26,12 @@ class RolloutTest(TestCase):
         answer = self.node.get("/api/v1/" + path)
         self.assertEqual(answer.status, 200, answer)
         return answer.json
+
+    def test_numbers_of_hosts_have_a_limit(self):
+        self.fleet.job("all")
+        for key in ("first", "at_once", "stop_after"):
+            answers = [self.node.patch("/api/v1/jobs/all", {"rollout": {key: ROLLOUT_NUMBER_MAX + more}}).status for more in (0, 1)]
+            self.assertEqual(answers, [200, 422], key)
 
     def test_all_hosts_run_once_and_a_replay_repeats_the_failed_ones(self):
         self.fleet.job("all")

@@ -76,7 +76,7 @@ enum {
     REMOVED_NODES_MAX = 256,
 
     /* Hosts. Owner: cluster. */
-    HOSTS_MAX = 20000,
+    HOSTS_MAX = 50000,
     /* Owner: host. */
     HOST_NAME_BYTES_MAX = 253, /* the limit of a DNS name */
     HOST_TAGS_MAX = 32,        /* of a host, each as long as that of a node; its `for` has SCOPE_TAGS_MAX bytes */
@@ -95,8 +95,9 @@ enum {
     HOSTS_COMPARED_MAX = 512,       /* a movable run goes to the least loaded of so many hosts */
     /* Owner: job. */
     JOB_HOST_RUNS_MAX = 200000,           /* open ones of a job; beyond it further rounds wait for their hosts */
+    ROLLOUT_NUMBER_MAX = 20000,           /* in `first`, `at_once` and `stop_after`; the last two take percent, too */
     ROLLOUT_WAIT_FOR_ABSENT_MS = 3600000, /* the default */
-    ROLLOUT_GROUPS_MAX = 30000,           /* different outputs of one run */
+    ROLLOUT_GROUPS_MAX = 75000,           /* different outputs of one run */
     ROLLOUT_OUTPUT_BYTES_MAX = 4 << 20,   /* of these in the state; of further ones it keeps only the end: */
     ROLLOUT_OUTPUT_END_MAX = 256,
     ROLLOUT_ROUNDS_KEPT = 3,              /* newest rounds with a row for each host. Older ones keep failures, and: */
@@ -109,7 +110,7 @@ enum {
     COPY_PATH_MAX = 511,    /* bytes of the path of a crontab that is adopted from */
     COPY_DROPPED_KEPT_DAYS = 30, /* a host may report on a copy at least so long after its drop */
     /* Owner: cluster. */
-    HOST_TOMBSTONES_MAX = 20000, /* keys of removed hosts; beyond it the oldest one is forgotten */
+    HOST_TOMBSTONES_MAX = 50000, /* keys of removed hosts; beyond it the oldest one is forgotten */
 
     /* Log entries (docs/internals/formats.md, "Log"). Owner: cluster. */
     ENTRY_SIZE_MAX = 1 << 20,

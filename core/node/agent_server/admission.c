@@ -96,8 +96,8 @@ static void judge_join(struct agent_server *server, struct agent *agent)
     };
     enum join_verdict verdict;
     struct error err;
-    if (state_judge_join(&server->view, &agent->identity, cluster_wall_ms(server->config.cluster), &verdict, &err) !=
-        STATUS_OK) {
+    if (state_judge_join(&server->view, &agent->identity, cluster_wall_ms(server->config.cluster),
+                         cluster_feature_level(server->config.cluster), &verdict, &err) != STATUS_OK) {
         agent_refuse(server, agent, PROTOCOL_REFUSED_ELSEWHERE, "this node cannot read its state");
     } else if (verdict == JOIN_DONE) {
         agent_set_stage(server, agent, AGENT_JOINED);

@@ -236,7 +236,7 @@ const struct job_field job_fields[] = {
     {.parent = "/rollout", .name = "at_once", OWN("number or percentage"),
      FLAG("at-once", "N[%]", "hosts that run the job at the same time (default: all)"),
      .help = "Hosts that run the job at the same time, over all its runs. Default: all."},
-    {.parent = "/rollout", .name = "first", NUMBER(0, HOSTS_MAX), AT(rules.first), .standard = "0",
+    {.parent = "/rollout", .name = "first", NUMBER(0, ROLLOUT_NUMBER_MAX), AT(rules.first), .standard = "0",
      FLAG("first", "N", "hosts that must succeed before the others start"),
      .help = "So many hosts go alone, and must succeed before the others start."},
     {.parent = "/rollout", .name = "stop_after", OWN("number or percentage"),

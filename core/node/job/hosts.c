@@ -129,8 +129,9 @@ static void read_share(const struct fields *rollout, const char *key, int64_t *r
     char normal[24];
     if (value == NULL)
         return;
-    if (number < 1 || number > (is_percent ? 100 : HOSTS_MAX) || number != (double)(int)number) {
-        field_refuse(rollout, key, "must be a number of hosts from 1 to %d, or \"1%%\" to \"100%%\"", HOSTS_MAX);
+    if (number < 1 || number > (is_percent ? 100 : ROLLOUT_NUMBER_MAX) || number != (double)(int)number) {
+        field_refuse(rollout, key, "must be a number of hosts from 1 to %d, or \"1%%\" to \"100%%\"",
+                     ROLLOUT_NUMBER_MAX);
     } else if (is_percent) {
         *ret_percent = (int)number;
         (void)snprintf(normal, sizeof normal, "%d%%", (int)number);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/hosts/keys_internal.h"
+#include "state/policy/old_rules.h"
 #include "state/hosts/match.h"
 
 /* --- hosts --- */
@@ -80,9 +81,10 @@ static enum status judge_token(struct state_view *view, const struct host_join *
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static enum status judge_name(struct state_view *view, const char *name, int64_t replaced, enum join_verdict *ret,
-                              struct error *err)
+static enum status judge_name(struct state_view *view, const char *name, int64_t replaced, uint32_t level,
+                              enum join_verdict *ret, struct error *err)
 {
+    const int64_t most = level_has_rule(level, RULE_MORE_HOSTS) ? HOSTS_MAX : OLD_HOSTS_MAX;
     struct host_row host = {.serial = 0};
     struct host_census census;
     enum status status = state_find_host(view, name, &host, err);
@@ -94,13 +96,13 @@ static enum status judge_name(struct state_view *view, const char *name, int64_t
         *ret = JOIN_NAME_INVALID;
     else if (host.serial != replaced)
         *ret = replaced != 0 ? JOIN_NAME_REFUSED : JOIN_NAME_TAKEN;
-    else if (replaced == 0 && (census.hosts >= HOSTS_MAX || census.newest >= UINT32_MAX - 1))
+    else if (replaced == 0 && (census.hosts >= most || census.newest >= UINT32_MAX - 1))
         *ret = JOIN_TOO_MANY;
     return STATUS_OK;
 }
 
 /* The token comes before the name, so that nobody without one learns which names exist. */
-enum status state_judge_join(struct state_view *view, const struct host_join *join, int64_t now_ms,
+enum status state_judge_join(struct state_view *view, const struct host_join *join, int64_t now_ms, uint32_t level,
                              enum join_verdict *ret, struct error *err)
 {
     struct host_row owner = {.serial = 0};
@@ -114,7 +116,7 @@ enum status state_judge_join(struct state_view *view, const struct host_join *jo
     status = is_done || join->is_local ? STATUS_OK : judge_token(view, join, now_ms, ret, &replaced, err);
     if (!status && *ret == JOIN_POSSIBLE && owner.serial != 0 && owner.serial != replaced)
         *ret = JOIN_KEY_TAKEN;
-    return status || *ret != JOIN_POSSIBLE ? status : judge_name(view, join->name, replaced, ret, err);
+    return status || *ret != JOIN_POSSIBLE ? status : judge_name(view, join->name, replaced, level, ret, err);
 }
 
 /* --- the nodes' side --- */

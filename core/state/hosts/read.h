@@ -42,7 +42,7 @@ enum join_verdict {
 /* What apply would do with the item at `now_ms`. Ask before proposing, so that a refusal costs no log entry, and after
  * the entry is applied on this node. */
 must_use enum status state_judge_join(struct state_view *view, const struct host_join *join, int64_t now_ms,
-                                      enum join_verdict *ret, struct error *err);
+                                      uint32_t level, enum join_verdict *ret, struct error *err);
 
 must_use enum status state_get_cluster_key(struct state_view *view, struct cluster_key_row *ret, struct error *err);
 

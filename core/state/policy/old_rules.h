@@ -95,7 +95,10 @@ enum rule {
     RULE_INPUTS = 4,
     RULE_HISTORY_SHARES = 4, /* the size limit of the history deletes the oldest runs, whoever has filled it */
     RULE_AFTER = 4,          /* no schedule counts from the end of a run */
+    RULE_MORE_HOSTS = 4,     /* the limits OLD_* below apply */
 };
+
+enum { OLD_HOSTS_MAX = 20000, OLD_HOST_TOMBSTONES_MAX = 20000, OLD_ROLLOUT_GROUPS_MAX = 30000 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)
 {

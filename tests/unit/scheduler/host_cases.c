@@ -1,5 +1,6 @@
 #include "host_cases.h"
 #include "state/health/rows.h"
+#include "state/level.h"
 
 int setup(void **state)
 {
@@ -52,6 +53,13 @@ int64_t troubles_of(struct world *w, uint64_t job)
     return health.troubles;
 }
 
+void raise_to_policy(struct world *w)
+{
+    struct buffer command = command_buffer();
+    feature_level_encode(LEVEL_POLICY, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+}
+
 enum join_verdict join(struct world *w, struct host_join item)
 {
     struct buffer command = command_buffer();
@@ -60,7 +68,7 @@ enum join_verdict join(struct world *w, struct host_join item)
     host_join_encode(&item, 1, &command);
     const enum status status = world_apply(w, &command).status;
     OK(state_view_begin(w->f->state, &view, &failure));
-    OK(state_judge_join(&view, &item, w->f->now_ms, &verdict, &failure));
+    OK(state_judge_join(&view, &item, w->f->now_ms, state_feature_level(w->f->state), &verdict, &failure));
     state_view_end(&view);
     assert_int_equal(status == STATUS_OK, verdict == JOIN_DONE);
     return verdict;

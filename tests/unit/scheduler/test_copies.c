@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "copy_cases.h"
+#include "state/policy/old_rules.h"
 #include "state/health/rows.h"
 #include "state/tables.h"
 
@@ -530,7 +531,7 @@ static void set_census(struct world *w, const struct copy_census *census)
 static void all_copies_and_tombstones_have_limits(void **state)
 {
     struct world *w = *state;
-    set_census(w, &(struct copy_census){.counts = {COPIES_MAX - 2}, .tombstones = HOST_TOMBSTONES_MAX - 1});
+    set_census(w, &(struct copy_census){.counts = {COPIES_MAX - 2}, .tombstones = OLD_HOST_TOMBSTONES_MAX - 1});
     const struct job_spec all = create(w, autonomous_job("a", "*", true)), adopted = create(w, adopted_job("b"));
     assert_int_equal(copies_of(w, &all.id).live, 2);
     assert_int_equal(adopt(w, &adopted, 1), STATUS_TOO_MANY);
@@ -538,6 +539,12 @@ static void all_copies_and_tombstones_have_limits(void **state)
     edit_host(w, (struct host_edit){.host = 5, .changes = HOST_REMOVES});
     assert_false(has_tombstone(w, 6));
     assert_true(has_tombstone(w, 5));
+    raise_to_policy(w);
+    set_census(w, &(struct copy_census){.tombstones = HOST_TOMBSTONES_MAX - 1, .newest_tombstone = 2});
+    edit_host(w, (struct host_edit){.host = 4, .changes = HOST_REMOVES});
+    assert_true(has_tombstone(w, 5));
+    edit_host(w, (struct host_edit){.host = 3, .changes = HOST_REMOVES});
+    assert_false(has_tombstone(w, 5));
 }
 
 int main(void)

@@ -5,6 +5,8 @@
 #include "host_cases.h"
 #include "lib/base/codec.h"
 #include "state/hosts/match.h"
+#include "state/policy/old_rules.h"
+#include "state/tables.h"
 
 /* CHRONOS_TEST_HOSTS sets the number of hosts, at least 601. */
 static void old_rounds_shrink_and_expire(void **state)
@@ -164,7 +166,7 @@ static void outputs_have_limits(struct world *w)
         world_pass(w, SECOND);
     }
     const uint32_t whole = ROLLOUT_OUTPUT_BYTES_MAX / (sizeof output - 1);
-    assert_int_equal(rollout_of(w, &run).groups, ROLLOUT_GROUPS_MAX);
+    assert_int_equal(rollout_of(w, &run).groups, OLD_ROLLOUT_GROUPS_MAX);
     OK(state_view_begin(w->f->state, &view, &failure));
     for (uint32_t more = 0; more < 2; more++) {
         OK(state_get_output_group(&view, &run, whole + more, &group, &failure));
@@ -174,23 +176,54 @@ static void outputs_have_limits(struct world *w)
     for (int i = 0; i < ROLLOUT_ROUNDS_KEPT; i++)
         (void)world_trigger(w, job, &(struct id){{1}}); /* on no host */
     const struct rollout_row row = rollout_of(w, &run);
-    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), HOSTS_MAX);
+    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), OLD_HOSTS_MAX);
     assert_in_range(row.kept_bytes, ROLLOUT_OUTPUT_BYTES_KEPT - 1024, ROLLOUT_OUTPUT_BYTES_KEPT);
-    assert_int_equal(host_run_of(w, &run, HOSTS_MAX).outcome, RUN_FAILED);
+    assert_int_equal(host_run_of(w, &run, OLD_HOSTS_MAX).outcome, RUN_FAILED);
+}
+
+static void level_4_takes_more_hosts(void **state)
+{
+    struct world *w = *state;
+    struct buffer row = command_buffer();
+    row_encode(&host_census_table, &((struct host_census){.hosts = HOSTS_MAX - 1, .newest = HOSTS_MAX - 1}), &row);
+    put_raw(w->f, "fleet", "\1", 1, row.data, row.size);
+    buffer_deinit(&row);
+    w->is_too_large_to_check = true; /* the count is made up */
+    assert_int_equal(join(w, join_of(HOSTS_MAX, NULL)), JOIN_TOO_MANY);
+    raise_to_policy(w);
+    assert_int_equal(join(w, join_of(HOSTS_MAX, NULL)), JOIN_DONE);
+    assert_int_equal(join(w, join_of(HOSTS_MAX + 1, NULL)), JOIN_TOO_MANY);
+}
+
+static void level_4_keeps_more_outputs(void **state)
+{
+    struct world *w = *state;
+    struct buffer bytes = command_buffer();
+    raise_to_policy(w);
+    const struct id run = world_trigger(w, world_create(w, host_job("a", "*", true)), NULL);
+    const struct row_key *key = KEY(&rollouts_table, &run);
+    struct rollout_row row = rollout_of(w, &run);
+    row.groups = ROLLOUT_GROUPS_MAX - 1;
+    row_encode(&rollouts_table, &row, &bytes);
+    put_raw(w->f, "rollouts", key->bytes, key->size, bytes.data, bytes.size);
+    buffer_deinit(&bytes);
+    w->is_too_large_to_check = true; /* the count is made up */
+    report_all(w, RUN_SUCCESS, "#");
+    assert_int_equal(rollout_of(w, &run).groups, ROLLOUT_GROUPS_MAX);
 }
 
 static void the_largest_fleet(void **state)
 {
-    struct world *w = world_new("lmdb", NULL, HOSTS_MAX);
+    struct world *w = world_new("lmdb", NULL, OLD_HOSTS_MAX);
     struct job_spec spec = host_job("b", "*", true);
     struct id run;
     (void)state;
-    world_add_hosts(w, HOSTS_MAX);
-    assert_int_equal(join(w, join_of(HOSTS_MAX + 1, NULL)), JOIN_TOO_MANY);
+    world_add_hosts(w, OLD_HOSTS_MAX);
+    assert_int_equal(join(w, join_of(OLD_HOSTS_MAX + 1, NULL)), JOIN_TOO_MANY);
     outputs_have_limits(w);
     spec.rules.spread_ms = INT64_C(1000000) * HOUR;
     const uint64_t job = world_create(w, spec);
-    for (int i = 0; i <= JOB_HOST_RUNS_MAX / HOSTS_MAX; i++)
+    for (int i = 0; i <= JOB_HOST_RUNS_MAX / OLD_HOSTS_MAX; i++)
         run = world_trigger(w, job, NULL);
     assert_int_equal(census_of(w).open_runs, JOB_HOST_RUNS_MAX);
     assert_int_equal(rollout_of(w, &run).stage, ROLLOUT_SELECTING);
@@ -221,6 +254,8 @@ int main(void)
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),
         CASE(the_search_for_a_host_has_a_limit),
+        CASE(level_4_takes_more_hosts),
+        CASE(level_4_keeps_more_outputs),
         cmocka_unit_test(the_largest_fleet),
         CASE(old_rounds_keep_few_outputs),
     };

@@ -152,13 +152,6 @@ static void no_host_is_no_success(void **state)
     assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
 }
 
-static void raise_to_policy(struct world *w)
-{
-    struct buffer command = command_buffer();
-    feature_level_encode(LEVEL_POLICY, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
-}
-
 /* One turn compares about 20 hosts with these patterns. */
 static void a_search_for_a_host_takes_several_turns(void **state)
 {

@@ -17,12 +17,13 @@ static enum status remove_tombstone(struct apply *a, struct copy_census *census,
 static enum status add_tombstone(struct apply *a, struct copy_census *census, const uint8_t key[HOST_KEY_SIZE])
 {
     const uint32_t number = (uint32_t)++census->newest_tombstone;
+    const int64_t most = has_rule(a, RULE_MORE_HOSTS) ? HOST_TOMBSTONES_MAX : OLD_HOST_TOMBSTONES_MAX;
     struct row_key oldest;
     enum status status = apply_put_number(a, KEY(&tombstones_table, key), number);
     if (status)
         return status;
     status = apply_put_key(a, KEY(&tombstone_order_table, number, key));
-    if (status || ++census->tombstones <= HOST_TOMBSTONES_MAX)
+    if (status || ++census->tombstones <= most)
         return status;
     status = apply_first_key(a, KEY(&tombstone_order_table), &oldest);
     if (status)

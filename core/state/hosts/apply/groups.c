@@ -46,7 +46,8 @@ enum status group_find(struct rollout *r, const struct host_run *run, const stru
     const struct row_key *key = KEY(&output_digests_table, &r->id, digest);
     *ret = 0;
     enum status status = apply_get(r->a, key, ret);
-    if (status != STATUS_NOT_FOUND || r->row.groups >= ROLLOUT_GROUPS_MAX)
+    const int64_t most = has_rule(r->a, RULE_MORE_HOSTS) ? ROLLOUT_GROUPS_MAX : OLD_ROLLOUT_GROUPS_MAX;
+    if (status != STATUS_NOT_FOUND || r->row.groups >= most)
         return or_absent(status);
     return add_group(r, &group, key, ret);
 }

@@ -193,7 +193,7 @@ static enum status join_one(struct apply *a)
     take_host_join(&a->body, &join);
     if (a->body.failed)
         return STATUS_OK;
-    enum status status = state_judge_join(&a->view, &join, a->wall_ms, &verdict, a->err);
+    enum status status = state_judge_join(&a->view, &join, a->wall_ms, a->level, &verdict, a->err);
     if (status || verdict == JOIN_POSSIBLE)
         return status ? status : add_host(a, &join);
     if (verdict != JOIN_DONE)
