@@ -11,7 +11,6 @@ enum {
     REPORTS_BURST = 12000,
     REPORT_EVERY_MS = 5,
     LOOK_BACK_MAX = 512, /* more than the results that an agent sends without an ACK */
-    BATCH_TEXTS_MAX = 128 * 1024,
 };
 
 /* What a node does with a report on a job. */
@@ -205,50 +204,6 @@ bool decided_give_back(struct agent_server *server, struct assigned *assigned)
     give_back(server, assigned->agent, &assigned->due.job);
     assigned_free(server, assigned);
     return true;
-}
-
-static struct due_report describe(const struct assigned *assigned)
-{
-    const struct assigned_due *due = &assigned->due;
-    struct due_report item = {.kind = due->count > 0                     ? DUE_RANGE
-                                      : assigned->stage == ASSIGNED_OPEN ? DUE_STARTED
-                                      : due->retry_at_ms != 0            ? DUE_RETRIES
-                                                                         : DUE_ENDED,
-                              .host = assigned->agent->serial,
-                              .job = due->job,
-                              .job_version = due->job_version,
-                              .due_ms = due->due_ms,
-                              .after_ms = due->after_ms,
-                              .last_ms = due->last_ms,
-                              .count = due->count,
-                              .failed = due->failed,
-                              .skipped = due->skipped,
-                              .is_catchup = due->is_catchup,
-                              .has_more = due->has_more,
-                              .has_output = assigned->stage == ASSIGNED_OPEN || assigned->has_output,
-                              .report = assigned->report};
-    const int64_t ended_ms = assigned->report.started_ms + assigned->report.duration_ms;
-    if (item.kind == DUE_RETRIES)
-        item.report.retry_after_ms = due->retry_at_ms > ended_ms ? due->retry_at_ms - ended_ms : 0;
-    return item;
-}
-
-void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
-{
-    struct due_report *items = malloc(DUE_REPORTS_MAX * sizeof *items);
-    struct server_place *place;
-    uint32_t count = 0;
-    for (size_t size = 0;
-         items != NULL && count < DUE_REPORTS_MAX && size < BATCH_TEXTS_MAX && (place = outbox_take(outbox)) != NULL;) {
-        const struct run_report *report = &items[count].report;
-        items[count] = describe(OWNER_OF(place, assigned, place));
-        size += report->error.size + report->output_head.size + report->output_tail.size;
-        count += due_report_is_possible(&items[count]);
-    }
-    if (count > 0)
-        due_reports_encode(cluster_node_id(server->config.cluster), items, count, out);
-    outbox->is_needless = items != NULL && count == 0;
-    free(items);
 }
 
 void decided_settle(struct agent_server *server, struct server_place *place, bool has_failed)

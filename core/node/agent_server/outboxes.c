@@ -197,11 +197,11 @@ static void on_pause_over(uv_timer_t *timer)
     agent_server_wake(server);
 }
 
-/* Backlogs leave the log to other work for as long as their last batch has taken. */
+/* Backlogs leave the log to other work for a quarter of the time that their last batch has taken. */
 static void pause_backlogs(struct agent_server *server, struct outbox *outbox)
 {
-    const int64_t taken_ms = server->now_ms - outbox->sent_ms,
-                  pause_ms = taken_ms < SERVER_TICK_MS ? taken_ms : SERVER_TICK_MS;
+    const int64_t share_ms = (server->now_ms - outbox->sent_ms) / 4,
+                  pause_ms = share_ms < SERVER_TICK_MS ? share_ms : SERVER_TICK_MS;
     outbox->retry_ms = server->now_ms + pause_ms;
     timer_start(&server->pause, on_pause_over, (uint64_t)pause_ms, 0);
 }

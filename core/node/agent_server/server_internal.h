@@ -309,8 +309,10 @@ void decided_take_range(struct agent_server *server, struct agent *agent, const 
 void decided_propose(struct agent_server *server, struct assigned *assigned); /* or defers it */
 /* Frees a report that waits, if the cluster does not know its copy. The agent sends it again after an import. */
 bool decided_give_back(struct agent_server *server, struct assigned *assigned);
-void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void decided_settle(struct agent_server *server, struct server_place *place, bool has_failed);
+
+/* decided_batch.c */
+void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 
 /* copies.c */
 void copies_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said);

@@ -93,9 +93,10 @@ enum rule {
     /* A step gets all parameters of its round, also those of another team, and stores a copy. Nobody notes who gave a
      * value, and an approval binds no output. The people of other rounds may approve a join. */
     RULE_INPUTS = 4,
-    RULE_HISTORY_SHARES = 4, /* the size limit of the history deletes the oldest runs, whoever has filled it */
-    RULE_AFTER = 4,          /* no schedule counts from the end of a run */
-    RULE_MORE_HOSTS = 4,     /* the limits OLD_* below apply */
+    RULE_HISTORY_SHARES = 4,      /* the size limit of the history deletes the oldest runs, whoever has filled it */
+    RULE_AFTER = 4,               /* no schedule counts from the end of a run */
+    RULE_MORE_HOSTS = 4,          /* the limits OLD_* below apply */
+    RULE_REPORTS_SHARE_ROUND = 4, /* each report on a due time opens and closes its round */
 };
 
 enum { OLD_HOSTS_MAX = 20000, OLD_HOST_TOMBSTONES_MAX = 20000, OLD_ROLLOUT_GROUPS_MAX = 30000 };

@@ -37,7 +37,9 @@ struct due_report {
     struct run_report report;
 };
 enum {
-    DUE_REPORTS_MAX = 128,             /* in one command; each may create a run */
+    DUE_REPORTS_MAX = 128, /* in one command; each may create a run */
+    /* From level 4, with the further reports on the same due times. Apply is fastest if these are neighbours. */
+    DUE_REPORTS_SHARED_MAX = 1024,
     REPORT_AHEAD_MAX_MS = 3600 * 1000, /* of a due time, before the leader's clock */
     /* How long a round waits for a report: */
     REPORT_WAIT_MS = 3600 * 1000,  /* at most, unless the host has reported the start */

@@ -6,6 +6,7 @@
 
 /* With few steps in flight, a decision of another job waits behind little work. */
 enum { STEPS_IN_FLIGHT_MAX = 2, STEP_ITEMS_MAX = 64 };
+enum { REPORTS_QUIET_MS = 500 };
 
 /* A rollout whose row has a due_ms; with a zero id, the census. */
 struct due_rollout {
@@ -19,6 +20,9 @@ struct due_rollout {
     bool seeks_host;            /* it has found none, and looks again when hosts change */
     bool is_held, must_be_held; /* in the state; by the pauses, when the leader last looked */
     bool in_flight;
+    int64_t cursor, total;  /* of its row */
+    bool has_new_reports;   /* see follow_reports */
+    int64_t rests_until_ms; /* a stamp */
 };
 
 static void requeue(struct fleet *fleet, struct due_rollout *rollout)
@@ -27,8 +31,9 @@ static void requeue(struct fleet *fleet, struct due_rollout *rollout)
         return;
     const bool differs = rollout->is_held != rollout->must_be_held;
     if (rollout->due_ms != 0 || differs) {
+        const int64_t due_ms = rollout->due_ms > rollout->rests_until_ms ? rollout->due_ms : rollout->rests_until_ms;
         const bool looks_again = differs || (rollout->seeks_host && rollout->hosts_version != fleet->seen_version);
-        must_be(heap_set(&fleet->steps, &rollout->due, looks_again ? 1 : rollout->due_ms));
+        must_be(heap_set(&fleet->steps, &rollout->due, looks_again ? 1 : due_ms));
         return;
     }
     heap_remove(&fleet->steps, &rollout->due);
@@ -62,6 +67,19 @@ void rollout_follow_pause(struct scheduler *s, const struct run *run)
     requeue(s->fleet, rollout);
 }
 
+/* While a large fleet reports its backlog, hosts join the round by themselves. A step would give the others a row that
+ * waits, which their report replaces a moment later. Such a round assigns nothing, so the step can wait. */
+static void follow_reports(struct due_rollout *rollout, const struct rollout_row *row)
+{
+    const bool may_rest =
+        row->assigns_none && row->stage == ROLLOUT_SELECTING && row->cursor != 0 && row->sweep == 0 && !row->has_ended;
+    const bool has_joined = row->cursor == rollout->cursor && rollout_total(row) > rollout->total;
+    rollout->has_new_reports = may_rest && (rollout->has_new_reports || has_joined);
+    rollout->rests_until_ms = may_rest ? rollout->rests_until_ms : 0;
+    rollout->cursor = row->cursor;
+    rollout->total = rollout_total(row);
+}
+
 void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row)
 {
     struct due_rollout *rollout = map_get(&fleet->rollouts, execution->bytes, sizeof execution->bytes);
@@ -77,6 +95,7 @@ void rollout_put(struct fleet *fleet, const struct id *execution, const struct r
     rollout->scheduled_ms = row->scheduled_ms;
     rollout->catches_up = row->catches_up != 0;
     rollout->seeks_host = row->retry_ms != 0;
+    follow_reports(rollout, row);
     requeue(fleet, rollout);
 }
 
@@ -150,20 +169,33 @@ static int by_id(const void *a, const void *b)
     return id_compare(&((const struct rollout_step *)a)->execution, &((const struct rollout_step *)b)->execution);
 }
 
+static struct due_rollout *next_due(struct scheduler *s, int64_t now_ms)
+{
+    const int64_t stamp_ms = now_ms + s->now.stamp_ahead_ms;
+    for (struct heap_node *top; (top = heap_peek(&s->fleet->steps)) != NULL && top->key <= stamp_ms;) {
+        struct due_rollout *rollout = (struct due_rollout *)((char *)top - offsetof(struct due_rollout, due));
+        if (!rollout->has_new_reports)
+            return rollout;
+        rollout->has_new_reports = false;
+        rollout->rests_until_ms = stamp_ms + REPORTS_QUIET_MS;
+        requeue(s->fleet, rollout);
+    }
+    return NULL;
+}
+
 void rollouts_propose(struct scheduler *s, int64_t now_ms)
 {
     struct rollout_step items[STEP_ITEMS_MAX];
-    struct heap_node *top;
+    struct due_rollout *rollout;
     uint32_t count = 0;
-    struct flight *flight = rollouts_next_ms(s) <= now_ms ? flight_begin(s, COMMAND_HOST_STEP) : NULL;
+    struct flight *flight =
+        rollouts_next_ms(s) <= now_ms && next_due(s, now_ms) != NULL ? flight_begin(s, COMMAND_HOST_STEP) : NULL;
     if (flight == NULL)
         return;
-    while (count < STEP_ITEMS_MAX && (top = heap_peek(&s->fleet->steps)) != NULL &&
-           top->key - s->now.stamp_ahead_ms <= now_ms) {
-        struct due_rollout *rollout = (struct due_rollout *)((char *)top - offsetof(struct due_rollout, due));
+    while (count < STEP_ITEMS_MAX && (rollout = next_due(s, now_ms)) != NULL) {
         if (!flight_add(flight, (union flight_item){.execution = rollout->execution}))
             break;
-        heap_remove(&s->fleet->steps, top);
+        heap_remove(&s->fleet->steps, &rollout->due);
         rollout->in_flight = true;
         if (rollout->seeks_host)
             rollout->hosts_version = s->fleet->seen_version;

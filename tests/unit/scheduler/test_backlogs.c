@@ -204,6 +204,78 @@ static void check_outage(uint64_t seed)
     world_free(w);
 }
 
+enum { TOGETHER_HOSTS = 5, TOGETHER_TIMES = 12 };
+
+/* The hosts report each due time in turn; the fourth report comes twice. */
+static struct scene return_together(uint64_t seed, bool shares_entries)
+{
+    struct world *w = world_new("lmdb", NULL, 8);
+    struct agent *agents = agents_new(TOGETHER_HOSTS, TOGETHER_TIMES);
+    struct due_report items[TOGETHER_HOSTS * TOGETHER_TIMES + 1];
+    uint32_t count = 0;
+    random_seed(&w->random, seed);
+    raise_to_policy(w);
+    world_add_hosts(w, TOGETHER_HOSTS);
+    struct scene s = scene_begin(w, hourly_job("*", true));
+    for (uint32_t i = 0; i < TOGETHER_HOSTS; i++) {
+        for (uint32_t n = 0; n < TOGETHER_TIMES; n++)
+            agents[i].outcomes[n] = "fksssssssssssss"[random_below(&w->random, 3 + seed % 13)];
+        agents[i].count = backlog_of(&s, i + 1, 1, agents[i].outcomes, TOGETHER_TIMES, agents[i].items);
+    }
+    for (uint32_t n = 0; n < TOGETHER_TIMES; n++)
+        for (uint32_t i = 0; i < TOGETHER_HOSTS; i++)
+            for (int repeats = count == 3 ? 2 : 1; repeats > 0; repeats--)
+                items[count++] = agents[i].items[n];
+    if (seed % 2 == 0) /* the rounds exist, and the old ones are packed */
+        scene_pass(&s, due_of(&s, TOGETHER_TIMES) + MINUTE - w->f->now_ms);
+    else
+        outage_to(&s, TOGETHER_TIMES, MINUTE);
+    for (uint32_t sent = 0, size; sent < count; sent += size) {
+        size = shares_entries ? count : 1;
+        (void)send_reports(&s, items + sent, size);
+    }
+    world_check(w);
+    scene_pass(&s, 10 * MINUTE);
+    assert_true(check_history(&s, agents, TOGETHER_HOSTS) > 0);
+    assert_int_equal(census_of(w).open_runs, 0);
+    free(agents);
+    return s;
+}
+
+static void reports_that_share_a_round_count_as_single_ones(void **state)
+{
+    (void)state;
+    for (struct seeds seeds = seeds_of(8); seeds_next(&seeds);) {
+        const struct scene single = return_together(seeds.current, false),
+                           shared = return_together(seeds.current, true);
+        assert_heard(&shared, single.failed, single.recovered, single.other);
+        assert_int_equal(troubles_of(shared.w, shared.serial), troubles_of(single.w, single.serial));
+        world_free(single.w);
+        world_free(shared.w);
+    }
+}
+
+static void steps_wait_while_a_large_fleet_reports(void **state)
+{
+    enum { HOSTS = 600 };
+    struct world *w = *state;
+    world_add_hosts(w, HOSTS - w->host_count);
+    struct scene s = scene_begin(w, hourly_job("*", true));
+    const struct id run = run_of(&s, 1);
+    outage_to(&s, 2, MINUTE);
+    struct due_report item = attempt_of(&s, DUE_ENDED, HOSTS, 1, RUN_SUCCESS);
+    assert_int_equal(send_reports(&s, &item, 1).status, STATUS_OK);
+    while (rollout_of(w, &run).cursor == 0)
+        assert_true(world_turn(w));
+    for (uint32_t host = HOSTS - 1; host > HOSTS - 4; host--) {
+        succeed(&s, host, host, 1);
+        scene_pass(&s, 400);
+        assert_int_equal(rollout_of(w, &run).stage, ROLLOUT_SELECTING);
+    }
+    scene_pass(&s, SECOND);
+    assert_int_equal(rollout_of(w, &run).counts[RUN_PENDING], HOSTS - 4);
+}
+
 static void any_backlog_gives_the_true_history_and_one_message(void **state)
 {
     (void)state;
@@ -247,6 +319,8 @@ int main(void)
         CASE(a_host_that_died_in_the_outage_is_noticed),
         CASE(one_host_of_many_is_away_for_a_week),
         CASE(only_failures_that_last_disable_the_job),
+        CASE(steps_wait_while_a_large_fleet_reports),
+        cmocka_unit_test(reports_that_share_a_round_count_as_single_ones),
         cmocka_unit_test(any_backlog_gives_the_true_history_and_one_message),
         cmocka_unit_test(the_ledger_keeps_exact_counts_within_its_limit),
     };

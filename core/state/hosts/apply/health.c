@@ -83,6 +83,10 @@ static enum status note_result(struct apply *a, uint64_t job, uint32_t host, con
     enum status status = load_or_begin(a, job, key, &health);
     if (status)
         return or_absent(status);
+    /* The ledger and the round both note a reported result. */
+    if (result->status == RUN_SUCCESS && health.status == RUN_SUCCESS && health.ran_ms == result->due_ms &&
+        health.is_narrowed == result->is_narrowed && health.missed_ms <= a->wall_ms)
+        return STATUS_OK;
     take_result(&health, result, is_report, a->wall_ms);
     return apply_put(a, key, &health);
 }

@@ -21,6 +21,13 @@ void host_run_end(const struct rollout *r, struct host_run *run, enum run_status
         run->completed_ms = r->a->wall_ms;
 }
 
+enum status load_host_run(struct rollout *r, uint32_t host, struct host_run *ret)
+{
+    if (r->row.packing == PACKING_NONE)
+        return apply_get(r->a, KEY(&host_runs_table, &r->id, host), ret);
+    return state_get_host_run(&r->a->view, &r->id, host, ret, r->a->err);
+}
+
 enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret)
 {
     const struct row_key *key = KEY(&host_runs_table, &r->id, host);

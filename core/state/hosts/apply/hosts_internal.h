@@ -63,6 +63,8 @@ must_use enum status survey_hosts(struct apply *a);
 must_use enum status rollout_open(struct apply *a, const struct id *execution, struct rollout *ret); /* NOT_FOUND */
 must_use enum status rollout_flush(struct rollout *r); /* writes what has changed; leaves the ordinary run alone */
 must_use enum status rollout_close(struct rollout *r); /* also updates, ends or corrects the ordinary run */
+/* False: rollout_close may end or correct its run, so it must come before the next change of a host run. */
+bool rollout_may_stay_open(const struct rollout *r);
 /* Writes a head that is not open; `row` NULL: deletes it. */
 must_use enum status write_head(struct apply *a, const struct id *execution, const struct rollout_row *stored,
                                 const struct rollout_row *row);
@@ -82,6 +84,8 @@ must_use enum status rollout_may_select(struct rollout *r, bool *ret);
 
 /* `before` NULL: a new one; `after` NULL: it is deleted. Keeps indexes and counts. */
 must_use enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after);
+/* As state_get_host_run, but faster for a host that the round lacks. */
+must_use enum status load_host_run(struct rollout *r, uint32_t host, struct host_run *ret);
 must_use enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret);
 must_use enum status host_run_name_again(struct rollout *r, struct host_run *run); /* a packed one has lost its name */
 enum ready_class ready_class_of(const struct host_run *run);

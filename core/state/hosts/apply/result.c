@@ -508,6 +508,11 @@ static enum status end_again(struct rollout *r, struct open_run *run)
     return count_correction(r, run, &e.end, run_status_is_failure(before));
 }
 
+static bool has_no_more_work(const struct rollout_row *row)
+{
+    return row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0;
+}
+
 /* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. A host
  * that stays down after a reboot keeps them only while it has a timer. */
 static enum status find_if_over(struct rollout *r, const struct open_run *run, bool *ret)
@@ -515,7 +520,7 @@ static enum status find_if_over(struct rollout *r, const struct open_run *run, b
     const struct rollout_row *row = &r->row;
     struct row_key timer;
     const bool holds = row->counts[HOST_STATUS_UNKNOWN] > 0 && (run->extras.locks.size > 0 || row->is_movable);
-    *ret = row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0;
+    *ret = has_no_more_work(row);
     if (!*ret || !holds)
         return STATUS_OK;
     const enum status status =
@@ -559,6 +564,12 @@ enum status rollout_correct(struct rollout *r)
         return STATUS_OK;
     r->row.correct_ms = 0;
     return correct_run(r);
+}
+
+bool rollout_may_stay_open(const struct rollout *r)
+{
+    const struct rollout_row *row = &r->row;
+    return row->is_all && !row->is_outdated && (row->has_ended ? row->has_copies != 0 : !has_no_more_work(row));
 }
 
 enum status rollout_close(struct rollout *r)

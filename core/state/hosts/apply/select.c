@@ -187,9 +187,8 @@ static enum status select_host(struct rollout *r, uint32_t serial)
     struct host_run reported;
     struct host_row host;
     bool is_wanted = true;
-    enum status status = r->row.has_copies || r->row.is_restored
-                             ? state_get_host_run(&r->a->view, &r->id, serial, &reported, r->a->err)
-                             : STATUS_NOT_FOUND;
+    enum status status =
+        r->row.has_copies || r->row.is_restored ? load_host_run(r, serial, &reported) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
     if ((r->row.round_flags & STEP_ONLY_MISSING) != 0)

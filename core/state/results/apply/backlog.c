@@ -73,6 +73,7 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
     enum status status = load_backlog(a, job, &backlog);
     if (status)
         return status;
+    const struct backlog before = backlog;
     pending->since_ms = pending->since_ms != 0 ? pending->since_ms : a->now_ms;
     pending->behind_ms = a->now_ms;
     pending->has_success |= result->end.status == RUN_SUCCESS;
@@ -91,7 +92,7 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
         pending->execution = result->execution;
         (void)snprintf(pending->error, sizeof pending->error, "%s", result->error);
     }
-    return save_backlog(a, job, &backlog);
+    return memcmp(&before.pending, pending, sizeof *pending) != 0 ? save_backlog(a, job, &backlog) : STATUS_OK;
 }
 
 /* --- counting --- */

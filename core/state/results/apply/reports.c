@@ -11,6 +11,12 @@ struct reporting {
     uint64_t jobs[DUE_REPORTS_MAX]; /* whose backlog may be over */
     uint32_t job_count;
     int64_t redated; /* see redate */
+    /* Neighbouring items of one due time write the head of their round once. */
+    struct rollout round;
+    bool is_round_open;
+    struct id round_job;
+    struct run_report grouped; /* the newest report in that round that has got a group, and its number */
+    uint32_t group;
     /* Of the current item: */
     struct due_report item;
     uint64_t job;         /* 0: it is deleted, or the host has no copy; then only a round that waits takes it */
@@ -69,6 +75,15 @@ static enum status take_attempt(struct reporting *p, struct rollout *r, struct h
     return STATUS_OK;
 }
 
+static bool is_same_success(const struct run_report *a, const struct run_report *b)
+{
+    return a->outcome == RUN_SUCCESS && b->outcome == RUN_SUCCESS && a->exit_code == b->exit_code &&
+           a->term_signal == b->term_signal && a->status_code == b->status_code && a->output_bytes == b->output_bytes &&
+           !a->output_truncated && !b->output_truncated && a->error.size + b->error.size == 0 &&
+           a->cause.size + b->cause.size == 0 && texts_equal(a->output_head, b->output_head) &&
+           texts_equal(a->output_tail, b->output_tail);
+}
+
 /* A packed round keeps no further outputs but a few of failures. */
 static enum status take_end(struct reporting *p, struct rollout *r, struct host_run *run, bool is_packed)
 {
@@ -90,7 +105,10 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
     host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : skips_rest ? REASON_SKIPS_REST : report->reason);
     if (is_packed && (!run_status_is_failure(run->outcome) || r->row.kept_bytes >= ROLLOUT_OUTPUT_BYTES_KEPT))
         return STATUS_OK;
-    enum status status = group_find(r, run, report, &run->group);
+    const enum status status =
+        p->group != 0 && is_same_success(&p->grouped, report) ? STATUS_OK : group_find(r, run, report, &p->group);
+    p->grouped = *report;
+    run->group = p->group;
     r->row.kept_bytes += is_packed ? r->row.group_bytes - group_bytes : 0;
     return status;
 }
@@ -119,7 +137,7 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
     if (!r->row.has_copies || r->row.is_deleted || r->row.stage == ROLLOUT_PENDING ||
         (r->row.has_ended && item->kind != DUE_ENDED))
         return STATUS_NOT_FOUND;
-    enum status status = state_get_host_run(&r->a->view, &r->id, item->host, ret, p->a->err);
+    enum status status = load_host_run(r, item->host, ret);
     *ret_exists = status == STATUS_OK;
     if (status != STATUS_NOT_FOUND)
         return status || (host_run_takes_report(p->a, ret) && is_progress(item, ret) &&
@@ -141,52 +159,86 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
     return STATUS_OK;
 }
 
+static enum status close_round(struct reporting *p)
+{
+    const bool was_open = p->is_round_open;
+    p->is_round_open = false;
+    return was_open ? rollout_close(&p->round) : STATUS_OK;
+}
+
+static bool is_of_open_round(const struct reporting *p)
+{
+    return p->is_round_open && p->item.kind != DUE_RANGE && p->item.due_ms == id_time_ms(&p->round.id) &&
+           id_compare(&p->item.job, &p->round_job) == 0;
+}
+
+/* Creates it for a new due time. NOT_FOUND. */
+static enum status open_round(struct reporting *p)
+{
+    if (p->is_round_open)
+        return STATUS_OK;
+    const struct id id = due_run_id(&p->item.job, p->item.due_ms);
+    const enum status status = p->is_new ? due_run_create(p->a, p->job, &p->item) : STATUS_OK;
+    p->round_job = p->item.job;
+    p->group = 0;
+    return status ? status : rollout_open(p->a, &id, &p->round);
+}
+
 static enum status report_to_round(struct reporting *p)
 {
-    const struct id id = due_run_id(&p->item.job, p->item.due_ms);
+    struct rollout *r = &p->round;
     struct host_run before;
-    struct rollout r;
     bool exists = false;
-    enum status status = rollout_open(p->a, &id, &r);
+    enum status status = open_round(p);
     if (!status)
-        status = find_host_run(p, &r, &before, &exists);
+        status = find_host_run(p, r, &before, &exists);
     if (status)
         return or_absent(status);
     struct host_run run = before;
-    status = take_attempt(p, &r, &run);
+    status = take_attempt(p, r, &run);
     if (!status && p->item.kind != DUE_STARTED)
-        status = take_end(p, &r, &run, before.is_packed);
+        status = take_end(p, r, &run, before.is_packed);
     if (!status && p->item.kind == DUE_ENDED)
-        status = usual_judge_host_run(&r, &run, &p->item.report);
+        status = usual_judge_host_run(r, &run, &p->item.report);
     if (status)
         return or_absent(status);
     if (p->item.kind == DUE_ENDED)
-        rollout_note_report(&r, p->is_late, run.completed_ms);
-    r.row.round_flags |= is_of_burst(p, &r) ? ROUND_WAITS : 0;
+        rollout_note_report(r, p->is_late, run.completed_ms);
+    r->row.round_flags |= is_of_burst(p, r) ? ROUND_WAITS : 0;
     p->is_taken = true;
-    p->is_live = !r.row.has_ended && !r.row.is_late;
-    status = write_reported_run(&r, exists ? &before : NULL, &run);
-    return status ? status : rollout_close(&r);
+    p->is_live = !r->row.has_ended && !r->row.is_late;
+    status = write_reported_run(r, exists ? &before : NULL, &run);
+    p->is_round_open = true;
+    return status || (has_rule(p->a, RULE_REPORTS_SHARE_ROUND) && rollout_may_stay_open(r)) ? status : close_round(p);
 }
 
 /* --- ledger, health and backlog --- */
+
+static enum status read_job(struct reporting *p)
+{
+    struct job_spec spec;
+    struct job_row job;
+    enum status status = apply_get(p->a, KEY(&jobs_table, &p->item.job), &job);
+    if (status || (status = glance_spec(p->a, job.serial, &spec)))
+        return status;
+    p->job = job.serial;
+    p->tracks_hosts = job_tracks_hosts(&spec.rules);
+    return STATUS_OK;
+}
 
 static enum status find_job(struct reporting *p)
 {
     struct apply *a = p->a;
     struct copy_row copy;
-    struct job_spec spec;
-    struct job_row job;
-    p->job = 0;
     enum status status = state_get_copy(&a->view, &p->item.job, p->item.host, &copy, a->err);
-    if (!status)
-        status = copy_may_report(&copy) ? apply_get(a, KEY(&jobs_table, &p->item.job), &job) : STATUS_NOT_FOUND;
-    if (!status)
-        status = glance_spec(a, job.serial, &spec);
-    if (status)
+    if (!status && !copy_may_report(&copy))
+        status = STATUS_NOT_FOUND;
+    if (!status && !(p->is_round_open && p->job != 0)) /* or the item before had this job */
+        status = read_job(p);
+    if (status) {
+        p->job = 0;
         return or_absent(status);
-    p->job = job.serial;
-    p->tracks_hosts = job_tracks_hosts(&spec.rules);
+    }
     /* An agent cannot tell a move from a delete. */
     if (p->item.report.reason == REASON_JOB_DELETED && !copy.is_adopted && has_rule(a, RULE_LEFT_TIMES))
         p->item.report.reason = REASON_HANDOVER;
@@ -268,7 +320,8 @@ static enum status report_result(struct reporting *p)
     const struct due_report *item = &p->item;
     struct apply *a = p->a;
     bool was_behind = false;
-    enum status status = backlog_is_behind(a, p->job, item->host, &was_behind);
+    enum status status =
+        p->is_old || !item->has_more ? backlog_is_behind(a, p->job, item->host, &was_behind) : STATUS_OK;
     p->is_late = p->tracks_hosts && p->is_old && (item->has_more || was_behind || item->count > 1);
     if (!status)
         status = enter_result(p);
@@ -276,8 +329,6 @@ static enum status report_result(struct reporting *p)
         status = backlog_add(a, p->job, &(struct job_result){.error = ""}, 0, 0, 0);
     if (!status && p->is_late && p->is_new && !was_behind)
         status = backlog_set_behind(a, p->job, item->host, was_behind = true);
-    if (!status && item->kind == DUE_ENDED && p->is_new)
-        status = due_run_create(a, p->job, item);
     if (!status)
         status = item->kind == DUE_ENDED ? report_to_round(p)
                  : p->is_new             ? rounds_follow_range(a, p->job, item, p->is_late, &p->is_live)
@@ -335,7 +386,9 @@ static enum status report_one(struct reporting *p)
     p->is_new = p->is_taken = p->is_live = p->is_late = false;
     const bool knows_clocks = has_rule(p->a, RULE_WRONG_CLOCKS);
     const bool is_early = item->last_ms > p->a->wall_ms + (knows_clocks ? HOST_SKEW_MAX_MS : REPORT_AHEAD_MAX_MS);
-    enum status status = is_early && knows_clocks && is_result ? note_early(p) : STATUS_OK;
+    enum status status = is_early || !is_of_open_round(p) ? close_round(p) : STATUS_OK;
+    if (!status && is_early && knows_clocks && is_result)
+        status = note_early(p);
     if (status || (is_early && !(knows_clocks && redate(p))))
         return status;
     describe_item(p);
@@ -343,9 +396,7 @@ static enum status report_one(struct reporting *p)
     if (status || (p->job != 0 && is_result))
         return status ? status : report_result(p);
     p->is_new = p->job != 0 && result_range_outcome(ledger_find(&p->ledger, item->due_ms), item->due_ms) == RUN_PENDING;
-    if (p->is_new)
-        status = due_run_create(p->a, p->job, item);
-    if (!status && item->kind != DUE_RANGE)
+    if (item->kind != DUE_RANGE)
         status = report_to_round(p);
     p->is_new = false;
     return status;
@@ -366,6 +417,8 @@ enum status apply_due_report(struct apply *a)
         if (!p.is_new && !p.is_taken)
             apply_void_item(a, STATUS_STALE);
     }
+    if (!status)
+        status = close_round(&p);
     for (uint32_t i = 0; i < p.job_count && !status; i++)
         status = backlog_settle(a, p.jobs[i]);
     return status || reader_done(&a->body) ? status : apply_malformed(a);
