@@ -161,9 +161,14 @@ static uint64_t used_ns(void)
     return meter.processor_ns;
 }
 
+struct turn_slice turn_slice_of(uint32_t length_us)
+{
+    return (struct turn_slice){used_ns() + (uint64_t)length_us * 1000};
+}
+
 struct turn_slice turn_slice_begin(void)
 {
-    return (struct turn_slice){used_ns() + LOOP_SLICE_MS * NS_PER_MS};
+    return turn_slice_of(LOOP_SLICE_MS * 1000);
 }
 
 bool turn_slice_is_over(struct turn_slice slice)

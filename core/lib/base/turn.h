@@ -48,6 +48,7 @@ struct turn_slice {
     uint64_t ends_ns;
 };
 struct turn_slice turn_slice_begin(void);
+struct turn_slice turn_slice_of(uint32_t length_us); /* for work that takes several slices in one turn */
 bool turn_slice_is_over(struct turn_slice slice);
 /* The whole turn has taken a slice already: for work that comes in many callbacks. */
 bool turn_is_long(void);

@@ -8,7 +8,7 @@
 
 enum {
     READ_SIZE = 16 * 1024,
-    EVENTS_AT_ONCE = 256,
+    EVENTS_AT_ONCE = 64,
     CONGESTED_BYTES = 64 * 1024,
     /* A byte that carries no data counts so many times: small TLS records, such as key updates, cost the most. */
     OVERHEAD_COST = 32,

@@ -257,12 +257,22 @@ static int64_t plausible_start(const struct agent_server *server, const struct a
     return started_ms < now_ms ? started_ms : now_ms;
 }
 
+/* Decisions on other jobs wait behind a batch, but each entry has a cost of its own. So it grows with the fleet. */
+static uint32_t batch_limit(const struct agent_server *server)
+{
+    enum { BATCHES_OF_ROUND = 40, REPORTS_MIN = 128 };
+    const uint32_t share = server->links / BATCHES_OF_ROUND;
+    return share > REPORTS_MIN ? share : REPORTS_MIN;
+}
+
 void reports_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
 {
     struct host_report *items = malloc(HOST_BATCH_MAX * sizeof *items);
     struct server_place *place;
     uint32_t count = 0;
-    for (size_t size = 0; items != NULL && size < BATCH_TEXTS_MAX && (place = outbox_take(outbox)) != NULL; count++) {
+    const uint32_t most = batch_limit(server);
+    for (size_t size = 0;
+         items != NULL && count < most && size < BATCH_TEXTS_MAX && (place = outbox_take(outbox)) != NULL; count++) {
         const struct assigned *assigned = OWNER_OF(place, assigned, place);
         struct run_report *report = &items[count].report;
         items[count] = (struct host_report){assigned->agent->serial,

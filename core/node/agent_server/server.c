@@ -19,6 +19,12 @@
 enum { STALL_MS = 2000, STARTING_MAX_MS = 2000, LOG_EVERY_MS = 10 * 1000 };
 static const char work_name[] = "agents";
 
+/* A turn has several of them, and the start of any run needs several turns on two nodes. */
+static struct turn_slice begin_slice(void)
+{
+    return turn_slice_of(1000);
+}
+
 static void update_now(struct agent_server *server)
 {
     server->now_ms = clock_read_monotonic_ms(server->config.clock);
@@ -96,10 +102,10 @@ static bool step(struct agent_server *server)
     if (server->is_setup_stale)
         setup_read(server);
     outboxes_settle(server);
-    struct turn_slice slice = turn_slice_begin();
+    struct turn_slice slice = begin_slice();
     copies_refresh_jobs(server, slice);
     bool has_more = turn_slice_is_over(slice);
-    slice = turn_slice_begin();
+    slice = begin_slice();
     while (server->due.first != NULL && !turn_slice_is_over(slice)) {
         struct agent *agent = OWNER_OF(server->due.first, agent, due);
         server_queue_leave(&agent->due);
@@ -108,8 +114,8 @@ static bool step(struct agent_server *server)
     }
     attempts_forget_assignment(server);
     outboxes_send(server);
-    has_more |= transfers_work(server, turn_slice_begin());
-    slice = turn_slice_begin();
+    has_more |= transfers_work(server, begin_slice());
+    slice = begin_slice();
     take_arrivals(server, slice);
     channels_flush(&server->channels, slice);
     return has_more || turn_slice_is_over(slice) || server->due.count > 0 || server->channels.dirty.count > 0;
@@ -167,8 +173,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     const char *before = turn_switch(work_name);
     (void)status, (void)events;
     update_now(server);
-    channels_read(&server->channels, server->now_ms, turn_slice_begin());
-    channels_flush(&server->channels, turn_slice_begin());
+    channels_read(&server->channels, server->now_ms, begin_slice());
+    channels_flush(&server->channels, begin_slice());
     if (server->channels.dirty.count > 0)
         agent_server_wake(server);
     turn_switch(before);
@@ -399,7 +405,7 @@ void agent_server_stop(struct agent_server *server)
     agents_refuse_all(server, PROTOCOL_REFUSED_ELSEWHERE, "this node is stopping");
     while (server->channels.all.count > 0) {
         channel_close(&server->channels, OWNER_OF(server->channels.all.first, channel, all));
-        channels_flush(&server->channels, turn_slice_begin());
+        channels_flush(&server->channels, begin_slice());
     }
     uv_close((uv_handle_t *)&server->wakeup, NULL);
     uv_close((uv_handle_t *)&server->work, NULL);

@@ -97,6 +97,7 @@ enum rule {
     RULE_AFTER = 4,               /* no schedule counts from the end of a run */
     RULE_MORE_HOSTS = 4,          /* the limits OLD_* below apply */
     RULE_REPORTS_SHARE_ROUND = 4, /* each report on a due time opens and closes its round */
+    RULE_SHORT_STEPS = 4,         /* a step changes HOST_BATCH_MAX host runs, however small its round is */
 };
 
 enum { OLD_HOSTS_MAX = 20000, OLD_HOST_TOMBSTONES_MAX = 20000, OLD_ROLLOUT_GROUPS_MAX = 30000 };

@@ -181,6 +181,24 @@ static void outputs_have_limits(struct world *w)
     assert_int_equal(host_run_of(w, &run, OLD_HOSTS_MAX).outcome, RUN_FAILED);
 }
 
+static void a_small_round_has_short_steps(void **state)
+{
+    struct world *w = *state;
+    uint32_t entries[2];
+    world_add_hosts(w, 400 - w->host_count);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    for (int i = 0; i < 2; i++) {
+        const uint32_t before = w->entries;
+        (void)world_trigger(w, job, NULL);
+        entries[i] = w->entries - before;
+        assert_int_equal(w->sent_count, 400);
+        report_all(w, RUN_SUCCESS, "");
+        if (i == 0)
+            raise_to_policy(w);
+    }
+    assert_int_equal(entries[1], entries[0] + 3);
+}
+
 static void level_4_takes_more_hosts(void **state)
 {
     struct world *w = *state;
@@ -254,6 +272,7 @@ int main(void)
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),
         CASE(the_search_for_a_host_has_a_limit),
+        CASE(a_small_round_has_short_steps),
         CASE(level_4_takes_more_hosts),
         CASE(level_4_keeps_more_outputs),
         cmocka_unit_test(the_largest_fleet),

@@ -55,6 +55,17 @@ static void take_next_time(struct rollout *r, int64_t next_time_ms)
         r->row.jitter_ms = room_ms > 0 ? room_ms : 0;
 }
 
+/* Decisions on other jobs wait behind steps, but each entry has a cost of its own. So only large fleets get long ones.
+ */
+static int64_t limit_budget(const struct rollout *r, int64_t budget)
+{
+    enum { STEPS_OF_ROUND = 80, HOSTS_MIN = 128 };
+    const int64_t hosts = r->row.last_host / STEPS_OF_ROUND,
+                  most = COST_CHANGE * (hosts > HOSTS_MIN ? hosts : HOSTS_MIN);
+    const bool assigns_all = r->row.is_all && !r->row.assigns_none;
+    return assigns_all && has_rule(r->a, RULE_SHORT_STEPS) && most < budget ? most : budget;
+}
+
 static enum status step_rollout(struct apply *a, const struct rollout_step *step, int64_t budget)
 {
     struct rollout r;
@@ -63,7 +74,7 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
         apply_void_item(a, STATUS_STALE);
         return or_absent(status);
     }
-    r.budget = budget;
+    r.budget = limit_budget(&r, budget);
     r.row.is_held = step->is_held;
     if (r.row.is_deleted && rollout_open_count(&r.row) == 0)
         return rollout_delete(&r);
