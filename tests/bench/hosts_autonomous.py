@@ -40,7 +40,7 @@ def inventory(site, options):
         site.swarm.order(f"inventory {options.entries} good")
         site.swarm.reach(DEADLINE_S, pieces=site.count)
     figure = measure(site, offer)
-    assert site.node.get(f"/api/v1/cron/entries?host=swarm-{site.count}").json["entries"]
+    assert site.node.get(f"/api/v1/cron/entries?host={site.some_host}").json["entries"]
     return {"entries": options.entries, **figure}
 
 
@@ -66,14 +66,18 @@ def backlog(options):
         others = create_spread(site.node, "other", OTHER_JOBS, command="true")
         time.sleep(max(0, last_ms / 1000 - time.time()))
         site.swarm.order(f"backlog {WEEK - SINGLES} {SINGLES} 1 {last_ms}")
-        results, index, began = site.count * len(jobs) * (SINGLES + 1), site.log_index(), time.time()
+        results, index, cpu, began = site.count * len(jobs) * (SINGLES + 1), site.log_index(), site.cpu_s(), time.time()
         site.swarm.order("back")
         site.swarm.reach(4 * DEADLINE_S, results=results)
-        ended, entries = time.time(), site.log_index() - index
-        ranges = site.node.get(f"/api/v1/jobs/{jobs[-1]}/hosts/swarm-{site.count}").json["ranges"]
+        acknowledged = time.time()
+        for job in jobs:
+            site.succeeded(site.node.get(f"/api/v1/jobs/{job}/executions?limit=1").json["executions"][0])
+        ended, entries, cpu = time.time(), site.log_index() - index, site.cpu_s() - cpu
+        ranges = site.node.get(f"/api/v1/jobs/{jobs[-1]}/hosts/{site.some_host}").json["ranges"]
         assert sum(found["count"] for found in ranges) == WEEK, ranges
         late_ms = [round(1000 * (instant(run["started_at"]) - instant(run["scheduled_time"])))
                    for run in end_jobs(site.node, others) if began <= instant(run["scheduled_time"]) <= ended]
-    return {"hosts": site.count, "jobs": len(jobs), "results": results, "seconds": round(ended - began, 1), "log_entries": entries,
+    return {"hosts": site.count, "jobs": len(jobs), "results": results, "seconds": round(acknowledged - began, 1),
+            "rounds_ended_s": round(ended - began, 1), "log_entries": entries, "nodes_us_per_result": round(1e6 * cpu / results),
             "other_jobs": {"runs": len(late_ms), "median_ms": statistics.median(late_ms), "max_ms": max(late_ms)},
-            "target": "1 s", "met": max(late_ms) <= 1000}
+            "target": "15 s, 1 s", "met": acknowledged - began <= 15 and max(late_ms) <= 1000}

@@ -1,4 +1,5 @@
 """The figures of hosts.py that use the load generator, chronos-swarm."""
+import collections
 import contextlib
 import os
 import re
@@ -16,10 +17,34 @@ from swarm import Swarm
 DEADLINE_S = 300
 OTHER_JOBS = 20
 STATE_JOBS, STATE_ROUNDS, ROUNDS_WITH_ROWS = 30, 100, 3
+HOSTS_OF_GENERATOR = 10000
+
+
+class Swarms(contextlib.ExitStack):
+    """Several load generators as one. Each has one thread, and its own limit of open files."""
+
+    def __init__(self, secret, count, address):
+        super().__init__()
+        self.parts = [self.enter_context(Swarm(secret, verbose=False, prefix=f"swarm-{number}-", address=address,
+                                               hosts=min(HOSTS_OF_GENERATOR, count - first)))
+                      for number, first in enumerate(range(0, count, HOSTS_OF_GENERATOR))]
+
+    @property
+    def counts(self):
+        return sum((collections.Counter({name: count for name, count in part.counts.items() if name != "event"}) for part in self.parts),
+                   collections.Counter())
+
+    def order(self, line):
+        for part in self.parts:
+            part.order(line)
+
+    def reach(self, deadline_s, **least):
+        wait_for(lambda: self.counts >= collections.Counter(least), f"the load generators to have {least}", deadline_s)
 
 
 class Site(contextlib.ExitStack):
-    """Three nodes and `count` hosts. Half of the hosts are linked to the leader."""
+    """Three nodes and `count` hosts. Half of the hosts of one load generator are linked to the leader, and a third of more."""
+    some_host = "swarm-0-1"
 
     def __init__(self, count):
         super().__init__()
@@ -33,7 +58,8 @@ class Site(contextlib.ExitStack):
             self.token = token(self.node, uses=self.count + 1)
             first, second, third = (re.search(r'public_address="?([0-9.:]+)', node.log())[1] for node in [self.node, *self.cluster.followers()])
             self.empty_kib, began = self.memory_kib(), time.monotonic()
-            self.swarm = stack.enter_context(Swarm(self.token, verbose=False, hosts=self.count, address=f"{first},{second},{first},{third}"))
+            addresses = [first, second, third] if self.count > HOSTS_OF_GENERATOR else [first, second, first, third]
+            self.swarm = stack.enter_context(Swarms(self.token, self.count, ",".join(addresses)))
             self.swarm.reach(DEADLINE_S, up=self.count)
             self.join_s = time.monotonic() - began
             self.push(stack.pop_all())
@@ -41,6 +67,16 @@ class Site(contextlib.ExitStack):
 
     def memory_kib(self):
         return sum(anonymous_kib(node.process.pid) for node in self.cluster.running())
+
+    def largest_node_mib(self):
+        return max(anonymous_kib(node.process.pid) for node in self.cluster.running()) // 1024
+
+    def longest_turn(self):
+        """Of any node since its start: milliseconds, and the kind of work."""
+        pages = (node.get("/metrics").body.decode() for node in self.cluster.running())
+        return max(((round(float(seconds) * 1000, 1), work) for page in pages
+                    for work, seconds in re.findall(r'^chronos_loop_longest_turn_seconds\{work="(.*)"\} (.*)$', page, re.MULTILINE)),
+                   default=(0, ""))
 
     def cpu_s(self):
         return sum(cpu_s(node.process.pid) for node in self.cluster.running())
@@ -97,7 +133,7 @@ def idle(site, options):
     entries, link_kib = site.log_index() - index, (site.memory_kib() - site.empty_kib) / site.count
     assert site.swarm.counts["closed"] == closed, "links have ended"
     return {"log_entries": entries, "core_percent": round(percent, 1), "kib_per_link": round(link_kib, 1), "join_s": round(site.join_s, 1),
-            "target": "0 entries, 10 %, 50 KiB", "met": entries == 0 and percent < 10 and link_kib <= 50}
+            "target": "0 entries, 10 % for 10,000 hosts, 50 KiB", "met": entries == 0 and percent < max(10, site.count / 1000) and link_kib <= 50}
 
 
 def timed_rounds(site, job, trials):
@@ -123,7 +159,8 @@ def rounds(site, options):
                for run in end_jobs(site.node, others) if began <= instant(run["scheduled_time"]) <= ended]
     return {"alone": alone, "beside_open_round": overlapping,
             "other_jobs": {"runs": len(late_ms), "median_ms": statistics.median(late_ms), "max_ms": max(late_ms)},
-            "target": "5 s, 100 ms", "met": max(alone["max_s"], overlapping["max_s"]) <= 5 and max(late_ms) <= 100}
+            "largest_node_mib": site.largest_node_mib(), "longest_turn_ms": site.longest_turn()[0], "target": "5 s, 1 GiB; 50 ms with 10,000 hosts",
+            "met": max(alone["max_s"], overlapping["max_s"]) <= 5 and (max(late_ms) <= 50 or site.count > 10000) and site.largest_node_mib() <= 1024}
 
 
 def state_bytes(site):
@@ -189,18 +226,13 @@ def kill(site, options):
 
 def loss(options):
     """All hosts end at once. The longest turn is that of any node since its start, so it includes the joins."""
-    def longest_ms(site):
-        pages = (node.get("/metrics").body.decode() for node in site.cluster.running())
-        return max((round(float(seconds) * 1000, 1), work) for page in pages
-                   for work, seconds in re.findall(r'^chronos_loop_longest_turn_seconds\{work="(.*)"\} (.*)$', page, re.MULTILINE))
-
     with Site(options.hosts) as site, Receiver(lambda path, nth: (200, {}, b"")) as hook:
         site.node.request("PUT", "/api/v1/notifiers/chat", {"webhook": {"url": hook.url}, "group_wait": "0s"})
-        before = longest_ms(site)
+        before = site.longest_turn()
         site.swarm.order("away")
         wait_for(lambda: hook.received, "the message", DEADLINE_S)
         time.sleep(60)
-        problems, (ms, work) = site.node.get("/api/v1/problems").json["problems"], longest_ms(site)
+        problems, (ms, work) = site.node.get("/api/v1/problems").json["problems"], site.longest_turn()
     counts = [problem["host_count"] for problem in problems]
     return {"hosts": site.count, "hosts_in_problems": counts, "messages": len(hook.received), "longest_turn_ms": ms, "work": work,
             "longest_turn_before_ms": before[0], "target": "one problem, one message, 50 ms",
