@@ -217,11 +217,26 @@ class OnHosts(Chain, Hosts):
         self.until(230)
         self.assertEqual(self.runs(), [60, 220])
 
-    def test_an_absent_host_holds_the_others_for_one_more_wait(self):
+    def test_a_host_that_returns_in_time_gets_the_run_and_its_end_counts(self):
+        self.create(placement=self.ALL)
+        self.fleet.agents["web-2"].stop()
+        self.until(100)
+        self.fleet.agents["web-2"].start()
+        self.until(150)
+        self.assertEqual((self.runs("status"), self.problems()), ([(60, "success")], []))
+        self.assertAlmostEqual(self.next_run(), 180, delta=2)
+
+    def test_an_absent_host_does_not_delay_a_short_command(self):
         self.create("true", placement=self.ALL)
         self.fleet.agents["web-2"].stop()
-        self.until(190)
-        self.assertEqual(self.runs(), [60, 180])
+        self.until(250)
+        self.assertEqual(self.runs("trigger"), [(second, "schedule") for second in (60, 120, 180, 240)])
+
+    def test_the_others_keep_their_interval_without_an_absent_host(self):
+        self.create(placement=self.ALL)
+        self.fleet.agents["web-2"].stop()
+        self.until(310)
+        self.assertEqual(self.runs(), [60, 140, 220, 300])
         self.assertIn(("poll", "work", ["web-2"]), self.problems("job_name", "kind", "hosts"))
 
     def test_it_goes_on_without_any_host(self):

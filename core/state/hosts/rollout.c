@@ -83,6 +83,7 @@ static const struct member_field rollout_fields[] = {
     INT(91, rollout_row, has_strays),
     INT(92, rollout_row, reopened_from),
     INT(95, rollout_row, has_former_hosts),
+    INT(96, rollout_row, last_work_ms),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -143,6 +143,7 @@ struct rollout_row {
     int64_t has_strays;       /* level 4: it has taken such an attempt, and further hosts may report one */
     int64_t reopened_from;    /* level 4: the enum run_status that the run had before such a report; PENDING: none */
     int64_t has_former_hosts; /* level 4: an edit has changed the placement, and its plan has the old one */
+    int64_t last_work_ms;     /* level 4, @after: a stamp of the newest change of an attempt; 0: none */
     struct id failed_of;      /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of;    /* the hosts that failed in this run go first */
 };

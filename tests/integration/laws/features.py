@@ -151,7 +151,8 @@ def check_chain(world, job):
         yield f"{job.name} has {'an' if is_open else 'no'} open run, and the next run {next_run}"
     for due, other in itertools.product(runs, world.history(job.key)):
         is_own = due["step"] == world.step > job.changed_step and due["trigger"] in ("schedule", "catchup") and "start_at" not in job.fields
-        if is_own and has_attempts(other) and other["time"] != due["time"] and 0 < due["time"] - instant(other["completed_at"]) < AFTER_S - 1:
+        has_waited = other.get("hosts", {}).get("skipped")  # for an absent host, which does not count
+        if is_own and has_attempts(other) and not has_waited and other["time"] != due["time"] and 0 < due["time"] - instant(other["completed_at"]) < AFTER_S - 1:
             yield f"{due['id']} was due too soon after the end of {other['id']}"
 
 

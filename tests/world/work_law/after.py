@@ -24,7 +24,17 @@ def due_in_outage(story):
     return next((time for time in times if time > story.asked_until and story.ledger.holds("outage", None, time)), None)
 
 
+def due_after_absence(story):
+    """The wait for an absent host uses up the interval, so the announcement is short or missing."""
+    runs = story.node.executions(story.first.id)
+    ends = [instant(run["completed_at"]) for run in runs if run["completed_at"] and run.get("hosts", {}).get("skipped")]
+    times = (instant(run["scheduled_time"]) for run in runs if run["trigger"] in ("schedule", "catchup"))
+    return next((time for time in times if time > story.asked_until and any(-0.01 < time - end < WAIT_S for end in ends)), None)
+
+
 def follow(story):
+    if not story.announced and not story.is_now("outage", None):
+        story.announced = due_after_absence(story)
     if not story.announced and story.ledger.spans["outage", None] and not story.is_now("outage", None):
         story.announced = due_in_outage(story)
     if story.announced and story.announced <= story.now:

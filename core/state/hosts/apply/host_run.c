@@ -1,5 +1,6 @@
 /* Writes a host run, with all indexes and counts that follow from it. */
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/selection.h"
 
 enum ready_class ready_class_of(const struct host_run *run)
 {
@@ -143,6 +144,12 @@ static void begin_rest(struct rollout *r, const struct host_run *before, const s
         r->job.rest_until_ms = r->a->now_ms + r->plan.rules.wait_between_ms;
 }
 
+static void note_work(struct rollout *r, const struct host_run *before)
+{
+    if (before != NULL && host_run_is_sent(before) && has_rule(r->a, RULE_AFTER) && spec_counts_from_end(&r->plan))
+        r->row.last_work_ms = r->a->now_ms;
+}
+
 enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
     const uint32_t host = after != NULL ? after->host : before->host;
@@ -157,6 +164,7 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     if (status || after == NULL)
         return status ? status : apply_drop(r->a, KEY(&host_runs_table, &r->id, host));
     note_skip(r, after);
+    note_work(r, before);
     begin_rest(r, before, after);
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);

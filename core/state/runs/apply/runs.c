@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/calls/apply_internal.h"
+#include "state/hosts/read.h"
 #include "state/restore/kept.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
@@ -69,6 +70,19 @@ static void note_times(const struct apply *a, struct job_marks *marks, const str
         marks->duration_ms = later(duration_ms, 1);
 }
 
+/* Moves the mark of @after, by the leader's clock: that of a node or host may be wrong. The wait for absent hosts after
+ * the end of the last attempt does not count, so that the other hosts keep their interval. */
+static enum status count_from_end(struct apply *a, const struct open_run *run, struct job_marks *marks)
+{
+    struct rollout_row row = {.last_work_ms = 0};
+    const enum status status =
+        run->extras.on_hosts == ON_ALL_HOSTS ? state_get_rollout(&a->view, &run->execution, &row, a->err) : STATUS_OK;
+    const int64_t waited_until_ms = row.absent_until_ms < a->now_ms ? row.absent_until_ms : a->now_ms;
+    const int64_t idle_ms = row.last_work_ms != 0 ? later(waited_until_ms - row.last_work_ms, 0) : 0;
+    marks->mark_ms = later(marks->mark_ms, a->wall_ms - idle_ms);
+    return or_absent(status);
+}
+
 static enum status leave_open(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
     const bool asked = run->phase == PHASE_APPROVAL, waited = asked || run->phase == PHASE_WAITING;
@@ -78,11 +92,11 @@ static enum status leave_open(struct apply *a, const struct open_run *run, struc
     }
     marks->active--;
     marks->waiting -= waited;
-    if ((marks->flags & MARKS_COUNTS_FROM_END) != 0) /* by the leader's clock: that of a node or host may be wrong */
-        marks->mark_ms = later(marks->mark_ms, a->wall_ms);
     if (id_compare(&marks->waiting_run, &run->execution) == 0)
         marks->waiting_run = (struct id){{0}};
-    enum status status = asked ? approval_end_wait(a, run, marks) : STATUS_OK;
+    enum status status = (marks->flags & MARKS_COUNTS_FROM_END) != 0 ? count_from_end(a, run, marks) : STATUS_OK;
+    if (!status && asked)
+        status = approval_end_wait(a, run, marks);
     return status ? status : delete_open(a, run);
 }
 
