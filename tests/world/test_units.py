@@ -55,6 +55,25 @@ class Units(CtlCase):
         self.assertIn("a unit gets no values", *self.warnings(name="other", params={"day": {"default": "1"}}))
         self.assertIn("can start", self.check())
 
+    def test_a_job_that_no_host_allows_is_a_problem_before_its_first_run(self):
+        def held():
+            self.node.clock.step(3)
+            return {name for name in ("backup", "dump", "call") if self.node.get(f"{JOBS}/{name}").json["health"]["state"] == "held"}
+        self.node.create(**job(schedule="@daily"))
+        self.node.create(name="dump", schedule="@daily", command="true", user="postgres", placement={"hosts": ["db-*"], "all": True})
+        self.node.create(name="call", schedule="@daily", webhook={"url": "http://127.0.0.1/"}, placement={"hosts": ["db-*"]})
+        self.assertEqual(held(), {"backup", "dump", "call"})
+        listed = self.out("problem", "list")
+        for cause in ("units: [backup.service]", 'allows "postgres"', 'has "http"'):
+            self.assertIn(cause, listed)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(held(), {"backup", "dump", "call"})
+        self.node.patch(f"{JOBS}/dump", {"config": {"user": None}})
+        self.assertEqual(held(), {"backup", "call"})
+        self.allow("backup.service")
+        self.assertEqual(held(), {"call"})
+
     def test_an_autonomous_job_is_refused_too(self):
         self.node.create(**job(schedule="* * * * *", autonomous=True))
         failed = wait_for(lambda: self.node.executions("backup", status="failed"), "a failure")

@@ -138,9 +138,9 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
         s->config.lacks_key(s->config.key_arg, rules->variables, why))
         return true;
+    (void)job_follow_teams(s, job); /* the demand is current either way */
     if (rules != NULL && rules->hosts.size > 0)
         return hosts_find_hold(s, job->rules, is_held, why);
-    (void)job_follow_teams(s, job);         /* the demand is current either way */
     (void)lacks_node(s, job, is_held, why); /* it writes the answer */
     return true;
 }

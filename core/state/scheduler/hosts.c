@@ -3,7 +3,10 @@
 #include <stdlib.h>
 
 #include "lib/base/array.h"
+#include "lib/base/json_get.h"
 #include "state/hosts/match.h"
+#include "state/hosts/needs.h"
+#include "state/jobs/selection.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
@@ -25,6 +28,7 @@ struct known_host {
     int64_t link, since_ms;
     bool lacks_report;         /* restore_lacks_report */
     struct bytes tags, scopes; /* behind the name */
+    struct host_allows allows; /* likewise */
     char name[];
 };
 
@@ -121,7 +125,9 @@ static struct bytes append(char **at, struct bytes texts)
 static void keep_host(struct fleet *fleet, const struct host_row *row)
 {
     const struct bytes name = texts_one(row->name);
-    struct known_host *host = must_have(malloc(sizeof *host + name.size + row->tags.size + row->scopes.size));
+    const struct host_facts *facts = &row->facts;
+    struct known_host *host = must_have(malloc(sizeof *host + name.size + row->tags.size + row->scopes.size +
+                                               facts->executors.size + facts->users.size + facts->units.size));
     char *at = mempcpy(host->name, name.data, name.size);
     host->serial = row->serial;
     host->through = row->is_up ? session_ref(fleet, row) : NULL;
@@ -131,6 +137,10 @@ static void keep_host(struct fleet *fleet, const struct host_row *row)
     host->since_ms = row->since_ms;
     host->tags = append(&at, row->tags);
     host->scopes = append(&at, row->scopes);
+    host->allows.feature_level = facts->feature_level;
+    host->allows.executors = append(&at, facts->executors);
+    host->allows.users = append(&at, facts->users);
+    host->allows.units = append(&at, facts->units);
     forget_host(fleet, row->serial);
     must_be(map_put(&fleet->hosts, &host->serial, sizeof host->serial, host, NULL));
     must_be(map_put(&fleet->names, host->name, name.size - 1, host, NULL));
@@ -201,7 +211,77 @@ uint32_t fleet_find_host(const struct fleet *fleet, const char *name)
 
 /* --- jobs without a host --- */
 
-enum host_fit { FITS_NOT, FITS_BUT_IS_LOST, FITS };
+struct job_needs {
+    struct host_needs of_hosts;
+    uint32_t teams_version; /* by which the user was found */
+    char texts[];
+};
+
+static const char *append_text(char **at, const char *text)
+{
+    return text != NULL ? append(at, texts_one(text)).data : NULL;
+}
+
+/* An adopted line runs as the owner of its crontab, and a container has users of its own. */
+static const char *user_of(const struct job *job, const char *executor, const cJSON *config)
+{
+    const struct team *team = job->demand->team->team;
+    const char *own = strcmp(executor, "shell") == 0 ? json_get_string(config, "user") : NULL;
+    if (job->rules->given.cron_entry.size > 0 || strcmp(executor, "container") == 0)
+        return NULL;
+    return own == NULL && team != NULL && team->user[0] != '\0' ? team->user : own;
+}
+
+static struct job_needs *needs_new(const struct job *job, struct bytes document)
+{
+    const struct bytes named = document_member_text(document, "executor");
+    char executor[EXECUTOR_TEXT_SIZE];
+    (void)snprintf(executor, sizeof executor, "%.*s", (int)named.size, named.size > 0 ? (const char *)named.data : "");
+    cJSON *config = document_member_parse(document, "config");
+    const char *user = user_of(job, executor, config);
+    const char *unit = strcmp(executor, UNIT_EXECUTOR) == 0 ? json_get_string(config, "unit") : NULL;
+    const size_t size = sizeof executor + (user != NULL ? strlen(user) + 1 : 0) + (unit != NULL ? strlen(unit) + 1 : 0);
+    struct job_needs *needs = must_have(malloc(sizeof *needs + size));
+    char *at = needs->texts;
+    needs->of_hosts.executor = append_text(&at, executor);
+    needs->of_hosts.user = append_text(&at, user);
+    needs->of_hosts.unit = append_text(&at, unit);
+    cJSON_Delete(config);
+    return needs;
+}
+
+/* Only the job's document has its user and unit. False: it is to be read in a later turn. */
+static bool read_needs(struct scheduler *s, struct rules *rules)
+{
+    enum { COST_OF_READ = 1024 };
+    struct state_view view;
+    struct bytes document;
+    struct error ignored; /* then only the placement counts, and the run reports the rest */
+    if (rules->needs != NULL && rules->needs->teams_version == s->teams_version)
+        return true;
+    if (!holds_have_budget(s))
+        return false;
+    if (s->is_loading || s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
+        return true;
+    const bool is_read =
+        state_get_version(&view, rules->job->serial, rules->job->version, &document, &ignored) == STATUS_OK;
+    if (is_read) {
+        s->holds.work += COST_OF_READ + document.size;
+        free(rules->needs);
+        rules->needs = needs_new(rules->job, document);
+        rules->needs->teams_version = s->teams_version;
+        rules->search.seen = 0;
+    }
+    state_view_end(&view);
+    return true;
+}
+
+static enum host_lack lack_of(const struct rules *rules, const struct known_host *host)
+{
+    return rules->needs != NULL ? host_find_lack(&host->allows, &rules->needs->of_hosts) : HOST_LACKS_NOTHING;
+}
+
+enum host_fit { FITS_NOT, FITS_BUT_REFUSES, FITS_BUT_IS_LOST, FITS };
 
 /* A held job stays held until one of its hosts is up. */
 static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, const struct known_host *host, bool is_held)
@@ -217,6 +297,9 @@ static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, cons
     for (const char *tag = NULL; (tag = texts_next(rules->host_tags, tag)) != NULL;)
         if (!texts_have(host->tags, tag))
             return FITS_NOT;
+    s->holds.work += host->allows.executors.size + host->allows.users.size + host->allows.units.size;
+    if (lack_of(rules, host) != HOST_LACKS_NOTHING)
+        return FITS_BUT_REFUSES;
     if (host->through != NULL || rules->given.is_autonomous) /* a lost host goes on with such a job */
         return FITS;
     const int64_t held_ms = host->since_ms + scheduler_wait_ms(s, HOLD_AFTER_MS);
@@ -250,20 +333,31 @@ static bool search_hosts(struct scheduler *s, struct rules *rules, bool is_held,
     return true;
 }
 
+static void describe_lack(const struct rules *rules, const struct known_host *host, char why[ERROR_TEXT_SIZE])
+{
+    host_lack_describe(lack_of(rules, host), &rules->needs->of_hosts, why, ERROR_TEXT_SIZE);
+}
+
 bool hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     struct fleet *fleet = s->fleet;
     const char *name = job_named_host(&rules->given);
     enum host_fit best;
     fleet->has_jobs = true;
+    if (!read_needs(s, rules))
+        return false;
+    const struct known_host *named = name != NULL ? map_get(&fleet->names, name, strlen(name)) : NULL;
     if (name != NULL)
-        best = fit_of(s, rules, map_get(&fleet->names, name, strlen(name)), is_held);
+        best = fit_of(s, rules, named, is_held);
     else if (!search_hosts(s, rules, is_held, &best))
         return false;
     if (newer_has_job(fleet, &rules->id))
         (void)snprintf(
             why, ERROR_TEXT_SIZE,
             "hosts keep a newer version of it, from before a restore; use chronosctl host import or host drop");
+    else if (best == FITS_BUT_REFUSES)
+        describe_lack(
+            rules, named != NULL ? named : map_get(&fleet->hosts, &rules->search.best, sizeof rules->search.best), why);
     else if (best != FITS)
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s",
                        best == FITS_NOT ? "no host matches its placement" : "all hosts of its placement are lost");

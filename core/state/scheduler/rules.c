@@ -65,6 +65,7 @@ void rules_free(struct scheduler *s, struct job *job)
     leave_notifiers(s, job->rules);
     heap_remove(&s->silences, &job->rules->silence);
     free(job->rules->texts);
+    free(job->rules->needs);
     free(job->rules);
     job->rules = NULL;
 }
@@ -92,6 +93,8 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
     job->rules = rules;
     rules->job = job;
     rules->search.seen = 0;
+    free(rules->needs);
+    rules->needs = NULL;
     rules->id = spec->id;
     memcpy(rules->name, spec->name, sizeof rules->name);
     leave_notifiers(s, rules);

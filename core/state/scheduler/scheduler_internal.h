@@ -153,9 +153,10 @@ struct rules {
     char *texts;
     struct bytes host_tags; /* that a host must have; in `texts` */
     struct host_search {
-        uint32_t best; /* serial of the best host so far; 0: none matches */
-        uint64_t seen; /* no host that was changed up to this version of the fleet can run the job */
-    } search;          /* of hosts_find_hold */
+        uint32_t best;       /* serial of the best host so far; 0: none matches */
+        uint64_t seen;       /* no host that was changed up to this version of the fleet can run the job */
+    } search;                /* of hosts_find_hold */
+    struct job_needs *needs; /* likewise; one allocation. NULL: not read yet */
     struct id id;
     struct job *job;
     char name[JOB_NAME_TEXT_SIZE];

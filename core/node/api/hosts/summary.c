@@ -10,6 +10,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/turn.h"
 #include "state/hosts/match.h"
+#include "state/hosts/needs.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "exec/attempt/assignment.h"
@@ -104,9 +105,6 @@ void hosts_append_paused_agents(const struct api *api, const struct scope *scope
 
 /* --- warnings of a job. A search that outlasts its slice of the loop gives no warning --- */
 
-/* How near the best host comes to running the job. */
-enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
-
 static bool is_for(const struct job_rules *rules, struct bytes host_scopes)
 {
     return rules->hosts_for.size == 0 || host_serves_scope(host_scopes, rules->hosts_for);
@@ -161,42 +159,34 @@ static bool has_tags(const struct host_entry *host, const struct job_spec *spec)
     return true;
 }
 
-/* Before its first link, a host has no level. */
-static enum fit fit_of_unit(const struct host_entry *host, const char *unit)
+static bool is_placed_on(const struct host_entry *host, const struct job_spec *spec)
 {
-    if (host->feature_level < UNIT_AGENT_LEVEL)
-        return host->feature_level == 0 ? FIT_ALL : FIT_PLACEMENT;
-    return texts_have(host->units, unit) || texts_have(host->units, PROTOCOL_MORE_NAMES) ? FIT_ALL : FIT_EXECUTOR;
+    return host_patterns_match(spec->rules.hosts, host->name) && is_for(&spec->rules, host->scopes) &&
+           has_tags(host, spec);
 }
 
-/* What a job needs of agent.yaml beside its executor; NULL: nothing. */
-struct needs {
-    const char *user, *unit;
-};
-
-static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, struct needs needs)
+static enum host_lack lack_of(const struct host_entry *host, const struct host_needs *needs)
 {
-    if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes) ||
-        !has_tags(host, spec))
-        return FIT_NONE;
-    if (needs.unit != NULL)
-        return fit_of_unit(host, needs.unit);
-    if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
-        return FIT_PLACEMENT;
-    const bool lists_all = host->users.size > 0 && !texts_have(host->users, PROTOCOL_MORE_NAMES);
-    return needs.user == NULL || !lists_all || texts_have(host->users, needs.user) ? FIT_ALL : FIT_EXECUTOR;
+    return host_find_lack(&(struct host_allows){host->feature_level, host->executors, host->users, host->units}, needs);
 }
 
-static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, struct needs needs)
+/* Of the host that comes nearest to running the job. False: no host matches its placement. */
+static bool find_least_lack(const struct host_table *table, const struct job_spec *spec, const struct host_needs *needs,
+                            enum host_lack *ret)
 {
     const struct host_entry *host;
-    enum fit best = FIT_NONE;
+    bool is_placed = false;
     const struct turn_slice slice = turn_slice_begin();
-    for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
-        const enum fit fit = turn_slice_is_over(slice) ? FIT_ALL : fit_of(host, spec, needs);
-        best = fit > best ? fit : best;
+    *ret = HOST_LACKS_VERSION;
+    for (uint32_t cursor = 0; *ret != HOST_LACKS_NOTHING && (host = map_next(&table->entries, &cursor)) != NULL;) {
+        const bool is_over = turn_slice_is_over(slice);
+        if (!is_over && !is_placed_on(host, spec))
+            continue;
+        const enum host_lack lack = is_over ? HOST_LACKS_NOTHING : lack_of(host, needs);
+        *ret = lack > *ret ? lack : *ret;
+        is_placed = true;
     }
-    return best;
+    return is_placed;
 }
 
 static bool has_tagged_node(const struct api *api, const struct job_spec *spec)
@@ -246,7 +236,8 @@ static void warn_of_old_agents(const struct host_table *table, const struct scop
     const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0; !turn_slice_is_over(slice) && (host = map_next(&table->entries, &cursor)) != NULL;)
         if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
-            scope_sees_host(scope, host->scopes) && fit_of(host, spec, (struct needs){NULL, NULL}) == FIT_ALL) {
+            scope_sees_host(scope, host->scopes) && is_placed_on(host, spec) &&
+            lack_of(host, &(struct host_needs){.executor = spec->executor}) == HOST_LACKS_NOTHING) {
             job_warnings_add(warnings, "/executor",
                              "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user; "
                              "upgrade the agent",
@@ -273,20 +264,21 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
         user = team->user;
     if (takes_team_user && user != NULL)
         warn_of_old_agents(&api->indexes.hosts, scope, spec, warnings);
-    const enum fit fit = best_fit(&api->indexes.hosts, spec, (struct needs){user, unit});
-    if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
+    const struct host_needs needs = {spec->executor, user, unit};
+    enum host_lack lack;
+    const bool is_placed = find_least_lack(&api->indexes.hosts, spec, &needs, &lack);
+    if (!warn_of_names(api, &spec->rules, warnings) && !is_placed)
         job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
-    else if (fit == FIT_PLACEMENT && unit != NULL)
-        job_warnings_add(warnings, "/executor", "the agents of the matching hosts are too old for units; upgrade them");
-    else if (fit == FIT_EXECUTOR && unit != NULL)
-        job_warnings_add(warnings, "/config/unit",
-                         "no matching host allows it; add \"units: [%s]\" to its agent.yaml, and reload the agent",
-                         unit);
-    else if (fit == FIT_PLACEMENT)
-        job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
-    else if (fit == FIT_EXECUTOR)
-        job_warnings_add(warnings, takes_team_user ? "/executor" : "/config/user",
-                         "no matching host allows \"%s\" in its agent.yaml", user);
+    if (is_placed && lack != HOST_LACKS_NOTHING) {
+        const bool is_own_user = lack == HOST_LACKS_USER && !takes_team_user;
+        char text[ERROR_MESSAGE_SIZE];
+        host_lack_describe(lack, &needs, text, sizeof text);
+        job_warnings_add(warnings,
+                         lack == HOST_LACKS_UNIT ? "/config/unit"
+                         : is_own_user           ? "/config/user"
+                                                 : "/executor",
+                         "%s", text);
+    }
     if (team != NULL && team->node_tag_count > 0)
         job_warnings_add(warnings, "/placement", "node_tags of the team \"%s\" have no effect on hosts", team->name);
     cJSON_Delete(config);

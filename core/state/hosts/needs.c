@@ -1,0 +1,55 @@
+#include "state/hosts/needs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rows/members.h"
+#include "state/hosts/rows.h"
+
+enum { TEAM_USER_LEVEL = 4 }; /* PROTOCOL_LEVEL_TEAM_USER */
+
+static bool may_have(struct bytes names, const char *name)
+{
+    return texts_have(names, name) || texts_have(names, "..."); /* PROTOCOL_MORE_NAMES */
+}
+
+static bool is_number(const char *user)
+{
+    return user[strspn(user, "0123456789")] == '\0';
+}
+
+/* Only the host knows which name a number has. */
+static bool may_have_user(struct bytes users, const char *user)
+{
+    for (const char *listed = NULL; (listed = texts_next(users, listed)) != NULL;)
+        if (is_number(listed) != is_number(user))
+            return true;
+    return users.size == 0 || may_have(users, user);
+}
+
+enum host_lack host_find_lack(const struct host_allows *host, const struct host_needs *needs)
+{
+    if (needs->unit != NULL && host->feature_level < UNIT_AGENT_LEVEL)
+        return host->feature_level == 0 ? HOST_LACKS_NOTHING : HOST_LACKS_VERSION;
+    if (needs->unit != NULL)
+        return may_have(host->units, needs->unit) ? HOST_LACKS_NOTHING : HOST_LACKS_UNIT;
+    if (host->executors.size > 0 && !may_have(host->executors, needs->executor))
+        return HOST_LACKS_EXECUTOR;
+    if (host->feature_level < TEAM_USER_LEVEL && strcmp(needs->executor, "shell") != 0)
+        return HOST_LACKS_NOTHING; /* it takes its first user */
+    return needs->user == NULL || may_have_user(host->users, needs->user) ? HOST_LACKS_NOTHING : HOST_LACKS_USER;
+}
+
+void host_lack_describe(enum host_lack lack, const struct host_needs *needs, char *out, size_t out_size)
+{
+    if (lack == HOST_LACKS_VERSION)
+        (void)snprintf(out, out_size, "the agents of the matching hosts are too old for units; upgrade them");
+    else if (lack == HOST_LACKS_EXECUTOR)
+        (void)snprintf(out, out_size, "no matching host has \"%s\" in its agent.yaml", needs->executor);
+    else if (lack == HOST_LACKS_UNIT)
+        (void)snprintf(out, out_size,
+                       "no matching host allows it; add \"units: [%s]\" to its agent.yaml, and reload the agent",
+                       needs->unit);
+    else
+        (void)snprintf(out, out_size, "no matching host allows \"%s\" in its agent.yaml", needs->user);
+}
