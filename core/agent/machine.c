@@ -1,12 +1,14 @@
 #include "agent/machine.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agent/text.h"
 #include "lib/base/encoding.h"
 #include "lib/base/id.h"
+#include "lib/base/system_clock.h"
 
 /* The beginning of a file; "" if it cannot be read. */
 static void read_text(const char *path, char *out, size_t out_size)
@@ -36,6 +38,19 @@ void boot_id_read(uint8_t out[BOOT_ID_SIZE])
     read_uuid("/proc/sys/kernel/random/boot_id", text);
     if (!hex_parse((struct bytes){text, strlen(text)}, out, BOOT_ID_SIZE))
         random_bytes_secure(out, BOOT_ID_SIZE);
+}
+
+int64_t system_start_read(void)
+{
+    enum { NAME_FIELD = 2, START_FIELD = 22 }; /* proc(5); the name may have blanks and brackets */
+    char text[1024];
+    read_text("/proc/1/stat", text, sizeof text);
+    const char *at = strrchr(text, ')');
+    for (int field = NAME_FIELD; at != NULL && field < START_FIELD; field++)
+        at = strchr(at + 1, ' ');
+    const uint64_t ticks = at != NULL ? strtoull(at, NULL, 10) : 0, tick_ms = 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
+    /* In a time namespace that began after process 1, the number has wrapped around. */
+    return ticks <= (uint64_t)clock_boot_ms() / tick_ms ? (int64_t)(ticks * tick_ms) : 0;
 }
 
 void machine_read(struct machine *ret)

@@ -9,6 +9,9 @@ enum { BOOT_ID_SIZE = 16, MACHINE_TEXT_SIZE = 64, SYSTEM_NAME_SIZE = 128 };
 /* Random bytes if the kernel does not tell: then each start of the agent counts as a reboot, which is safe. */
 void boot_id_read(uint8_t out[BOOT_ID_SIZE]);
 
+/* When process 1 started, by clock_boot_ms: a container shares that clock with its machine. 0: unknown. */
+int64_t system_start_read(void);
+
 /* What tells this machine from its clones. A member is "" if it cannot be read; only root can read the UUID. */
 struct machine {
     char id[MACHINE_TEXT_SIZE], uuid[MACHINE_TEXT_SIZE];

@@ -93,6 +93,7 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
     struct copies_host host = {.arg = keeper,
                                .data_dir = keeper->paths->data,
                                .runs_dir = keeper->paths->runs,
+                               .start_boot_ms = system_start_read(),
                                .zones = {.load = zoneinfo_load, .stamp = zoneinfo_stamp},
                                .wall_ms = wall_ms,
                                .boot_ms = boot_ms,

@@ -36,7 +36,8 @@ struct copies_host {
     void *arg;
     const char *data_dir, *runs_dir; /* borrowed; both exist */
     uint8_t boot_id[BOOT_ID_SIZE];
-    uint32_t jitter_seed; /* differs from host to host */
+    int64_t start_boot_ms; /* of the system, which may be a container; `@reboot DELAY` counts from it */
+    uint32_t jitter_seed;  /* differs from host to host */
     struct zone_loader zones;
     int64_t (*wall_ms)(void *arg);
     int64_t (*boot_ms)(void *arg);

@@ -232,7 +232,7 @@ bool decide_is_due(const struct copies *copies, const struct copy *copy)
     if (copy->next_ms <= copies->now_ms)
         return room_of(copy) > 0;
     return copy->awaits_reboot_run && copy->timetable.schedule != NULL &&
-           copies->now_boot_ms >= schedule_reboot_delay_ms(copy->timetable.schedule);
+           copies->now_boot_ms - copies->host.start_boot_ms >= schedule_reboot_delay_ms(copy->timetable.schedule);
 }
 
 void decide_copy(struct copies *copies, struct copy *copy)

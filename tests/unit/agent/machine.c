@@ -374,6 +374,7 @@ static void open_copies(void)
                                      .data_dir = machine.folder,
                                      .runs_dir = machine.folder,
                                      .boot_id = {machine.boot},
+                                     .start_boot_ms = machine.start_boot_ms,
                                      .zones = {.load = load_zone, .stamp = stamp_zone},
                                      .wall_ms = wall_ms,
                                      .boot_ms = boot_ms,
@@ -436,7 +437,7 @@ void reboot(int64_t down_ms, struct random *random)
         slot_close(&machine.running[--machine.running_count].files);
     lose_writes(random);
     machine.wall_ms += down_ms;
-    machine.boot_ms = 20 * SECOND;
+    machine.boot_ms = machine.start_boot_ms + 20 * SECOND;
     machine.boot++;
     open_copies();
 }

@@ -52,6 +52,7 @@ extern struct simulated {
     bool is_paused, is_linked, withholds_acks, sync_fails, forgets_disk;
     uint32_t places, assigned;
     int64_t duration_ms, crontab_changed_ms;
+    int64_t start_boot_ms; /* of a container, at its next reboot */
     size_t output_bytes;
     enum run_status (*outcome_of)(const struct started *run); /* NULL: success */
     const char *zone;                                         /* whose rules each zone name has; NULL: its own */

@@ -200,6 +200,18 @@ static void test_reboot_with_a_delay_counts_from_the_boot(void **state)
     assert_int_equal(machine.started_count, 1);
 }
 
+static void test_reboot_with_a_delay_counts_from_the_start_of_a_container(void **state)
+{
+    (void)state;
+    put(job_of(1, "@reboot 5m"));
+    machine.start_boot_ms = 2 * DAY;
+    reboot(MINUTE, NULL);
+    pass(4 * MINUTE);
+    assert_int_equal(machine.started_count, 0);
+    pass(2 * MINUTE);
+    assert_int_equal(machine.started_count, 1);
+}
+
 static void test_reboot_runs_once_in_each_later_boot(void **state)
 {
     (void)state;
@@ -987,6 +999,7 @@ int main(void)
         TEST(test_an_edit_catches_nothing_up),
         TEST(test_spread_and_jitter_survive_a_reboot),
         TEST(test_reboot_with_a_delay_counts_from_the_boot),
+        TEST(test_reboot_with_a_delay_counts_from_the_start_of_a_container),
         TEST(test_reboot_runs_once_in_each_later_boot),
         TEST(test_reboot_runs_only_if_the_job_is_enabled_and_in_its_bounds),
         TEST(test_an_adopted_line_runs_five_minutes_late_and_misses_older_times),
