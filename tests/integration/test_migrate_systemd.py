@@ -6,6 +6,7 @@ import os
 import random
 import re
 import subprocess
+import time
 import unittest
 import zoneinfo
 
@@ -191,6 +192,12 @@ class Migrated(CtlCase):
         _, said = self.migrate(self.file("db-dump.timer", "[Timer]\nOnCalendar=daily\n"))
         self.assertIn("disabled: the job lacks these settings of db-dump.service: PrivateTmp, Wants=offsite.service\n", said)
         self.assertIn("with --hosts the job starts db-dump.service", said)
+
+    def test_the_preview_of_after_counts_from_now(self):
+        began = time.time()
+        shown = self.out("migrate", "systemd", "-", "--timezone", "UTC", "--dry-run", stdin=units("a", "OnBootSec=1min\nOnUnitInactiveSec=10d"))
+        minutes = [[time.strftime("%Y-%m-%d %H:%M", time.gmtime(now + 10 * 86400))] for now in (began, time.time())]
+        self.assertIn(re.findall(r"\d{4}-\d\d-\d\d \d\d:\d\d", shown), minutes)
 
     def test_no_job_runs_early_after_a_boot(self):
         for times, schedule, is_enabled in [("OnBootSec=1min", "@reboot", True), ("OnBootSec=7d", "@reboot 7d", True),

@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/schedule/calendar.h"
 
 enum {
     COLUMNS_COMPARED = 6,
@@ -123,7 +124,12 @@ void migration_append_times(struct migration *migration, int64_t now_ms, int cou
             complain(json_get_string(migration->jobs[i].json, "name"), "%s", err.message);
             continue;
         }
-        add_rows(&migration->jobs[i], schedule, now_ms, count < TIMES_SHOWN ? count : TIMES_SHOWN, table);
+        int most = TIMES_SHOWN;
+        if (schedule_after_ms(schedule) > 0) { /* as if the job were created now; later times depend on the runs */
+            schedule_count_from(schedule, now_ms, 0, &(struct calendar_rules){.exclude_count = 0});
+            most = 1;
+        }
+        add_rows(&migration->jobs[i], schedule, now_ms, count < most ? count : most, table);
         schedule_free(schedule);
     }
 }
