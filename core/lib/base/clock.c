@@ -238,9 +238,42 @@ static int scan_unit(struct scan *s, const struct unit *units, int count)
     return -1;
 }
 
+/* As in systemd.time(7). They stay invalid, because older nodes and agents read the stored texts. */
+static const struct unit duration_words[] = {
+    {"w", 604800000},   {"week", 604800000}, {"weeks", 604800000}, {"d", 86400000},    {"day", 86400000},
+    {"days", 86400000}, {"h", 3600000},      {"hr", 3600000},      {"hour", 3600000},  {"hours", 3600000},
+    {"m", 60000},       {"min", 60000},      {"minute", 60000},    {"minutes", 60000}, {"s", 1000},
+    {"sec", 1000},      {"second", 1000},    {"seconds", 1000},    {"ms", 1},          {"msec", 1},
+};
+
+static void skip_blanks(struct scan *s)
+{
+    while (next_is(s, " "))
+        s->at++;
+}
+
+/* Names the right spelling of a text such as "1 hour 30min". */
+static enum status refuse_duration(const char *text, size_t size, struct error *err)
+{
+    struct scan s = {.at = text, .end = text + size};
+    char right[DURATION_TEXT_SIZE], what[DURATION_TEXT_SIZE + 32];
+    int64_t total = 0;
+    do {
+        int64_t number = scan_number(&s), part;
+        skip_blanks(&s);
+        const int unit = scan_unit(&s, duration_words, sizeof duration_words / sizeof *duration_words);
+        if (s.failed || __builtin_mul_overflow(number, duration_words[unit].factor, &part) ||
+            __builtin_add_overflow(total, part, &total))
+            return fail_with_quote(err, text, size, "a duration such as \"500ms\", \"30s\" or \"1h30m\"");
+        skip_blanks(&s);
+    } while (s.at < s.end);
+    duration_format(total, right);
+    (void)snprintf(what, sizeof what, "a duration; write \"%s\"", right);
+    return fail_with_quote(err, text, size, what);
+}
+
 enum status duration_parse(const char *text, size_t size, int64_t *ret_ms, struct error *err)
 {
-    static const char what[] = "a duration such as \"500ms\", \"30s\" or \"1h30m\"";
     if (size == 1 && text[0] == '0') {
         *ret_ms = 0;
         return STATUS_OK;
@@ -253,7 +286,7 @@ enum status duration_parse(const char *text, size_t size, int64_t *ret_ms, struc
         int unit = scan_unit(&s, duration_units, DURATION_UNIT_COUNT);
         if (s.failed || unit <= previous || __builtin_mul_overflow(number, duration_units[unit].factor, &part) ||
             __builtin_add_overflow(total, part, &total))
-            return fail_with_quote(err, text, size, what);
+            return refuse_duration(text, size, err);
         previous = unit;
     } while (s.at < s.end);
     *ret_ms = total;

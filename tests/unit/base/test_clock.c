@@ -266,6 +266,10 @@ static void refuses_durations(void **state)
     assert_int_equal(duration_parse("1s\0", 3, &ms, &err), STATUS_INVALID);
     assert_int_equal(duration_parse("fast", 4, &ms, &err), STATUS_INVALID);
     assert_string_equal(err.message, "\"fast\" is not a duration such as \"500ms\", \"30s\" or \"1h30m\"");
+    assert_int_equal(duration_parse("15min", 5, &ms, &err), STATUS_INVALID);
+    assert_string_equal(err.message, "\"15min\" is not a duration; write \"15m\"");
+    assert_int_equal(duration_parse("1 week 90sec", 12, &ms, &err), STATUS_INVALID);
+    assert_string_equal(err.message, "\"1 week 90sec\" is not a duration; write \"7d1m30s\"");
 }
 
 static void errors_quote_a_bounded_part(void **state)
