@@ -144,9 +144,11 @@ static void begin_rest(struct rollout *r, const struct host_run *before, const s
         r->job.rest_until_ms = r->a->now_ms + r->plan.rules.wait_between_ms;
 }
 
-static void note_work(struct rollout *r, const struct host_run *before)
+/* All that a host does after its selection belongs to its run, also a reboot. Its absence does not. */
+static void note_work(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
-    if (before != NULL && host_run_is_sent(before) && has_rule(r->a, RULE_AFTER) && spec_counts_from_end(&r->plan))
+    if (before != NULL && before->phase != HOST_ABSENT && after->phase != HOST_ABSENT && has_rule(r->a, RULE_AFTER) &&
+        spec_counts_from_end(&r->plan))
         r->row.last_work_ms = r->a->now_ms;
 }
 
@@ -164,7 +166,7 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     if (status || after == NULL)
         return status ? status : apply_drop(r->a, KEY(&host_runs_table, &r->id, host));
     note_skip(r, after);
-    note_work(r, before);
+    note_work(r, before, after);
     begin_rest(r, before, after);
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);
