@@ -7,12 +7,14 @@
 #include "columns.h"
 #include "rows.h"
 #include "sql_job.h"
+#include "statement.h"
 
 struct session {
     const struct sql_job *job;
     struct run_thread *thread;
     struct run_end *end;
     PGconn *connection;
+    struct statement statement;
     struct text text;         /* rows that are not passed on yet */
     int hidden;               /* the next results are those of so many statements that the job has not written */
     int hidden_rows;          /* of the newest of these */

@@ -8,7 +8,6 @@
 
 #include "../run_params.h"
 #include "session.h"
-#include "statement.h"
 
 enum { VALUES = 4 };
 
@@ -112,7 +111,7 @@ static bool run_after_settings(struct session *s, bool are_local)
  * nothing has happened, and `must_run_alone` is set. */
 static bool run_held(struct session *s)
 {
-    const bool are_local = read_statement(s).kind != STATEMENT_OWN_TRANSACTIONS;
+    const bool are_local = s->statement.kind != STATEMENT_OWN_TRANSACTIONS;
     char *query =
         s->is_pooled ? write_settings(s, are_local ? "BEGIN;" : "", are_local, are_local ? "" : "BEGIN") : NULL;
     bool is_good = (query != NULL || !s->is_pooled) && run_hidden(s, query != NULL ? query : "BEGIN", 0, NULL);
@@ -234,7 +233,7 @@ static bool run_statement(struct session *s)
     if (!s->is_pooled) {
         return run_text(s, s->job->statement) && is_closed(s);
     }
-    const enum statement_kind kind = read_statement(s).kind;
+    const enum statement_kind kind = s->statement.kind;
     return (kind == STATEMENT_SINGLE ? run_single(s) : run_after_settings(s, kind == STATEMENT_ONE_TRANSACTION)) &&
            is_closed(s);
 }
@@ -243,7 +242,7 @@ static bool run_statement(struct session *s)
 static bool run_for_outputs(struct session *s)
 {
     char problem[COLUMNS_PROBLEM_SIZE];
-    const bool is_routine = read_statement(s).is_routine; /* it may commit, and must not be begun twice */
+    const bool is_routine = s->statement.is_routine; /* it may commit, and must not be begun twice */
 
     if (!is_routine && !run_held(s)) {
         return false;
@@ -263,14 +262,22 @@ static bool run_for_outputs(struct session *s)
                                  "%s; the statement has committed, so the run is not retried", problem);
 }
 
+static bool run_job(struct session *s)
+{
+    if (!session_connect(s) || !set_values_unless_pooled(s)) {
+        return false;
+    }
+    s->statement = read_statement(s);
+    return run_outputs_of(s->thread)->count > 0 ? run_for_outputs(s) : run_statement(s);
+}
+
 void transactions_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct session s = {.job = job, .thread = thread, .end = ret};
 
-    if (session_connect(&s) && set_values_unless_pooled(&s) &&
-        (run_outputs_of(thread)->count > 0 ? run_for_outputs(&s) : run_statement(&s))) {
+    if (run_job(&s)) {
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
-        if (s.is_pooled && read_statement(&s).sets_session) {
+        if (s.is_pooled && s.statement.sets_session) {
             run_outputs_of(thread)->warning =
                 strdup("behind a pool, SET also changes what other clients run; write SET LOCAL");
         }
