@@ -27,8 +27,8 @@ struct manifest_item {
     char *label;       /* `jobs.yaml:12: job "x"`, for messages */
     /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
     bool is_coming;
-    bool is_refused;  /* the server does not have it, and would not create it */
     bool is_changing; /* the same if the server has another version of it */
+    bool is_refused;  /* the server does not have it, and would not create it */
     bool is_new;      /* job apply has created it, or would */
     bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
     char *cycle;      /* "a -> b -> a" for the jobs of a cycle that manifest_sort has followed; otherwise NULL */
@@ -73,6 +73,7 @@ enum manifest_cut {
     MANIFEST_CUT_COMING = 1,   /* to items that are still to come */
     MANIFEST_CUT_CHANGING = 2, /* to calendars that are still to change */
     MANIFEST_CUT_PARENTS = 4,  /* all of depends_on */
+    MANIFEST_CUT_REFUSED = 8,  /* to items that the server has refused */
 };
 bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts);
 /* The first refused item that `item` needs; NULL: none. */

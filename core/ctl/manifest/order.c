@@ -162,33 +162,33 @@ static bool is_cut(const void *arg, const char *name)
     if (item == NULL)
         return false;
     return ((cutting->cuts & MANIFEST_CUT_COMING) != 0 && item->is_coming) ||
+           ((cutting->cuts & MANIFEST_CUT_REFUSED) != 0 && item->is_refused) ||
            ((cutting->cuts & MANIFEST_CUT_CHANGING) != 0 && item->is_changing && item->kind == KIND_CALENDAR);
+}
+
+/* The first reference of the item that is cut; NULL: none. Then `cutting->kind` is what it names. */
+static const cJSON *find_cut(struct cutting *cutting, const struct manifest_item *item)
+{
+    for (cutting->kind = 0; cutting->kind < KIND_IN_FILES && item->kind == KIND_JOB; cutting->kind++)
+        for (const char *const *field = references_to(cutting->kind); *field != NULL; field++) {
+            const cJSON *reference, *member = json_get(item->json, *field);
+            JOB_FILE_EACH_REFERENCE(reference, member)
+                if (is_cut(cutting, job_file_reference_name(reference)))
+                    return reference;
+        }
+    return NULL;
 }
 
 bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts)
 {
-    for (enum kind kind = 0; kind < KIND_IN_FILES && item->kind == KIND_JOB; kind++)
-        for (const char *const *field = references_to(kind); *field != NULL; field++) {
-            const cJSON *reference, *member = json_get(item->json, *field);
-            JOB_FILE_EACH_REFERENCE(reference, member)
-                if (is_cut(&(struct cutting){manifest, kind, cuts}, job_file_reference_name(reference)))
-                    return true;
-        }
-    return false;
+    return find_cut(&(struct cutting){.manifest = manifest, .cuts = cuts}, item) != NULL;
 }
 
 const struct manifest_item *manifest_find_refused(const struct manifest *manifest, const struct manifest_item *item)
 {
-    for (enum kind kind = 0; kind < KIND_IN_FILES && item->kind == KIND_JOB; kind++)
-        for (const char *const *field = references_to(kind); *field != NULL; field++) {
-            const cJSON *reference, *member = json_get(item->json, *field);
-            JOB_FILE_EACH_REFERENCE(reference, member) {
-                const struct manifest_item *needed = find(manifest, kind, job_file_reference_name(reference));
-                if (needed != NULL && needed->is_refused)
-                    return needed;
-            }
-        }
-    return NULL;
+    struct cutting cutting = {.manifest = manifest, .cuts = MANIFEST_CUT_REFUSED};
+    const cJSON *reference = find_cut(&cutting, item);
+    return reference != NULL ? find(manifest, cutting.kind, job_file_reference_name(reference)) : NULL;
 }
 
 enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts,

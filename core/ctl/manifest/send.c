@@ -57,7 +57,7 @@ int manifest_sort_for_server(struct invocation *invocation, struct manifest *man
 
 /* Remedies make the server accept an item: those of enum manifest_cut, and these. All but MANIFEST_CUT_COMING follow
  * a refusal, because an unchanged job needs none, and older servers do not know allow_past. */
-enum { ALLOW_PAST = MANIFEST_CUT_PARENTS << 1, NAME_USERS = ALLOW_PAST << 1 };
+enum { ALLOW_PAST = MANIFEST_CUT_REFUSED << 1, NAME_USERS = ALLOW_PAST << 1 };
 
 static const cJSON *find_in_files(const void *arg, const char *name)
 {
