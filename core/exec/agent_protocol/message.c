@@ -87,6 +87,7 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, work),
     FIELD(NUMBER, protocol_report, assigned_due_ms),
     FIELD(BOOL, protocol_report, is_recalled),
+    FIELD(BOOL, protocol_report, keeps_output),
     {0},
 };
 static const struct field range_fields[] = {
@@ -119,6 +120,9 @@ static const struct field copy_fields[] = {
     FIELD(BOOL, protocol_copy, has_left),
     FIELD(TEXT, protocol_copy, zone),
     FIELD(BOOL, protocol_copy, runs_once),
+    FIELD(BYTES, protocol_copy, entry),
+    FIELD(RAW, protocol_copy, former),
+    FIELD(BOOL, protocol_copy, is_from_takeover),
     {0},
 };
 static const struct field order_fields[] = {
@@ -145,6 +149,7 @@ static const struct field welcome_fields[] = {
     FIELD(NUMBER, protocol_welcome, wall_ms),
     FIELD(NUMBER, protocol_welcome, recall_acked_after_ms),
     FIELD(NUMBER, protocol_welcome, recall_runs_until_ms),
+    FIELD(BOOL, protocol_welcome, watches_cron),
     {0},
 };
 static const struct field recalled_fields[] = {FIELD(BYTES, protocol_recalled, open), {0}};

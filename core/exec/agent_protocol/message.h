@@ -31,6 +31,7 @@ enum {
     PROTOCOL_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
 
     PROTOCOL_COPIES_MAX = 2048,        /* in the list of an agent, with those that are dropped */
+    PROTOCOL_LINES_MAX = 2048,         /* likewise, and in addition: copies with an `entry` */
     PROTOCOL_BACKLOG_WINDOW = 64,      /* ranges and results with `is_backlog` that have no ACK yet */
     PROTOCOL_PIECE_MAX = 64 << 10,     /* bytes of one PIECE */
     PROTOCOL_INVENTORY_MAX = 16 << 20, /* bytes of an encoded inventory */
@@ -137,6 +138,7 @@ struct protocol_report {
     bool is_catchup;     /* started late by the missed-run policy */
     bool is_backlog;     /* it ended before this link began, or waited behind such results */
     bool has_more;       /* further results or ranges of this job wait in the backlog */
+    bool keeps_output;   /* of a line: the report has only the size of the output */
 };
 
 /* Consecutive due times of an autonomous job that ended alike. Its ACK is {job, number}. */
@@ -178,9 +180,13 @@ struct protocol_copy {
     int64_t start_after_ms; /* since when the agent decides; after an adoption, the time of that */
     char name[JOB_NAME_TEXT_SIZE];
     char text[PROTOCOL_TEXT_SIZE];
-    bool has_left;             /* STOOD_DOWN: the line or its user is deleted */
+    bool has_left;             /* STOOD_DOWN, DROPPED: the line or its user is deleted */
     char zone[ZONE_TEXT_SIZE]; /* of the host, if an adopted copy follows it and not that of the job */
     bool runs_once;            /* it only holds the line, and the cluster decides the due times */
+    /* A line of a host whose agent replaces cron. It is ACTIVE or DROPPED, and `job` is the id of its entry: */
+    struct bytes entry;    /* encoded by lib/crontab/entry.h; empty: this is no such line */
+    struct id former;      /* the line that it has replaced; zero: not known */
+    bool is_from_takeover; /* the host had it when the agent began to replace cron */
 };
 
 struct protocol_order {
@@ -215,6 +221,7 @@ struct protocol_welcome {
     /* WELCOME after a restore: the agent reports again the results that got their ACK after the first time, of runs
      * whose ids are not later than the second. 0: none. */
     int64_t recall_acked_after_ms, recall_runs_until_ms;
+    bool watches_cron; /* the agent may list copies with an `entry` */
 };
 
 /* Comes before LISTED, and adds the attempts that the welcome recalls to the list of HELLO. */

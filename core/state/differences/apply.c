@@ -5,7 +5,7 @@
 #include "state/problems/apply/problems_internal.h"
 
 static_assert((int)DIFFERENCE_TEXT_SIZE == PROBLEM_VALUES_SIZE && (int)DIFFERENCE_TEXT_SIZE == PROBLEM_REMEDY_SIZE &&
-                  PROBLEM_ORDER + DIFFERENCE_SETTINGS == PROBLEM_SETTINGS,
+                  PROBLEM_ORDER + DIFFERENCE_CRON_DAEMON == PROBLEM_CRON_DAEMON,
               "differences and problems agree");
 
 /* The variant of the problem that has all differences of a kind beyond JOB_PROBLEMS_MAX. */

@@ -33,8 +33,9 @@ enum difference_kind {
     DIFFERENCE_CLOCK,
     DIFFERENCE_CLONE, /* two machines have the host's key */
     /* The agent reports these: */
-    DIFFERENCE_CRON_LINES, /* adopted lines, and their files */
-    DIFFERENCE_SETTINGS,   /* agent.yaml */
+    DIFFERENCE_CRON_LINES,  /* adopted lines, and their files */
+    DIFFERENCE_SETTINGS,    /* agent.yaml */
+    DIFFERENCE_CRON_DAEMON, /* the agent is to replace cron, and does not; `file` is a word for the cause */
     DIFFERENCE_KIND_COUNT,
     DIFFERENCE_FIRST_OF_AGENT = DIFFERENCE_CRON_LINES,
 };

@@ -55,7 +55,8 @@ enum {
     X(CLOCK, "clock")                                                                                                  \
     X(CLONE, "clone")                                                                                                  \
     X(CRON_LINES, "cron_lines")                                                                                        \
-    X(SETTINGS, "agent_settings")
+    X(SETTINGS, "agent_settings")                                                                                      \
+    X(CRON_DAEMON, "cron_daemon")
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X
@@ -66,7 +67,7 @@ static inline bool problem_is_work(enum problem_kind kind)
 }
 static inline bool problem_is_difference(enum problem_kind kind)
 {
-    return kind >= PROBLEM_ORDER && kind <= PROBLEM_SETTINGS;
+    return kind >= PROBLEM_ORDER && kind <= PROBLEM_CRON_DAEMON;
 }
 
 struct problem_key {

@@ -2340,7 +2340,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|notifier
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|notifier
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null

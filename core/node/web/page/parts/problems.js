@@ -6,7 +6,7 @@ import {Later} from "./later.js";
 import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js";
 
 export const PROBLEM_TOPICS = ["job", "run", "cluster", "host"];
-const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "agent_settings"];
+const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "agent_settings", "cron_daemon"];
 const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
 const LINES = 3; // of output in a list
