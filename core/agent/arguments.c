@@ -12,6 +12,7 @@ const char agent_usage[] =
     "    --allow-crontab-users   jobs may run as each user who has a crontab, except root\n"
     "    --allow-executor NAME   jobs may use this executor besides shell; repeatable\n"
     "    --allow-adopt           the cluster may take over the crontab lines of the allowed users\n"
+    "    --replace-cron          as the command replace-cron\n"
     "    --proxy URL             an HTTP proxy that allows CONNECT; default: $https_proxy\n"
     "    --local                 join the node on this machine, without a token\n"
     "    --socket PATH           its agents.socket; default: /run/chronos/agents.sock\n"
@@ -22,11 +23,13 @@ const char agent_usage[] =
     "  reload        read agent.yaml and the crontabs again; fails if agent.yaml has a mistake\n"
     "  pause         start no new runs\n"
     "  resume        end the pause\n"
-    "  release --all give all adopted crontab lines back to cron; needs no cluster\n\n"
+    "  release --all give all adopted crontab lines back to cron; needs no cluster\n"
+    "  replace-cron  run all crontabs in place of cron, and report each run; changes no crontab\n"
+    "    --undo                  give them back to the real cron\n\n"
     "With --data-dir, all files are in DIR, and the agent works as any user. See chronos-agent(8).\n";
 
-static const char *const commands[] = {"help",  "version", "join",    "run",    "status",
-                                       "pause", "resume",  "release", "reload", NULL};
+static const char *const commands[] = {"help",   "version", "join",   "run",          "status", "pause",
+                                       "resume", "release", "reload", "replace-cron", NULL};
 
 /* Flags up to FLAG_SOCKET have a value. */
 enum flag {
@@ -41,11 +44,25 @@ enum flag {
     FLAG_ADOPT,
     FLAG_ALL,
     FLAG_JSON,
-    FLAG_CRONTAB_USERS
+    FLAG_CRONTAB_USERS,
+    FLAG_REPLACE_CRON,
+    FLAG_UNDO
 };
-static const char *const flags[] = {
-    "--data-dir",    "--name", "--allow-user", "--allow-executor",      "--proxy", "--socket", "--local", "--no-start",
-    "--allow-adopt", "--all",  "--json",       "--allow-crontab-users", NULL};
+static const char *const flags[] = {"--data-dir",
+                                    "--name",
+                                    "--allow-user",
+                                    "--allow-executor",
+                                    "--proxy",
+                                    "--socket",
+                                    "--local",
+                                    "--no-start",
+                                    "--allow-adopt",
+                                    "--all",
+                                    "--json",
+                                    "--allow-crontab-users",
+                                    "--replace-cron",
+                                    "--undo",
+                                    NULL};
 
 enum { WORD_SHOWN_SIZE = 24 }; /* too short for the secret of a token */
 
@@ -100,6 +117,8 @@ static enum status take_flag(enum flag flag, char *value, struct agent_arguments
         *(flag == FLAG_DATA_DIR ? &ret->data_dir : flag == FLAG_NAME ? &ret->name : &ret->socket) = value;
     else if (flag == FLAG_CRONTAB_USERS)
         ret->allow_crontab_users = true;
+    else if (flag == FLAG_REPLACE_CRON || flag == FLAG_UNDO)
+        *(flag == FLAG_UNDO ? &ret->is_undo : &ret->replaces_cron) = true;
     else if (flag == FLAG_ADOPT || flag == FLAG_ALL)
         *(flag == FLAG_ALL ? &ret->is_all : &ret->allow_adopt) = true;
     else
@@ -113,7 +132,10 @@ static enum status parse_flag(char ***at, struct agent_arguments *ret, struct er
     int flag = find_word("flag", **at, flags, err);
     if (flag < 0)
         return err->code;
-    enum agent_command owner = flag == FLAG_JSON ? AGENT_STATUS : flag == FLAG_ALL ? AGENT_RELEASE : AGENT_JOIN;
+    enum agent_command owner = flag == FLAG_JSON   ? AGENT_STATUS
+                               : flag == FLAG_ALL  ? AGENT_RELEASE
+                               : flag == FLAG_UNDO ? AGENT_REPLACE_CRON
+                                                   : AGENT_JOIN;
     if (flag != FLAG_DATA_DIR && ret->command != owner)
         return error_set(err, STATUS_INVALID, "%s belongs to `chronos agent %s`", flags[flag], commands[owner]);
     char *value = strchr(**at, '=');
@@ -154,14 +176,16 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
 {
     *ret = (struct agent_arguments){0};
     if (argc < 2)
-        return error_set(err, STATUS_INVALID,
-                         "give a command: join, run, status, reload, pause, resume or release; see --help");
+        return error_set(
+            err, STATUS_INVALID,
+            "give a command: join, run, status, reload, pause, resume, release or replace-cron; see --help");
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
             return STATUS_OK;
     if (argv[1][0] == '-' && strcmp(argv[1], "--version") != 0)
-        return error_set(err, STATUS_INVALID,
-                         "write the command before its flags: join, run, status, reload, pause, resume or release");
+        return error_set(
+            err, STATUS_INVALID,
+            "write the command before its flags: join, run, status, reload, pause, resume, release or replace-cron");
     int command = find_word("command", argv[1] + strspn(argv[1], "-"), commands, err);
     if (command < 0)
         return err->code;

@@ -14,7 +14,8 @@ enum agent_command {
     AGENT_PAUSE,
     AGENT_RESUME,
     AGENT_RELEASE,
-    AGENT_RELOAD
+    AGENT_RELOAD,
+    AGENT_REPLACE_CRON
 };
 
 struct agent_arguments {
@@ -22,7 +23,7 @@ struct agent_arguments {
     const char *data_dir, *name, *socket;                        /* borrowed; NULL: not given */
     char token[PROTOCOL_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
-    bool is_local, is_json, no_start, allow_adopt, allow_crontab_users, is_all;
+    bool is_local, is_json, no_start, allow_adopt, allow_crontab_users, is_all, replaces_cron, is_undo;
 };
 
 extern const char agent_usage[];

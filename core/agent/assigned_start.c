@@ -124,6 +124,8 @@ static enum status check(const struct keeper *keeper, const struct protocol_assi
 {
     if (assignment->attempt != assign->attempt.number || id_compare(&assignment->execution, &assign->attempt.run) != 0)
         return error_set(err, STATUS_INVALID, "the assignment is for another attempt");
+    if (takeover_has_line(&keeper->takeover, &assignment->job_id))
+        return error_set(err, STATUS_FORBIDDEN, "only its crontab starts this line");
     if (keeper_running(keeper) >= keeper->settings.max_runs)
         return error_set(err, STATUS_TOO_MANY, "the host has %u runs, as many as max_runs of %s allows",
                          keeper->settings.max_runs, keeper->paths->settings);

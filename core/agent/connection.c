@@ -135,8 +135,10 @@ static void take_refusal(struct keeper *keeper, const struct protocol_refusal *r
     bool is_final = protocol_refusal_is_final(refusal->code);
     note_trouble(connection, is_final || refusal->code == PROTOCOL_REFUSED_DUPLICATE ? TROUBLE_REFUSAL : TROUBLE_BUSY,
                  text);
-    if (refusal->code == PROTOCOL_REFUSED_REMOVED)
+    if (refusal->code == PROTOCOL_REFUSED_REMOVED) {
         autonomy_erase(keeper, refusal->may_return);
+        takeover_end(keeper);
+    }
     if (is_final) {
         wait_for(connection, redial_after_refusal(&connection->redial, refusal->code == PROTOCOL_REFUSED_REMOVED));
         return;
@@ -308,6 +310,8 @@ static void take_message(struct keeper *keeper, const struct protocol_message *m
     keeper->connection.unanswered_ms = 0;
     if (keeper->connection.stage == CONNECTION_UP)
         autonomy_take(keeper, message);
+    if (message->type == PROTOCOL_WELCOME || message->type == PROTOCOL_UPDATE)
+        takeover_welcome(&keeper->takeover, message);
     if (message->type == PROTOCOL_REFUSAL)
         take_refusal(keeper, &message->refusal);
     else if (keeper->connection.stage != CONNECTION_UP && message->type == PROTOCOL_WELCOME)

@@ -15,6 +15,7 @@
 #include "agent/journal.h"
 #include "agent/machine.h"
 #include "agent/sockets.h"
+#include "agent/takeover/command.h"
 #include "agent/text.h"
 #include "agent/user.h"
 #include "lib/base/json_get.h"
@@ -331,8 +332,12 @@ static int run(struct join *join)
     if (settings_store(join->paths->settings, &join->settings, &join->is_updated, &err) != STATUS_OK ||
         make_journal(join->paths, &err) != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
+    join->is_updated |= join->arguments->replaces_cron && access(join->paths->replace_cron, F_OK) != 0;
     print_result(join);
-    return start_agent(join);
+    code = start_agent(join);
+    if (code == AGENT_EXIT_OK && join->arguments->replaces_cron)
+        code = replace_cron_main(join->paths, true);
+    return code;
 }
 
 int join_main(const struct paths *paths, const struct agent_arguments *arguments)

@@ -38,6 +38,7 @@ void keeper_reload(struct keeper *keeper)
     char name[PROTOCOL_NAME_SIZE];
     TEXT_COPY(name, keeper->identity.name);
     keeper->reload_error[0] = '\0';
+    takeover_refresh(keeper);
     if (load_settings(keeper, &err) != STATUS_OK ||
         identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK) {
         TEXT_COPY(keeper->reload_error, err.message);
@@ -79,6 +80,7 @@ static bool take_signals(struct keeper *keeper)
     for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
         uplink_reaped(&keeper->connection.uplink, pid);
         inventory_reaped(&keeper->inventory, pid);
+        takeover_reaped(&keeper->takeover, pid);
     }
     return true;
 }
@@ -93,6 +95,7 @@ static int64_t work(struct keeper *keeper)
 {
     int64_t next_ms = connection_work(keeper);
     next_ms = earlier(next_ms, assigned_work(keeper));
+    next_ms = earlier(next_ms, takeover_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
     next_ms = earlier(next_ms, cron_problems_work(keeper));
@@ -105,18 +108,21 @@ static int64_t work(struct keeper *keeper)
 /* False: stop. */
 static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 {
-    struct pollfd fds[AT_ASSIGNED + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
+    struct pollfd fds[AT_ASSIGNED + JOURNAL_RECORDS + 2 * COPIES_RUNNING_MAX + TAKEOVER_POLLED];
     fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
     fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
     uint32_t count = assigned_pollfds(&keeper->assigned, fds + AT_ASSIGNED);
     uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_ASSIGNED + count);
+    struct pollfd *const takeover_fds = fds + AT_ASSIGNED + count + of_copies;
+    uint32_t of_takeover = takeover_pollfds(&keeper->takeover, takeover_fds);
     int64_t left_ms = until_ms - clock_boot_ms();
-    if (clock_poll(fds, AT_ASSIGNED + count + of_copies, left_ms > 0 ? left_ms : 0) <= 0)
+    if (clock_poll(fds, AT_ASSIGNED + count + of_copies + of_takeover, left_ms > 0 ? left_ms : 0) <= 0)
         return true;
     assigned_handle(keeper, fds + AT_ASSIGNED, count); /* first, because messages change the list */
     copies_handle(keeper->autonomy.copies, fds + AT_ASSIGNED + count, of_copies);
+    takeover_handle(keeper, takeover_fds, of_takeover);
     if (fds[AT_INVENTORY].revents != 0)
         inventory_handle(keeper);
     if (fds[AT_LINK].revents & ~POLLOUT)
@@ -137,6 +143,14 @@ static void loop(struct keeper *keeper)
     } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
 }
 
+static void finish_minute(struct keeper *keeper)
+{
+    enum { FINISH_MS = 20 * 1000 };
+    for (const int64_t end_ms = clock_boot_ms() + FINISH_MS;
+         takeover_owes_minute(&keeper->takeover) && clock_boot_ms() < end_ms;)
+        (void)wait_and_handle(keeper, work(keeper)); /* it stops in any case */
+}
+
 static const struct job_copy *find_job(void *arg, const struct id *job)
 {
     const struct copies *copies = ((const struct keeper *)arg)->autonomy.copies;
@@ -152,6 +166,7 @@ static enum status open_adoptions(struct keeper *keeper, struct error *err)
                                       .inventory = &keeper->inventory,
                                       .clock = &clock_system,
                                       .is_paused = &keeper->journal.is_paused,
+                                      .replaces_cron = &keeper->takeover.is_wanted,
                                       .find_job = find_job,
                                       .arg = keeper};
     inventory_key(keeper, config.key);
@@ -169,6 +184,7 @@ static enum status open_files(struct keeper *keeper, struct error *err)
     if (open_adoptions(keeper, err) != STATUS_OK || assigned_open(keeper, err) != STATUS_OK ||
         autonomy_open(keeper, err) != STATUS_OK)
         return err->code;
+    takeover_refresh(keeper);
     return control_open(&keeper->control, keeper->paths, err);
 }
 
@@ -199,6 +215,7 @@ static int run(struct keeper *keeper)
     (void)service_manager_tell("READY=1\nSTATUS=connecting");
     loop(keeper);
     (void)service_manager_tell("STOPPING=1");
+    finish_minute(keeper);
     service_manager_close();
     LOG_INFO("agent stopped; running commands continue", LOG_U64("running", keeper_running(keeper)));
     return AGENT_EXIT_OK;
@@ -218,8 +235,10 @@ int keeper_main(const struct paths *paths)
     boot_id_read(keeper->boot_id);
     inventory_init(&keeper->inventory);
     connection_init(&keeper->connection);
+    takeover_init(&keeper->takeover);
     int code = run(keeper);
     control_close(&keeper->control);
+    takeover_close(&keeper->takeover);
     autonomy_close(&keeper->autonomy);
     adoptions_close(keeper->adoptions);
     inventory_deinit(&keeper->inventory);

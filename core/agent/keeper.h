@@ -5,6 +5,7 @@
  *   connection.c   dials, greets and beats
  *   assigned.c         the attempts that the journal has open
  *   autonomous/    the jobs that it schedules by itself
+ *   takeover/      the crontabs, if it replaces cron
  *   control.c      answers status, pause and resume */
 #ifndef CHRONOS_AGENT_KEEPER_H
 #define CHRONOS_AGENT_KEEPER_H
@@ -19,6 +20,7 @@
 #include "agent/journal.h"
 #include "agent/machine.h"
 #include "agent/paths.h"
+#include "agent/takeover/takeover.h"
 #include "state/differences/differences.h"
 
 struct keeper {
@@ -36,6 +38,7 @@ struct keeper {
     struct connection connection;
     struct assigned_list assigned;
     struct autonomy autonomy;
+    struct takeover takeover;
     struct control control;
     struct differences differences; /* that the agent sees; the connection reports them */
 };

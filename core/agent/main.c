@@ -8,6 +8,8 @@
 #include "agent/join.h"
 #include "agent/keeper.h"
 #include "agent/status.h"
+#include "agent/takeover/command.h"
+#include "agent/takeover/stand_in.h"
 #include "lib/base/process/start.h"
 
 /* Otherwise the journal could get the number of standard error. */
@@ -34,6 +36,8 @@ static int run_command(const struct agent_arguments *arguments)
         return reload_main(&paths);
     if (arguments->command == AGENT_RELEASE)
         return release_main(&paths);
+    if (arguments->command == AGENT_REPLACE_CRON)
+        return arguments->is_undo ? replace_cron_undo_main(&paths) : replace_cron_main(&paths, false);
     return pause_main(&paths, arguments->command == AGENT_PAUSE);
 }
 
@@ -47,6 +51,8 @@ int main(int argc, char **argv)
     (void)signal(SIGCHLD, SIG_DFL);
     if (argc == 2 && strcmp(argv[1], "network") == 0)
         return network_main();
+    if (argc == 3 && strcmp(argv[1], "stand-in") == 0)
+        return stand_in_main(argv[2]);
     /* In the agent's archive, bin/chronos is this program. */
     const int skipped = argc > 1 && strcmp(argv[1], "agent") == 0;
     if (agent_arguments_parse(argc - skipped, argv + skipped, &arguments, &err) != STATUS_OK)

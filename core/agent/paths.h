@@ -11,7 +11,8 @@ struct paths {
     bool is_default; /* of the service */
     char data[AGENT_PATH_SIZE], settings[AGENT_PATH_SIZE], identity[AGENT_PATH_SIZE], journal[AGENT_PATH_SIZE];
     char runs[AGENT_PATH_SIZE], lock[AGENT_PATH_SIZE], plugins[AGENT_PATH_SIZE];
-    char good_settings[AGENT_PATH_SIZE]; /* a copy of the last valid `settings` */
+    char replace_cron[AGENT_PATH_SIZE], lines[AGENT_PATH_SIZE]; /* see agent/takeover/takeover.h */
+    char good_settings[AGENT_PATH_SIZE];                        /* a copy of the last valid `settings` */
 };
 
 /* `data_dir` NULL: the service's. FORBIDDEN: the folder belongs to another user, or others can write to it. */

@@ -71,6 +71,11 @@ bool settings_allow_user(const struct settings *settings, const char *name)
                                                    cron_user_has_crontab(settings->cron_root, name));
 }
 
+bool settings_share_output(const struct settings *settings, const char *user)
+{
+    return protocol_list_has(settings->cron_output, user);
+}
+
 /* --- reading --- */
 
 /* A list, or one name. No value allows nothing: somebody has commented out the last entry. */
@@ -96,6 +101,18 @@ static enum status read_users(const struct tree *value, struct settings *setting
 static enum status read_executors(const struct tree *value, struct settings *settings, struct error *err)
 {
     return read_names(value, &settings->executors, err);
+}
+
+static enum status read_cron_output(const struct tree *value, struct settings *settings, struct error *err)
+{
+    struct allowed users;
+    if (read_names(value, &users, err) != STATUS_OK)
+        return err->code;
+    settings->cron_output[0] = '\0';
+    for (uint32_t i = 0; i < users.count; i++)
+        if (!protocol_list_add(settings->cron_output, sizeof settings->cron_output, users.names[i]))
+            return error_set(err, STATUS_TOO_MANY, "the limit is %d KiB of names", USERS_TEXT_SIZE >> 10);
+    return STATUS_OK;
 }
 
 static const char *text_of(const struct tree *value)
@@ -230,6 +247,7 @@ static const struct key {
     {"allow_adopt", read_allow_adopt},
     {"cron_root", read_cron_root},
     {"cron_running", read_cron_running},
+    {"cron_output", read_cron_output},
     {"allow_crontab_users", read_allow_crontab_users},
 };
 
@@ -247,7 +265,7 @@ static enum status read_member(const struct tree *member, struct settings *setti
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
                      "unknown key; use users, executors, units, options, plugins, proxy, no_proxy, max_runs, "
-                     "inventory, allow_adopt, allow_crontab_users, cron_root, cron_running or log_level");
+                     "inventory, allow_adopt, allow_crontab_users, cron_output, cron_root, cron_running or log_level");
 }
 
 struct reading {

@@ -11,6 +11,7 @@ enum {
     ALLOWED_MAX = 1000, /* users, and executors */
     ALLOWED_NAME_SIZE = 65,
     UNITS_SIZE = 16 << 10,
+    USERS_TEXT_SIZE = 4 << 10,
     CRON_ROOT_SIZE = 512,
     SETTINGS_SIZE_MAX = 256 << 10,
     AGENT_RUNS_DEFAULT = 256,
@@ -28,6 +29,7 @@ void allowed_write(const struct allowed *list, const char *separator, struct buf
 
 struct settings {
     struct allowed users, executors;
+    char cron_output[USERS_TEXT_SIZE];                                     /* users, with commas */
     char units[UNITS_SIZE];                                                /* with commas */
     char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE];                  /* "": as the environment says */
     char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
@@ -55,6 +57,8 @@ bool settings_load_last_good(const char *last_good, struct settings *ret);
 /* Whether `users` has the name, or `allow_crontab_users` covers it. Asks no user database, so the caller must still
  * refuse a user of the second sort who has root's number. */
 bool settings_allow_user(const struct settings *settings, const char *name);
+/* Whether the cluster gets the output of this user's lines, while the agent replaces cron. */
+bool settings_share_output(const struct settings *settings, const char *user);
 /* Makes the file say what `wanted` says of users, executors, proxy and adoption. Keeps its other lines. */
 must_use enum status settings_store(const char *path, const struct settings *wanted, bool *ret_changed,
                                     struct error *err);

@@ -100,6 +100,17 @@ static void print_copies(const cJSON *autonomous)
         (void)printf("... and %d more\n", hidden);
 }
 
+static void print_cron(const cJSON *cron)
+{
+    const int count = (int)number(cron, "lines");
+    if (strcmp(json_get_text(cron, "runner"), "agent") == 0)
+        (void)printf("The agent runs %d crontab line%s in place of cron.\n", count, count == 1 ? "" : "s");
+    else if (json_get(cron, "cause") == NULL)
+        (void)puts("The real cron runs. The agent takes over soon, or after five healthy minutes if it has failed.");
+    if (json_get(cron, "cause") != NULL)
+        (void)printf("The agent takes no minute from cron: %s.\n", json_get_text(cron, "message"));
+}
+
 static void print_answer(const cJSON *answer)
 {
     const cJSON *run, *runs = json_get(answer, "runs");
@@ -109,6 +120,8 @@ static void print_answer(const cJSON *answer)
     if (json_get(answer, "reload_error") != NULL)
         (void)printf("The last reload failed, so the previous settings apply, also after a restart.\n  %s\n",
                      json_get_text(answer, "reload_error"));
+    if (json_get(answer, "cron") != NULL)
+        print_cron(json_get(answer, "cron"));
     print_names("Users", json_get(answer, "users"));
     print_names("Executors", json_get(answer, "executors"));
     if (cJSON_GetArraySize(json_get(answer, "units")) > 0)
@@ -117,7 +130,7 @@ static void print_answer(const cJSON *answer)
         (void)puts("Jobs may also run as each user who has a crontab, except root.");
     if (json_get(answer, "autonomous") != NULL)
         print_copies(json_get(answer, "autonomous"));
-    else if (cJSON_GetArraySize(runs) == 0)
+    else if (cJSON_GetArraySize(runs) == 0 && json_get(answer, "cron") == NULL)
         (void)puts("No runs yet.");
     if (cJSON_GetArraySize(runs) > 0)
         (void)printf("\n%-20s  %-31s  %-9s  %s\n", "STARTED", "RUN", "STATUS", "JOB");

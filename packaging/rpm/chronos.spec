@@ -186,6 +186,9 @@ fi
 if [ "$1" -eq 0 ]; then
   %{helpers}/agent-setup remove || exit 1
   systemctl --no-reload disable chronos-agent.service || :
+elif [ -e %{state_dir}-agent/replace-cron ] && ! %{helpers}/chronos-agent --help | grep -q replace-cron; then
+  # A downgrade has replaced the program. The stand-in ends by itself, when no agent accepts its next minute.
+  rm -f %{state_dir}-agent/replace-cron /run/systemd/system/cron*.service.d/zz-chronos.conf
 fi
 
 %postun agent

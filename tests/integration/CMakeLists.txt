@@ -77,11 +77,13 @@ add_executable(chronos-write-snapshot write_snapshot.c)
 target_link_libraries(chronos-write-snapshot PRIVATE chronos_flags chronos_state)
 set_target_properties(chronos-write-snapshot PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
-# test_adoption.py preloads it into agents.
+# test_adoption.py preloads the first into agents, and replace_cron.py the second into cron.
 if(NOT CHRONOS_SANITIZE)
-  add_library(kill_at_step MODULE kill_at_step.c)
-  target_link_libraries(kill_at_step PRIVATE chronos_flags ${CMAKE_DL_LIBS})
-  set_target_properties(kill_at_step PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  foreach(name kill_at_step stepped_cron)
+    add_library(${name} MODULE ${name}.c)
+    target_link_libraries(${name} PRIVATE chronos_flags ${CMAKE_DL_LIBS})
+    set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  endforeach()
 endif()
 
 if(NOT CHRONOS_ONLY_TESTS)

@@ -24,8 +24,8 @@ class Offsets(ctypes.Structure):
 class Clock:
     programs = BUILD / "stepped"  # with bin/ and lib/, as the build itself
 
-    def __init__(self, now=None):
-        descriptor, self.path = tempfile.mkstemp(prefix="chronos-clock-")
+    def __init__(self, now=None, folder=None):
+        descriptor, self.path = tempfile.mkstemp(prefix="chronos-clock-", dir=folder)
         os.fchmod(descriptor, 0o644)  # for programs that run as other users
         os.ftruncate(descriptor, ctypes.sizeof(Offsets))
         self.offsets = Offsets.from_buffer(mmap.mmap(descriptor, 0))

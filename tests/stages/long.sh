@@ -51,6 +51,16 @@ part_adoption() { # twenty hosts under Debian's cron and under cronie; each chan
         check "changes of adopted crontabs, under systemd" full python3 -B tests/integration/adoption_changes.py
 }
 
+part_replace_cron() { # the agent in place of Debian's cron, against that cron: two days with changes of the clock, and each disturbance
+    check "Ansible" sh packaging/install-dependencies.sh ansible-test &&
+        check "in place of Debian's cron" full python3 -B tests/integration/replace_cron.py
+}
+
+part_replace_cronie() { # the same with cronie
+    check "Ansible" sh packaging/install-dependencies.sh ansible-test &&
+        check "in place of cronie" full CHRONOS_TEST_CRON=cronie python3 -B tests/integration/replace_cron.py
+}
+
 part_reboots() { # a rolling reboot of four guests under systemd
     check "a rolling reboot" full python3 -B tests/integration/reboots.py
 }

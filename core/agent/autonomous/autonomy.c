@@ -88,7 +88,7 @@ static void send_message(void *arg, enum protocol_type type, const void *body)
     uplink_send(&keeper->connection.uplink, type, body);
 }
 
-enum status autonomy_open(struct keeper *keeper, struct error *err)
+struct copies_host autonomy_host(struct keeper *keeper)
 {
     struct copies_host host = {.arg = keeper,
                                .data_dir = keeper->paths->data,
@@ -108,6 +108,12 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .send = send_message};
     memcpy(host.boot_id, keeper->boot_id, sizeof host.boot_id);
     host.jitter_seed = (uint32_t)hash64(0, keeper->identity.name, strlen(keeper->identity.name));
+    return host;
+}
+
+enum status autonomy_open(struct keeper *keeper, struct error *err)
+{
+    const struct copies_host host = autonomy_host(keeper);
     if (copies_open(&host, &keeper->autonomy.copies, err) != STATUS_OK)
         return err->code;
     copies_await_orders(keeper->autonomy.copies);
@@ -218,6 +224,11 @@ void autonomy_relink(struct autonomy *autonomy)
 
 void autonomy_take(struct keeper *keeper, const struct protocol_message *message)
 {
+    const bool is_order = message->type == PROTOCOL_JOB || message->type == PROTOCOL_DROP;
+    if (keeper->takeover.lines != NULL)
+        (void)copies_take(keeper->takeover.lines, message);
+    if (is_order && takeover_has_line(&keeper->takeover, &message->order.job))
+        return;
     struct kept_copy *arrived = copies_take(keeper->autonomy.copies, message);
     if (arrived != NULL && arrived->is_adopted)
         order_adoption(keeper, arrived);

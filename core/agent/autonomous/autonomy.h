@@ -14,6 +14,7 @@ struct autonomy {
     bool is_removed; /* no node will take a result */
 };
 
+struct copies_host autonomy_host(struct keeper *keeper);
 must_use enum status autonomy_open(struct keeper *keeper, struct error *err); /* after journal, slots and adoptions */
 void autonomy_close(struct autonomy *autonomy);
 int64_t autonomy_work(struct keeper *keeper); /* returns when to call it again */

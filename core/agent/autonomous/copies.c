@@ -59,6 +59,14 @@ static void remove_copy(struct copies *copies, struct copy *copy)
     copy_free(copy);
 }
 
+void copy_erase(struct copies *copies, struct copy *copy)
+{
+    while (copy->result_count > 0)
+        backlog_remove(copies, copy, copy->result_count - 1);
+    copy_store_erase(copies, copy);
+    remove_copy(copies, copy);
+}
+
 struct copy *copy_new(const struct id *id)
 {
     struct copy *copy = calloc(1, sizeof *copy);
@@ -74,7 +82,8 @@ static void erase_job(struct copy *copy)
 {
     timetable_clear(&copy->timetable);
     buffer_erase(&copy->encoded);
-    free(copy->job);
+    if (copy->line == NULL)
+        free(copy->job);
     copy->encoded = (struct buffer){.data = NULL};
     copy->kept.job = copy->job = NULL;
     copy->next_ms = INT64_MAX;
@@ -89,6 +98,7 @@ void copy_free(struct copy *copy)
         free((void *)(uintptr_t)copy->results[i].in_memory.data);
     free(copy->runs);
     free(copy->results);
+    free(copy->line);
     free(copy);
 }
 
@@ -332,10 +342,7 @@ bool copy_forget(struct copies *copies, struct kept_copy *kept)
     struct copy *copy = (struct copy *)kept;
     if (kept->stage != KEPT_DROPPED || copy->run_count > 0 || copy->has_file)
         return false;
-    while (copy->result_count > 0)
-        backlog_remove(copies, copy, copy->result_count - 1);
-    copy_store_erase(copies, copy);
-    remove_copy(copies, copy);
+    copy_erase(copies, copy);
     return true;
 }
 
@@ -348,7 +355,7 @@ static bool resume(struct copies *copies, struct copy *copy)
     copies->seen_ms = time_max(copies->seen_ms, copy->seen_ms);
     if (is_new_boot) {
         memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
-        copy->awaits_reboot_run = true;
+        copy->awaits_reboot_run = !copies->has_lines;
         copy_changed(copies, copy);
     }
     if (copy->job != NULL && (copy->job->spec.version != copy->version || copy->job->updated_ms != copy->updated_ms))
@@ -358,17 +365,18 @@ static bool resume(struct copies *copies, struct copy *copy)
     return is_new_boot;
 }
 
-enum status copies_open(const struct copies_host *host, struct copies **ret, struct error *err)
+static enum status open_list(const struct copies_host *host, bool has_lines, struct copies **ret, struct error *err)
 {
     struct copies *copies = calloc(1, sizeof *copies);
     bool is_new_boot = false;
     if (copies == NULL)
         return error_no_memory(err);
     copies->host = *host;
+    copies->has_lines = has_lines;
     copies->records = copies->details = copies->slots = -1;
     copies->generation = 1;
     copies_read_clocks(copies);
-    if (copy_store_load(copies, err) != STATUS_OK) {
+    if (copy_store_load(copies, err) != STATUS_OK || (has_lines && lines_load(copies, err) != STATUS_OK)) {
         copies_close(copies);
         return err->code;
     }
@@ -377,12 +385,26 @@ enum status copies_open(const struct copies_host *host, struct copies **ret, str
         is_new_boot |= resume(copies, copies->items[i]);
     runs_prepare_slots(copies);
     copies->seen_boot_ms = copies->now_boot_ms;
-    if (copies->now_ms < copies->seen_ms - CLOCK_TOLERANCE_MS)
+    if (!has_lines && copies->now_ms < copies->seen_ms - CLOCK_TOLERANCE_MS)
         copies->wait_until_boot_ms = (is_new_boot ? copies->now_boot_ms : 0) + CLOCK_WAIT_MS;
     if (copies->now_boot_ms < copies->wait_until_boot_ms)
         LOG_WARN("the clock is earlier than before the restart; autonomous jobs wait up to 10 minutes for it",
                  LOG_INT("behind_ms", copies->seen_ms - copies->now_ms));
     *ret = copies;
+    return STATUS_OK;
+}
+
+enum status copies_open(const struct copies_host *host, struct copies **ret, struct error *err)
+{
+    return open_list(host, false, ret, err);
+}
+
+enum status lines_open(const struct copies_host *host, struct copies *jobs, struct copies **ret, struct error *err)
+{
+    if (open_list(host, true, ret, err) != STATUS_OK)
+        return err->code;
+    (*ret)->other = jobs;
+    jobs->other = *ret;
     return STATUS_OK;
 }
 
@@ -405,6 +427,8 @@ void copies_close(struct copies *copies)
         return;
     for (uint32_t i = 0; i < copies->count; i++)
         copy_free(copies->items[i]);
+    if (copies->other != NULL)
+        copies->other->other = NULL;
     zone_table_free(copies->zones);
     fd_close(&copies->records);
     fd_close(&copies->details);
@@ -437,7 +461,7 @@ static int64_t decide_all(struct copies *copies)
 int64_t copies_work(struct copies *copies)
 {
     copies_read_clocks(copies);
-    const bool decides = decide_follow_clock(copies) && !copies->awaits_orders;
+    const bool decides = copies->has_lines ? copies->has_files : decide_follow_clock(copies) && !copies->awaits_orders;
     const int64_t next_ms = decides ? decide_all(copies) : INT64_MAX;
     const uint32_t chosen = decides ? runs_choose(copies) : 0;
     const bool is_flush_due = copies->flush_boot_ms != 0 && copies->now_boot_ms >= copies->flush_boot_ms;

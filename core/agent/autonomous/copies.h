@@ -5,7 +5,7 @@
  *   timetable.c   schedules, calendars and zones                   backlog.c   results, and their limit
  *   decide.c      what is due; steps of the clock                  details.c   the output of results
  *   store.c       the files; record.c has their bytes              reports.c   messages to and from a node
- *   autonomy.c    joins all this to the keeper and the crontabs
+ *   autonomy.c    joins all this to the keeper and the crontabs    lines.c     the lines of a cron that it replaces
  *
  * Changes reach the disk in copies_work, before a command starts and before they are reported to a node. */
 #ifndef CHRONOS_AGENT_AUTONOMOUS_COPIES_H
@@ -47,10 +47,11 @@ struct copies_host {
     bool (*runs_other_work)(void *arg, const char *job); /* one of them may do something else than a due time */
     void (*replace_assigned)(void *arg, const char *job);
     int64_t (*crontab_changed_ms)(void *arg, const struct id *job); /* as adoptions_changed_ms */
-    /* As supervisor_start. CONFLICT: cron has the line. */
+    /* As supervisor_start. CONFLICT: cron has the line. For lines, `job_version` says which of equal ones, from 0. */
     enum status (*launch)(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
                           int *ret_watch, struct error *err);
-    bool (*can_send)(void *arg); /* a link is up, and has room */
+    bool (*shares_output)(void *arg, const char *user); /* only for lines */
+    bool (*can_send)(void *arg);                        /* a link is up, and has room */
     void (*send)(void *arg, enum protocol_type type, const void *body);
 };
 
@@ -99,7 +100,8 @@ uint32_t copies_running(const struct copies *copies);
 void copies_await_orders(struct copies *copies);
 void copies_relink(struct copies *copies); /* a new one: tell everything again */
 void copies_unlink(struct copies *copies); /* it has ended */
-/* Ignores a message that is not about a copy. JOB: returns the copy if it has changed; otherwise NULL. */
+/* Ignores a message that is not about a copy; lines also ignore each order. JOB: returns the copy if it has changed;
+ * otherwise NULL. */
 struct kept_copy *copies_take(struct copies *copies, const struct protocol_message *message);
 
 /* Pointers and indexes are valid until the next copies_take or copy_forget. */

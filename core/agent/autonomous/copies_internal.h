@@ -2,14 +2,16 @@
 #ifndef CHRONOS_AGENT_AUTONOMOUS_COPIES_INTERNAL_H
 #define CHRONOS_AGENT_AUTONOMOUS_COPIES_INTERNAL_H
 
-#include "agent/autonomous/copies.h"
+#include "agent/autonomous/lines.h"
 #include "agent/paths.h"
+#include "lib/crontab/entry.h"
 #include "lib/schedule/calendar.h"
 
 enum {
     RECORD_SIZE = 28 << 10,
     FIRST_SLOT = 2 * PROTOCOL_OPEN_MAX, /* lower numbers belong to assigned attempts */
     COPY_SLOTS = 2 * COPIES_RUNNING_MAX,
+    LINE_TWINS_MAX = COPY_RUNS_MAX / 4,
     CLOCK_TOLERANCE_MS = 2000, /* a smaller step back is waited out */
 };
 
@@ -32,7 +34,8 @@ struct output_flow {
 struct due_run {
     int64_t due_ms, after_ms; /* `after_ms`: the due time before it */
     int64_t at_ms;
-    uint32_t version, attempt, slot; /* attempt 0: none yet */
+    uint32_t version;       /* of a line: which of its twins */
+    uint32_t attempt, slot; /* attempt 0: none yet */
     uint8_t phase;
     uint8_t cancel;  /* enum reason */
     uint8_t failure; /* BACKOFF: enum run_status of the last attempt */
@@ -69,8 +72,21 @@ struct timetable_of_copy {
     struct calendar_rules rules;
 };
 
+/* See lines.h. */
+struct line {
+    struct id former;
+    bool is_from_takeover, is_deleted;
+    /* Not stored: */
+    bool has_fixed_time;
+    uint32_t twins, found; /* how many equal lines the files have; while lines_put counts them */
+    uint64_t work, place;  /* hashes of its user with its command, and with its place */
+    uint32_t size;
+    char entry[];
+};
+
 struct copy {
     struct kept_copy kept;
+    struct line *line; /* NULL: it is the copy of a job */
     /* Its record: */
     char name[JOB_NAME_TEXT_SIZE];
     uint32_t version;
@@ -109,6 +125,10 @@ struct copies {
     struct copy **items; /* by id */
     uint32_t count;
     uint64_t generation;
+    struct copies *other; /* the list of jobs has that of lines here, and the reverse; NULL: none */
+    /* The list of lines. Its `seen_ms` is the newest minute that it was given. */
+    bool has_lines, has_files;
+    struct minutes given;
     struct zone_table *zones;
     int64_t zones_boot_ms; /* of the next look at their files */
     /* The clocks, as the last call has read them. While it waits for the clock, `seen_ms` is the time of the records.
@@ -149,6 +169,7 @@ static inline int64_t time_max(int64_t a_ms, int64_t b_ms)
 void copies_read_clocks(struct copies *copies);
 struct copy *copy_new(const struct id *id); /* NULL: out of memory */
 void copy_free(struct copy *copy);
+void copy_erase(struct copies *copies, struct copy *copy); /* from the disk and the list; frees it */
 must_use bool copies_insert(struct copies *copies, struct copy *copy);
 /* The copy's job from these bytes, which it copies. After an error the old one stays. */
 must_use enum status copy_set_job(struct copy *copy, uint64_t stamp, struct bytes encoded, struct error *err);
@@ -157,6 +178,10 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms); /* 
 must_use enum status copies_put(struct copies *copies, const struct protocol_order *order, struct copy **ret,
                                 struct error *err);
 void copy_changed(struct copies *copies, struct copy *copy); /* its record must be synced before anything follows */
+
+/* --- lines.c --- */
+must_use enum status lines_load(struct copies *copies, struct error *err); /* after the records */
+struct cron_entry line_entry(const struct line *line);
 
 /* --- timetable.c --- */
 void timetable_compile(struct copies *copies, struct copy *copy); /* sets `problem` and `next_ms` */
@@ -186,6 +211,7 @@ bool runs_are_open(const struct copies *copies, const struct copy *copy); /* als
 void runs_remove(struct copy *copy, uint32_t index);
 void runs_requeue(struct copy *copy); /* `concurrency` has changed: the runs that wait are admitted anew */
 void runs_prepare_slots(struct copies *copies);
+struct supervisor_slot runs_slot(const struct copies *copies, uint32_t number);
 
 /* --- backlog.c --- */
 /* Takes the result's details. Pointers to results of the copy end. */

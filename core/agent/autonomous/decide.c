@@ -81,7 +81,16 @@ struct deciding {
 static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 {
     const struct deciding *deciding = arg;
-    return timetable_next(deciding->copy, from_ms, ret_ms);
+    return timetable_next(deciding->copy, from_ms, ret_ms) &&
+           (!deciding->copies->has_lines || *ret_ms <= deciding->copies->given.until_ms);
+}
+
+static uint8_t refuse_minute(const struct minutes *given, const struct line *line, int64_t due_time_ms,
+                             int64_t *ret_until_ms)
+{
+    const int64_t after_ms = line->has_fixed_time ? given->after_ms : time_max(given->after_ms, given->jumped_ms);
+    *ret_until_ms = due_time_ms <= after_ms ? after_ms + 1 : INT64_MAX;
+    return due_time_ms <= after_ms ? REASON_WITH_CRON : REASON_NONE;
 }
 
 static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_until_ms)
@@ -89,6 +98,8 @@ static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_unti
     const struct deciding *deciding = arg;
     const struct timetable_of_copy *timetable = &deciding->copy->timetable;
     int64_t until_ms = INT64_MAX;
+    if (deciding->copy->line != NULL)
+        return refuse_minute(&deciding->copies->given, deciding->copy->line, due_time_ms, ret_until_ms);
     enum reason held = timetable_holds(deciding->copies, deciding->copy, due_time_ms, ret_until_ms);
     if (held == REASON_HOST_DRAINING && timetable_defers(deciding->copy, deciding->is_boot))
         held = REASON_NONE;
@@ -136,6 +147,8 @@ static void take_part(struct copies *copies, struct copy *copy, const struct par
     const struct due_time_range *range = &part->range;
     const int64_t after_ms = time_min(copy->last_due_ms, range->first_ms - 1);
     copy->last_due_ms = time_max(copy->last_due_ms, range->last_ms);
+    if (range->reason == REASON_WITH_CRON)
+        copy->ran_ms = range->last_ms;
     if (range->reason != REASON_NONE) {
         backlog_add(copies, copy,
                     (struct due_result){.first_ms = range->first_ms,
@@ -148,14 +161,20 @@ static void take_part(struct copies *copies, struct copy *copy, const struct par
         return;
     }
     const int64_t at_ms = start_of(copies, copy, range->first_ms, part->is_missed);
+    struct due_run run = {.due_ms = range->first_ms,
+                          .after_ms = after_ms,
+                          .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
+                          .version = copy->version,
+                          .is_catchup = part->is_missed,
+                          .watch = -1};
     copy->ran_ms = range->first_ms;
-    runs_add(copies, copy,
-             &(struct due_run){.due_ms = range->first_ms,
-                               .after_ms = after_ms,
-                               .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
-                               .version = copy->version,
-                               .is_catchup = part->is_missed,
-                               .watch = -1});
+    if (copy->line == NULL) {
+        runs_add(copies, copy, &run);
+        return;
+    }
+    run.at_ms = copies->now_ms;
+    for (run.version = 0; run.version < copy->line->twins; run.version++)
+        runs_add(copies, copy, &run);
 }
 
 /* How many runs a decision may add. While many missed due times wait for their turn, the later ones stay undecided. */
@@ -200,12 +219,14 @@ static void walk(struct deciding *deciding)
     };
     if (copy->kept.is_adopted && spec->missed_policy == MISSED_POLICY_IGNORE)
         act_as_cron(deciding->copies, copy, &rules);
+    if (copy->line != NULL)
+        rules.dropped_reason = REASON_MISSED;
     if (copy->job->is_draining)
         rules.dropped_reason = rules.expired_reason = REASON_HOST_DRAINING;
     struct due_time_walk due_times = {.kept = NULL};
     uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
-    if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, deciding->copies->now_ms) &&
-        due_time_walk_on(&due_times, &budget))
+    const int64_t now_ms = time_max(deciding->copies->now_ms, deciding->copies->given.until_ms);
+    if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, now_ms) && due_time_walk_on(&due_times, &budget))
         copy->mark_ms =
             due_time_walk_end(&due_times, room_of(copy), true, &(struct due_time_sink){note_run, note_range, deciding});
     due_time_walk_deinit(&due_times);
@@ -227,9 +248,14 @@ static void decide_reboot(struct deciding *deciding)
     copy->mark_ms = time_max(copy->mark_ms, due_ms);
 }
 
+static bool has_due_time(const struct copies *copies, const struct copy *copy)
+{
+    return copy->next_ms <= (copies->has_lines ? copies->given.until_ms : copies->now_ms);
+}
+
 bool decide_is_due(const struct copies *copies, const struct copy *copy)
 {
-    if (copy->next_ms <= copies->now_ms)
+    if (has_due_time(copies, copy))
         return room_of(copy) > 0;
     return copy->awaits_reboot_run && copy->timetable.schedule != NULL &&
            copies->now_boot_ms - copies->host.start_boot_ms >= schedule_reboot_delay_ms(copy->timetable.schedule);
@@ -238,7 +264,7 @@ bool decide_is_due(const struct copies *copies, const struct copy *copy)
 void decide_copy(struct copies *copies, struct copy *copy)
 {
     struct deciding deciding = {.copies = copies, .copy = copy};
-    if (copy->next_ms <= copies->now_ms) {
+    if (has_due_time(copies, copy)) {
         skip_passed(copies, copy);
         walk(&deciding);
         qsort(deciding.parts, deciding.count, sizeof deciding.parts[0], by_time);

@@ -24,9 +24,15 @@ static void tell(const struct copies *copies, enum protocol_type type, const voi
     copies->host.send(copies->host.arg, type, body);
 }
 
-static struct supervisor_slot slot_of(const struct copies *copies, const struct due_run *run)
+static bool shares_output(const struct copies *copies, const struct copy *copy)
 {
-    return (struct supervisor_slot){copies->slots, FIRST_SLOT + run->slot};
+    return copy->line == NULL || copies->host.shares_output(copies->host.arg, line_entry(copy->line).user);
+}
+
+/* Jobs and lines share this window of the link. */
+static uint32_t backlog_in_flight(const struct copies *copies)
+{
+    return copies->sent_backlog + (copies->other != NULL ? copies->other->sent_backlog : 0);
 }
 
 static uint32_t *window_of(struct copies *copies, const struct due_result *result)
@@ -112,6 +118,12 @@ static void tell_copy(const struct copies *copies, struct copy *copy)
                                     .start_after_ms = copy->start_after_ms};
     message.has_left = copy->kept.has_left;
     message.runs_once = copy->kept.is_adopted && copy->kept.job != NULL && !copy->kept.job->spec.rules.is_autonomous;
+    if (copy->line != NULL) {
+        message.entry = (struct bytes){copy->line->entry, copy->line->size};
+        message.former = copy->line->former;
+        message.is_from_takeover = copy->line->is_from_takeover;
+        message.has_left = copy->line->is_deleted && copy->kept.stage == KEPT_DROPPED;
+    }
     TEXT_COPY(message.zone, copy->kept.zone);
     TEXT_COPY(message.name, copy->name);
     TEXT_COPY(message.text, utf8_valid(text, strlen(text), NULL) ? text : "see `chronos agent status`");
@@ -121,7 +133,7 @@ static void tell_copy(const struct copies *copies, struct copy *copy)
 }
 
 /* False: some wait for room. */
-static bool tell_copies(struct copies *copies)
+static bool tell_each(const struct copies *copies)
 {
     for (uint32_t i = 0; i < copies->count; i++) {
         if (copies->items[i]->is_told)
@@ -130,6 +142,19 @@ static bool tell_copies(struct copies *copies)
             return false;
         tell_copy(copies, copies->items[i]);
     }
+    return true;
+}
+
+/* Likewise. The list of jobs ends the listing of both. */
+static bool tell_copies(struct copies *copies)
+{
+    const struct copies *other = copies->other;
+    if (!tell_each(copies))
+        return false;
+    if (copies->has_lines)
+        return copies->is_listed = other->is_listed;
+    if (!copies->is_listed && other != NULL && other->is_linked && !tell_each(other))
+        return false;
     if (!copies->is_listed)
         tell(copies, PROTOCOL_LISTED, NULL);
     return copies->is_listed = true;
@@ -154,6 +179,19 @@ static void tell_range(struct copies *copies, const struct copy *copy, struct du
                                   .job_version = result->version,
                                   .failed = is_mixed ? result->failed : 0,
                                   .skipped = is_mixed ? result->skipped : 0});
+}
+
+/* The supervisor has withheld the output, unless agent.yaml has changed since the start. */
+static void withhold_output(const struct copies *copies, const struct copy *copy, struct protocol_report *message)
+{
+    struct run_report *report = &message->report;
+    const bool is_withheld = report->output_bytes > 0 && report->output_head.size + report->output_tail.size == 0;
+    message->keeps_output = copy->line != NULL && (is_withheld || !shares_output(copies, copy));
+    if (!message->keeps_output)
+        return;
+    message->stream_bytes = 0;
+    report->output_head = report->output_tail = (struct bytes){NULL, 0};
+    memset(report->output_digest, 0, sizeof report->output_digest);
 }
 
 static void tell_attempt(const struct copies *copies, const struct copy *copy, struct due_result *result, bool has_more)
@@ -182,6 +220,7 @@ static void tell_attempt(const struct copies *copies, const struct copy *copy, s
         .is_backlog = !result->is_live,
         .has_more = has_more};
     (void)details_read(copies, result, &memory, &message);
+    withhold_output(copies, copy, &message);
     tell(copies, PROTOCOL_REPORT, &message);
     buffer_deinit(&memory);
 }
@@ -189,8 +228,8 @@ static void tell_attempt(const struct copies *copies, const struct copy *copy, s
 static bool has_window(const struct copies *copies, const struct due_result *result)
 {
     if (!result->is_live)
-        return copies->sent_backlog < OLD_WINDOW;
-    return result->attempt > 0 ? copies->sent_live < LIVE_WINDOW : copies->sent_backlog < PROTOCOL_BACKLOG_WINDOW;
+        return backlog_in_flight(copies) < OLD_WINDOW;
+    return result->attempt > 0 ? copies->sent_live < LIVE_WINDOW : backlog_in_flight(copies) < PROTOCOL_BACKLOG_WINDOW;
 }
 
 /* An attempt that a retry follows ends no due time, so it is nothing that a node should wait for. */
@@ -241,7 +280,7 @@ static void look_at(const struct copies *copies, const struct copy *copy, struct
 {
     const struct id execution = due_run_id(&copy->kept.id, run->due_ms);
     struct supervisor_state state;
-    supervisor_look(slot_of(copies, run), &execution, run->attempt, &state);
+    supervisor_look(runs_slot(copies, run->slot), &execution, run->attempt, &state);
     run->look_every_ms = time_min(run->look_every_ms * 2, LOOK_MAX_MS);
     if (state.stage == SUPERVISOR_RUNNING && !run->is_start_sent) {
         tell(copies, PROTOCOL_REPORT,
@@ -252,7 +291,8 @@ static void look_at(const struct copies *copies, const struct copy *copy, struct
                                        .is_catchup = run->is_catchup});
         run->is_start_sent = true;
     }
-    if (state.stage == SUPERVISOR_RUNNING && state.output_size > run->flow.wanted_bytes) {
+    if (state.stage == SUPERVISOR_RUNNING && state.output_size > run->flow.wanted_bytes &&
+        shares_output(copies, copy)) {
         run->flow.wanted_bytes = state.output_size;
         run->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
     }
@@ -270,7 +310,8 @@ static int64_t follow(const struct copies *copies, const struct copy *copy, stru
         return run->look_boot_ms;
     const int64_t size = time_min((int64_t)(run->flow.wanted_bytes - run->flow.sent_bytes), PROTOCOL_OUTPUT_PIECE_MAX);
     buffer_init(&piece, PROTOCOL_OUTPUT_PIECE_MAX);
-    if (supervisor_read_output(slot_of(copies, run), run->flow.sent_bytes, (size_t)size, &piece, &ignored) != STATUS_OK)
+    if (supervisor_read_output(runs_slot(copies, run->slot), run->flow.sent_bytes, (size_t)size, &piece, &ignored) !=
+        STATUS_OK)
         buffer_clear(&piece);
     send_piece(copies, (struct protocol_attempt){due_run_id(&copy->kept.id, run->due_ms), run->attempt}, &run->flow,
                &piece);
@@ -313,7 +354,7 @@ int64_t reports_work(struct copies *copies)
             resend_output(copies, copy);
         next_ms = copy->has_flow ? 0 : next_ms;
     }
-    for (uint32_t i = 0; i < copies->count && copies->sent_backlog < OLD_WINDOW; i++)
+    for (uint32_t i = 0; i < copies->count && backlog_in_flight(copies) < OLD_WINDOW; i++)
         if (copies->items[i]->has_unsent)
             tell_results(copies, copies->items[i], false);
     return can_send(copies) ? next_ms : INT64_MAX;
@@ -370,7 +411,7 @@ static void take_resend(const struct copies *copies, const struct protocol_outpu
 {
     uint32_t index;
     struct copy *copy = find_sent(copies, &from->attempt, &index);
-    if (copy == NULL)
+    if (copy == NULL || !shares_output(copies, copy))
         return;
     copy->results[index].flow = (struct output_flow){from->offset, UINT64_MAX};
     copy->has_flow = true;
@@ -462,6 +503,9 @@ static void take_ask(const struct copies *copies, const struct protocol_piece *a
 struct kept_copy *copies_take(struct copies *copies, const struct protocol_message *message)
 {
     copies_read_clocks(copies);
+    if (copies->has_lines && message->type != PROTOCOL_ACK && message->type != PROTOCOL_RESEND &&
+        message->type != PROTOCOL_FORGET)
+        return NULL;
     if (message->type == PROTOCOL_JOB)
         return take_job(copies, &message->order);
     if (message->type == PROTOCOL_DROP)

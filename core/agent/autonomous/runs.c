@@ -15,11 +15,12 @@ enum {
     STARTS_PER_TURN = 64, /* the link gets its turn between them */
     SPARE_SLOTS = 8,      /* so many runs start on a full disk */
     LOOK_FIRST_MS = 50,
+    LINE_LOOK_FIRST_MS = 2000, /* most lines have ended by then, and cost the cluster one report */
 };
 
-static struct supervisor_slot slot_of(const struct copies *copies, uint32_t number)
+struct supervisor_slot runs_slot(const struct copies *copies, uint32_t number)
 {
-    return (struct supervisor_slot){copies->slots, FIRST_SLOT + number};
+    return (struct supervisor_slot){copies->slots, FIRST_SLOT + (copies->has_lines ? COPY_SLOTS : 0) + number};
 }
 
 static void due_run_move(struct due_run *run, enum due_phase phase)
@@ -81,7 +82,7 @@ void runs_add(struct copies *copies, struct copy *copy, const struct due_run *ru
 {
     bool is_open = false; /* after a step of the clock */
     for (uint32_t i = 0; i < copy->run_count; i++)
-        is_open |= copy->runs[i].due_ms == run->due_ms;
+        is_open |= copy->runs[i].due_ms == run->due_ms && (copy->line == NULL || copy->runs[i].version == run->version);
     if (is_open)
         return;
     if (copy->run_count >= COPY_RUNS_MAX || !ARRAY_RESIZE(&copy->runs, copy->run_count + 1)) {
@@ -118,12 +119,27 @@ static int64_t retry_at(const struct copies *copies, const struct copy *copy, co
     return copies->now_ms + policy_retry_delay_ms(retry, run->attempt, &report->execution, report);
 }
 
+/* Equal lines have one result for a due time: a failure, or else the last success. */
+static bool leaves_result_to_twin(const struct copy *copy, const struct due_run *run, const struct run_report *report)
+{
+    for (uint32_t i = 0; i < copy->run_count && copy->line != NULL && report->outcome == RUN_SUCCESS; i++)
+        if (&copy->runs[i] != run && copy->runs[i].due_ms == run->due_ms)
+            return true;
+    return false;
+}
+
+/* Lines have cron's own entries in syslog. */
+static enum log_level level_of_runs(const struct copies *copies)
+{
+    return copies->has_lines ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+}
+
 static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index, const struct run_report *report,
                         uint64_t stream_bytes)
 {
     char id[ID_TEXT_SIZE];
     struct due_run *run = &copy->runs[index];
-    const struct supervisor_slot slot = slot_of(copies, run->slot);
+    const struct supervisor_slot slot = runs_slot(copies, run->slot);
     struct due_result result = result_of(run, report->outcome, report->reason);
     result.attempt = run->attempt;
     result.is_catchup = run->is_catchup;
@@ -132,11 +148,14 @@ static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index
     result.duration_ms = report->duration_ms;
     result.retry_at_ms = retry_at(copies, copy, run, report);
     result.count = result.retry_at_ms == 0;
-    details_keep(copies, copy, &result, report, &slot, stream_bytes);
-    backlog_add(copies, copy, result);
+    if (!leaves_result_to_twin(copy, run, report)) {
+        details_keep(copies, copy, &result, report, &slot, stream_bytes);
+        backlog_add(copies, copy, result);
+    }
     id_format(EXECUTION_ID_PREFIX, &report->execution, id);
-    LOG_INFO("run ended", LOG_STRING("job", copy->name), LOG_STRING("run", id), LOG_U64("attempt", run->attempt),
-             LOG_STRING("status", run_status_name(report->outcome)), LOG_INT("exit_code", report->exit_code));
+    LOG_EVENT(level_of_runs(copies), "run ended", LOG_STRING("job", copy->name), LOG_STRING("run", id),
+              LOG_U64("attempt", run->attempt), LOG_STRING("status", run_status_name(report->outcome)),
+              LOG_INT("exit_code", report->exit_code));
     due_run_move(run, DUE_BACKOFF);
     run->failure = (uint8_t)report->outcome;
     run->at_ms = result.retry_at_ms;
@@ -155,13 +174,13 @@ static void look(const struct copies *copies, const struct copy *copy, const str
                  struct supervisor_state *ret)
 {
     const struct id execution = due_run_id(&copy->kept.id, run->due_ms);
-    supervisor_look(slot_of(copies, run->slot), &execution, run->attempt, ret);
+    supervisor_look(runs_slot(copies, run->slot), &execution, run->attempt, ret);
 }
 
 static void take_end(struct copies *copies, struct copy *copy, uint32_t index, bool is_new_boot)
 {
     struct due_run *run = &copy->runs[index];
-    const struct supervisor_slot slot = slot_of(copies, run->slot);
+    const struct supervisor_slot slot = runs_slot(copies, run->slot);
     struct supervisor_state state;
     look(copies, copy, run, &state);
     if (state.stage == SUPERVISOR_STARTING || state.stage == SUPERVISOR_RUNNING) {
@@ -445,7 +464,7 @@ void runs_prepare_slots(struct copies *copies)
 {
     struct error err;
     while (copies->slots >= 0 && copies->prepared_slots < copies->running + SPARE_SLOTS &&
-           supervisor_slot_prepare(slot_of(copies, copies->prepared_slots), &err) == STATUS_OK)
+           supervisor_slot_prepare(runs_slot(copies, copies->prepared_slots), &err) == STATUS_OK)
         copies->prepared_slots++;
 }
 
@@ -454,12 +473,12 @@ static bool take_slot(struct copies *copies, uint32_t *ret)
 {
     struct error err;
     for (uint32_t number = 0; number < COPY_SLOTS; number++) {
-        int watch = copies->used_slots[number] ? -1 : supervisor_watch(slot_of(copies, number));
+        int watch = copies->used_slots[number] ? -1 : supervisor_watch(runs_slot(copies, number));
         if (copies->used_slots[number] || watch >= 0) {
             fd_close(&watch);
             continue;
         }
-        if (number >= copies->prepared_slots && supervisor_slot_prepare(slot_of(copies, number), &err) != STATUS_OK &&
+        if (number >= copies->prepared_slots && supervisor_slot_prepare(runs_slot(copies, number), &err) != STATUS_OK &&
             copies->running > 0)
             return false; /* the disk is full: wait for a slot that exists */
         copies->used_slots[number] = true;
@@ -540,23 +559,28 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
     assignment.attempt = run->attempt;
     assignment.trigger = run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE;
     assignment.scheduled_ms = run->due_ms;
+    if (copy->line != NULL) {
+        assignment.job_id = copy->kept.id;
+        assignment.job_version = run->version;
+    }
     due_run_move(run, DUE_RUNNING);
     run->is_start_sent = false;
     run->flow = (struct output_flow){0, 0};
     run->look_every_ms = LOOK_FIRST_MS;
-    run->look_boot_ms = copies->now_boot_ms + LOOK_FIRST_MS;
+    run->look_boot_ms = copies->now_boot_ms + (copies->has_lines ? LINE_LOOK_FIRST_MS : LOOK_FIRST_MS);
     if (!copy_store_write(copies, copy)) {
         take_back(copies, run);
         copy_changed(copies, copy);
         return;
     }
-    if (copies->host.launch(copies->host.arg, slot_of(copies, run->slot), &assignment, &run->watch, &err) !=
+    if (copies->host.launch(copies->host.arg, runs_slot(copies, run->slot), &assignment, &run->watch, &err) !=
         STATUS_OK) {
         fail_start(copies, copy, index, &assignment.execution, &err);
         return;
     }
     id_format(EXECUTION_ID_PREFIX, &assignment.execution, id);
-    LOG_INFO("run started", LOG_STRING("job", copy->name), LOG_STRING("run", id), LOG_U64("attempt", run->attempt));
+    LOG_EVENT(level_of_runs(copies), "run started", LOG_STRING("job", copy->name), LOG_STRING("run", id),
+              LOG_U64("attempt", run->attempt));
 }
 
 void runs_launch(struct copies *copies, bool is_synced)

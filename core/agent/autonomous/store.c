@@ -1,5 +1,6 @@
 /* The folder `copies`: a file for each job, and the file `records`, whose places are written before they are needed. A
  * place has two halves. A write goes to the half that is not the durable one, so a power cut leaves one whole. */
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +18,8 @@
 #include "lib/base/logging.h"
 
 enum { PLACE_SIZE = 2 * RECORD_SIZE, JOB_HEADER_SIZE = 12, PATH_SIZE = AGENT_PATH_SIZE + 512 };
+
+static_assert((int)PROTOCOL_LINES_MAX <= (int)PROTOCOL_COPIES_MAX, "each line has a place");
 
 static const char *path_of(const struct copies *copies, const char *name, char out[PATH_SIZE])
 {
@@ -207,6 +210,8 @@ static enum status load_record(struct copies *copies, uint32_t index, const char
         return status == STATUS_INVALID ? STATUS_OK : status; /* the place is free */
     }
     copy->index = index;
+    if (copies->has_lines)
+        return STATUS_OK;
     copy->has_file = true;
     if (copy->kept.stage == KEPT_DROPPED) {
         note_sync(copies, copy, true);
@@ -261,7 +266,8 @@ static void look_at_file(struct copies *copies, const char *name)
 
 enum status copy_store_load(struct copies *copies, struct error *err)
 {
-    if (path_join(copies->folder, sizeof copies->folder, copies->host.data_dir, "copies", err) != STATUS_OK)
+    const char *name = copies->has_lines ? "lines" : "copies";
+    if (path_join(copies->folder, sizeof copies->folder, copies->host.data_dir, name, err) != STATUS_OK)
         return err->code;
     DIR *folder = opendir(copies->folder);
     if (folder == NULL)

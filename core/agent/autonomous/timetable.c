@@ -31,6 +31,13 @@ static enum status compile_calendar(struct zone_table *zones, struct bytes text,
     return status;
 }
 
+static enum status find_zone(struct copies *copies, const char *name, const struct zone **ret, struct error *err)
+{
+    if (copies->zones == NULL && zone_table_new(copies->host.zones, &copies->zones, err) != STATUS_OK)
+        return err->code;
+    return zone_table_get(copies->zones, name, ret, err);
+}
+
 static enum status compile(struct copies *copies, const struct job_copy *job, const char *own_zone,
                            struct timetable_of_copy *ret, struct error *err)
 {
@@ -44,8 +51,7 @@ static enum status compile(struct copies *copies, const struct job_copy *job, co
     const struct zone *zone;
     struct bytes calendars = job->calendars, document;
     bool is_only;
-    if ((copies->zones == NULL && zone_table_new(copies->host.zones, &copies->zones, err) != STATUS_OK) ||
-        zone_table_get(copies->zones, own_zone[0] != '\0' ? own_zone : spec->timezone, &zone, err) != STATUS_OK)
+    if (find_zone(copies, own_zone[0] != '\0' ? own_zone : spec->timezone, &zone, err) != STATUS_OK)
         return err->code;
     ret->rules.exclude = (const struct calendar *const *)ret->calendars[0];
     ret->rules.only = (const struct calendar *const *)ret->calendars[1];
@@ -58,13 +64,25 @@ static enum status compile(struct copies *copies, const struct job_copy *job, co
                           options.from_anchor ? spec->rules.start_ms : spec->anchor_ms, &ret->schedule, err);
 }
 
+static enum status compile_line(struct copies *copies, struct copy *copy, struct error *err)
+{
+    const struct cron_entry entry = line_entry(copy->line);
+    const struct zone *zone;
+    if (find_zone(copies, entry.zone, &zone, err) != STATUS_OK)
+        return err->code;
+    return schedule_parse(entry.schedules, entry.schedule_count, zone, cron_entry_options(&entry), 0,
+                          &copy->timetable.schedule, err);
+}
+
 void timetable_compile(struct copies *copies, struct copy *copy)
 {
     struct error err;
     if (copy->job == NULL)
         return;
     timetable_clear(&copy->timetable);
-    if (compile(copies, copy->job, copy->kept.zone, &copy->timetable, &err) == STATUS_OK) {
+    const enum status status = copy->line != NULL ? compile_line(copies, copy, &err)
+                                                  : compile(copies, copy->job, copy->kept.zone, &copy->timetable, &err);
+    if (status == STATUS_OK) {
         copy->problem[0] = '\0';
         copy->is_told = false;
     } else if (strncmp(copy->problem, err.message, sizeof copy->problem - 1) != 0) {

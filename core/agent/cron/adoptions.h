@@ -42,7 +42,8 @@ struct adoptions_config {
     struct inventory *inventory; /* the cluster can adopt only what this offers */
     uint8_t key[CRON_KEY_SIZE];  /* of its digests */
     const struct clock *clock;
-    const bool *is_paused; /* the host */
+    const bool *is_paused;     /* the host */
+    const bool *replaces_cron; /* the agent; then it adopts nothing. NULL: it does not */
     /* NULL, or its result: the job is not known, so nothing judges edits of its line. */
     const struct job_copy *(*find_job)(void *arg, const struct id *job);
     void *arg;

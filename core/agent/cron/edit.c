@@ -67,9 +67,12 @@ static void note_offers(const struct edit *edit, const uint8_t digest[CRON_DIGES
 }
 
 /* NULL: no reason against it. `line` may be NULL. */
-static const char *refusal(const struct settings *settings, const struct adoption *adoption,
+static const char *refusal(const struct adoptions_config *config, const struct adoption *adoption,
                            const struct crontab_line *line, const uint8_t digest[CRON_DIGEST_SIZE])
 {
+    const struct settings *settings = config->settings;
+    if (config->replaces_cron != NULL && *config->replaces_cron)
+        return "the agent replaces cron on this host, so only the files say what runs";
     if (!settings->allows_adopt)
         return cron_obstacle_text(CRON_OBSTACLE_HOST_NOT_ALLOWED);
     if (!is_of_same_text(adoption->digest, digest))
@@ -88,7 +91,7 @@ static void plan_adoption(struct edit *edit, struct adoption *adoption, const ui
                           const char *of_file)
 {
     struct crontab_line *line = crontab_find_unmarked(edit->crontab, &adoption->entry);
-    const char *reason = refusal(edit->adoptions->config.settings, adoption, line, digest);
+    const char *reason = refusal(&edit->adoptions->config, adoption, line, digest);
     const bool is_cron_running = edit->crontab->system.is_running && !edit->adoptions->config.settings->is_cron_stopped;
     if (reason == NULL && !is_cron_running && !is_of_stopped_cron(adoption->digest, digest))
         reason = "cron has stopped since the preview; start it, or adopt the line with --force";

@@ -1,13 +1,11 @@
 #include "agent/cron/inventory.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "agent/child.h"
 #include "agent/cron/adoptions.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
@@ -18,7 +16,6 @@ enum {
     READ_EVERY_MS = 60 * 60 * 1000, /* the stamp does not cover users from the network, or the database of rpm */
     SCAN_MS = 5 * 60 * 1000,
     PIECE_SIZE = 64 << 10,
-    ANSWER_FD = STDERR_FILENO + 1,
 };
 
 /* What the child writes; the inventory follows it. */
@@ -82,22 +79,6 @@ static bool allows_user(const void *arg, const char *user)
             cron_system_has_user(&(struct cron_system){.root = settings->cron_root}, user, &uid) && uid != 0);
 }
 
-/* The child must not keep the keeper's lock, link or pipes open. */
-static bool detach(int answer, pid_t keeper)
-{
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != keeper || dup2(answer, ANSWER_FD) < 0)
-        return false;
-    (void)fcntl(ANSWER_FD, F_SETFD, FD_CLOEXEC);
-    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
-#ifdef SYS_close_range
-    if (syscall(SYS_close_range, ANSWER_FD + 1, ~0U, 0) == 0)
-        return true;
-#endif
-    for (int fd = ANSWER_FD + 1, end = (int)sysconf(_SC_OPEN_MAX); fd < end && fd < 65536; fd++)
-        close(fd);
-    return true;
-}
-
 static bool look(const struct keeper *keeper, bool must_read)
 {
     const struct settings *settings = &keeper->settings;
@@ -118,8 +99,8 @@ static bool look(const struct keeper *keeper, bool must_read)
     answer.size = bytes.size;
     if (bytes.size > 0)
         protocol_digest(bytes.data, bytes.size, answer.digest);
-    return fd_write_all(ANSWER_FD, (struct bytes){&answer, sizeof answer}) &&
-           fd_write_all(ANSWER_FD, (struct bytes){bytes.data, bytes.size});
+    return fd_write_all(CHILD_ANSWER_FD, (struct bytes){&answer, sizeof answer}) &&
+           fd_write_all(CHILD_ANSWER_FD, (struct bytes){bytes.data, bytes.size});
 }
 
 /* --- the keeper --- */
@@ -135,19 +116,17 @@ static void start_child(struct keeper *keeper, int64_t now_ms)
 {
     struct inventory *inventory = &keeper->inventory;
     const bool must_read = now_ms >= inventory->read_ms;
-    const pid_t own = getpid();
-    int ends[2] = {-1, -1};
-    const pid_t pid = pipe2(ends, O_CLOEXEC) == 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0 ? fork() : -1;
-    if (pid == 0)
-        _exit(detach(ends[1], own) && look(keeper, must_read) ? 0 : 1);
-    inventory->pipe = ends[0];
+    const pid_t pid = child_start(&inventory->pipe);
+    if (pid == 0) {
+        (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
+        _exit(look(keeper, must_read) ? 0 : 1);
+    }
     inventory->child = pid > 0 ? pid : 0;
     inventory->deadline_ms = now_ms + SCAN_MS;
     if (must_read)
         inventory->read_ms = now_ms + READ_EVERY_MS;
     if (pid < 0)
         give_up(inventory, strerror(errno));
-    fd_close(&ends[1]);
 }
 
 /* Takes the bytes of `incoming`. */

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agent/supervisor/cron_log.h"
 #include "agent/supervisor/session.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
@@ -27,6 +28,7 @@ static struct {
     const char *job_name, *command;
     const cJSON *variables; /* NULL: the job is not adopted */
     bool is_mailto_ignored; /* it is of the session */
+    bool replaces_cron, is_quiet;
 } mail;
 
 /* The first is_cronie reads it. */
@@ -58,18 +60,28 @@ static const char *pam_service(const struct supervisor_host *host, const struct 
     return host->uses_pam ? "chronos" : NULL;
 }
 
+static void inherit_locale(char *entry)
+{
+    if (strncmp(entry, "LANG", strlen("LANG")) == 0 || strncmp(entry, "LC_", strlen("LC_")) == 0)
+        (void)putenv(entry); /* without memory the variable is missing */
+}
+
 enum status as_cron_open_session(const struct supervisor_host *host, const struct account *account, const cJSON *config,
                                  char **inherited, struct error *err)
 {
     static const char *const of_cron[] = {"HOME", "LOGNAME", "SHELL"};
     const char *service = pam_service(host, account);
+    if (host->replaces_cron)
+        cron_log_open(is_cronie());
     if (service != NULL && session_open(service, account->name, err) != STATUS_OK)
         return err->code;
     for (size_t i = 0; i < sizeof of_cron / sizeof *of_cron; i++)
         (void)unsetenv(of_cron[i]); /* fails only for an invalid name */
-    for (char **entry = inherited; is_cronie() && *entry != NULL; entry++)
-        if (strncmp(*entry, "LANG", strlen("LANG")) == 0 || strncmp(*entry, "LC_", strlen("LC_")) == 0)
-            (void)putenv(*entry); /* without memory the variable is missing */
+    const struct buffer *own = &cron.daemon.environment;
+    for (size_t at = 0; is_cronie() && host->replaces_cron && at < own->size; at += strlen(own->data + at) + 1)
+        inherit_locale(own->data + at);
+    for (char **entry = inherited; is_cronie() && !host->replaces_cron && *entry != NULL; entry++)
+        inherit_locale(*entry);
     if (is_cronie() && cron_daemon_variable(&cron.daemon, "MAILFROM") != NULL)
         (void)setenv("MAILFROM", cron_daemon_variable(&cron.daemon, "MAILFROM"), 1); /* likewise */
     mail.is_mailto_ignored = !is_cronie() && json_get(json_get(config, "env"), "MAILTO") == NULL;
@@ -90,6 +102,17 @@ static bool prepend(cJSON *list, const char *word)
            (list->child == NULL ? cJSON_AddItemToArray(list, item) : cJSON_InsertItemInArray(list, 0, item));
 }
 
+static bool remove_own_variables(cJSON *argv)
+{
+    static const char *const options[] = {
+        "-uCHRONOS_JOB_ID",         "-uCHRONOS_JOB_NAME",        "-uCHRONOS_EXECUTION_ID", "-uCHRONOS_ATTEMPT",
+        "-uCHRONOS_SCHEDULED_TIME", "-uCHRONOS_IDEMPOTENCY_KEY", "-uCHRONOS_NODE_ID",      "-uTRACEPARENT"};
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (!prepend(argv, options[i]))
+            return false;
+    return true;
+}
+
 /* The executor always sets LANG and USER, and LANG changes what sort(1) and many others do. So env(1) removes those
  * that cron does not give. `command` also loses each CR at the end of a line, which cron keeps. */
 static bool wrap_command(cJSON *config)
@@ -105,7 +128,8 @@ static bool wrap_command(cJSON *config)
     if (!cJSON_IsArray(argv) || argv->child == NULL)
         return true;
     mail.command = cJSON_GetStringValue(cJSON_GetArrayItem(argv, cJSON_GetArraySize(argv) - 1));
-    return prepend(argv, "--") && (variable("LANG") != NULL || prepend(argv, "-uLANG")) &&
+    return prepend(argv, "--") && (!mail.replaces_cron || remove_own_variables(argv)) &&
+           (variable("LANG") != NULL || prepend(argv, "-uLANG")) &&
            (variable("USER") != NULL || is_cronie() || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");
 }
 
@@ -134,7 +158,30 @@ static bool replace_closed_home(cJSON *config, const struct account *account)
     return cJSON_AddStringToObject(config, "cwd", can_enter(account, spool) ? spool : "/") != NULL;
 }
 
-bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment)
+/* A text of the config, with stars for its references. */
+static void append_plain(const char *text, struct buffer *out)
+{
+    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
+        buffer_append(out, piece.kind == SECRET_LITERAL ? piece.text : "***",
+                      piece.kind == SECRET_LITERAL ? piece.size : 3);
+}
+
+/* `level`: the bit of Debian's -L. Cronie logs the start and the end. */
+static void log_command(const char *event, long level)
+{
+    const char *levels = cron_daemon_option(&cron.daemon, 'L');
+    struct buffer text;
+    if (!mail.replaces_cron || mail.is_quiet || mail.command == NULL ||
+        (!is_cronie() && ((levels != NULL ? strtol(levels, NULL, 10) : 1) & level) == 0))
+        return;
+    buffer_init(&text, RUN_ASSIGNMENT_MAX);
+    append_plain(mail.command, &text);
+    cron_log(mail.account.name, event, buffer_bytes(&text));
+    buffer_deinit(&text);
+}
+
+bool as_cron_prepare(const struct supervisor_host *host, cJSON *config, const struct account *account,
+                     const struct run_assignment *assignment)
 {
     cJSON *variables = json_get(config, "env");
     if (is_cronie()) /* it is always the user's name there */
@@ -142,7 +189,12 @@ bool as_cron_prepare(cJSON *config, const struct account *account, const struct 
     mail.account = *account;
     mail.job_name = assignment->job_name;
     mail.variables = variables != NULL ? variables : cJSON_AddObjectToObject(config, "env");
-    return mail.variables != NULL && replace_closed_home(config, account) && wrap_command(config);
+    mail.replaces_cron = host->replaces_cron;
+    mail.is_quiet = host->is_quiet;
+    if (mail.variables == NULL || !replace_closed_home(config, account) || !wrap_command(config))
+        return false;
+    log_command("CMD", 1);
+    return true;
 }
 
 /* --- the mail --- */
@@ -151,14 +203,6 @@ static bool is_safe(const char *addresses)
 {
     return addresses[0] != '\0' && addresses[0] != '-' && strlen(addresses) < ADDRESSES_SIZE &&
            addresses[strspn(addresses, ADDRESS_CHARACTERS)] == '\0';
-}
-
-/* A text of the config, with stars for its references. */
-static void append_plain(const char *text, struct buffer *out)
-{
-    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
-        buffer_append(out, piece.kind == SECRET_LITERAL ? piece.text : "***",
-                      piece.kind == SECRET_LITERAL ? piece.size : 3);
 }
 
 /* Cronie asks its own environment; its newest versions also that of the job. */
@@ -310,14 +354,29 @@ static bool send_message(const char *to, struct bytes output)
     return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-void as_cron_mail(struct bytes output)
+static void mail_output(struct bytes output)
 {
     char text[ADDRESSES_SIZE + 1];
-    if (mail.variables == NULL || output.size == 0 || !cron_sends_mail())
-        return;
     const char *to = !mail.is_mailto_ignored && read_addresses("MAILTO", text) != NULL ? text : mail.account.name;
     if (to[0] != '\0' && !is_safe(to))
         LOG_ERROR("output not mailed: MAILTO is not a list of addresses", LOG_STRING("job", mail.job_name));
     else if (to[0] != '\0' && !send_message(to, output))
         LOG_ERROR("output not mailed: the mail program has failed", LOG_STRING("job", mail.job_name));
+}
+
+static bool cron_logs_output(void)
+{
+    return is_cronie() &&
+           (cron_daemon_option(&cron.daemon, 's') != NULL || (mail_command() == NULL && !cron_sends_mail()));
+}
+
+void as_cron_end(struct bytes output)
+{
+    if (mail.variables == NULL)
+        return;
+    if (output.size > 0 && cron_sends_mail())
+        mail_output(output);
+    else if (mail.replaces_cron && cron_logs_output())
+        cron_log(mail.account.name, "CMDOUT", output);
+    log_command(is_cronie() ? "CMDEND" : "END", 2);
 }

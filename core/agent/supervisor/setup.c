@@ -139,8 +139,8 @@ static enum status prepare_command(const struct supervisor_host *host, const str
     account_guard_references(&account);
     if (open_session(host, &account, setup->config, err) != STATUS_OK)
         return err->code;
-    return !host->acts_as_cron || as_cron_prepare(setup->config, &account, assignment) ? STATUS_OK
-                                                                                       : error_no_memory(err);
+    return !host->acts_as_cron || as_cron_prepare(host, setup->config, &account, assignment) ? STATUS_OK
+                                                                                             : error_no_memory(err);
 }
 
 /* --- units --- */

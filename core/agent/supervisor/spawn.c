@@ -60,14 +60,15 @@ static bool leave_descriptors(struct slot_files *files)
 }
 
 /* Jobs get none of the keeper's signal handling, and its first limit of open files. */
-static void reset_process(uint32_t umask)
+static void reset_process(const struct supervisor_host *host)
 {
     struct rlimit limit = {0};
     (void)getrlimit(RLIMIT_NOFILE, &limit); /* cannot fail */
     const uint64_t recorded = process_start_get()->open_files;
-    process_start_set(&(struct process_start){.umask = umask, .open_files = recorded > 0 ? recorded : limit.rlim_cur});
+    process_start_set(
+        &(struct process_start){.umask = host->umask, .open_files = recorded > 0 ? recorded : limit.rlim_cur});
     process_start_restore();
-    (void)prctl(PR_SET_NAME, "chronos-run");
+    (void)prctl(PR_SET_NAME, host->replaces_cron ? "chronos-line" : "chronos-run"); /* for end-runs */
     (void)prctl(PR_SET_DUMPABLE, 0);                            /* it has secrets, and may run as the user of jobs */
     log_setup(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, STDERR_FILENO); /* executors describe their setup at each start */
 }
@@ -80,7 +81,7 @@ static _Noreturn void run_child(struct supervision *supervision)
     const pid_t pid = fork();
     if (pid != 0)
         _exit(pid < 0 ? errno : 0);
-    reset_process(supervision->host->umask);
+    reset_process(supervision->host);
     supervise(supervision);
     _exit(0);
 }

@@ -42,7 +42,7 @@ struct supervisor {
     int wakeup, signals;
     int64_t began_ms;
     int64_t kill_ms; /* after a cancel: the end of its grace period */
-    bool is_start_written;
+    bool is_start_written, keeps_output;
 };
 
 static uint64_t boot_ns(void *arg)
@@ -228,7 +228,7 @@ static void check_executor(struct supervisor *s, const struct attempt_times *tim
 static void write_live_output(struct supervisor *s)
 {
     struct capture *capture = attempts_capture(&s->attempts, s->attempt);
-    if (capture != NULL)
+    if (capture != NULL && !s->keeps_output)
         (void)spool_write(&s->spool, capture); /* the next call tries again */
     capture_unref(capture);
 }
@@ -332,8 +332,12 @@ static bool report_output(struct supervisor *s)
         return false;
     const bool needs_store = capture_exceeds(capture, replicated_bytes(s)) || !capture_is_text(capture) ||
                              (report->outcome != RUN_SUCCESS && capture_total(capture) > 0);
-    const bool is_stored = needs_store && spool_write(&s->spool, capture) && fdatasync(s->spool.fd) == 0;
-    capture_report(capture, replicated_bytes(s), is_stored, report);
+    const bool is_stored =
+        needs_store && !s->keeps_output && spool_write(&s->spool, capture) && fdatasync(s->spool.fd) == 0;
+    if (s->keeps_output)
+        report->output_bytes = capture_total(capture);
+    else
+        capture_report(capture, replicated_bytes(s), is_stored, report);
     s->output = capture_kept(capture);
     capture_unref(capture); /* the attempt has its own reference */
     return is_stored;
@@ -364,6 +368,7 @@ void supervise(const struct supervision *supervision)
         return;
     s->clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns};
     s->given = *supervision;
+    s->keeps_output = supervision->host->keeps_output;
     s->began_ms = clock_boot_ms();
     spool_init(&s->spool, s->given.files.output);
     if (add_attempt(s, &err) != STATUS_OK)
@@ -373,6 +378,6 @@ void supervise(const struct supervision *supervision)
     write_result(s);
     slot_close(&s->given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s->dispatcher);
-    as_cron_mail(s->output);
+    as_cron_end(s->output);
     session_close();
 }

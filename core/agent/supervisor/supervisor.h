@@ -67,6 +67,10 @@ struct supervisor_host {
     uint32_t umask;      /* of jobs: the one that the agent was started with */
     bool acts_as_cron;   /* for an adopted job: the session, variables and mail of cron */
     bool is_system_line; /* of such a job: it is not in a user's crontab */
+    /* With acts_as_cron, for a line of a cron that the agent replaces: also cron's entries in syslog, and no variable
+     * of Chronos. */
+    bool replaces_cron, is_quiet; /* `is_quiet`: no such entries */
+    bool keeps_output;            /* only the mail has it; the report has its size */
 };
 
 /* Starts the supervisor of the attempt in a prepared slot; write "started" to the journal first. It copies all

@@ -4,10 +4,9 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/file.h"
+#include "lib/crontab/daemon.h"
 #include "lib/crontab/fields.h"
 #include "lib/crontab/scan.h"
-
-#define CRON_PID_FILE "/run/crond.pid" /* of Debian's cron and of cronie */
 
 /* A text with its NUL, so that a reader can point to it. */
 void cron_put_text(struct buffer *out, const char *text);
@@ -69,6 +68,11 @@ bool cron_name_is_ignored(enum cron_flavour flavour, const char *name);
 
 /* As Debian's cron -l, which has other rules for the names in /etc/cron.d. */
 bool cron_name_is_lsb(const char *name);
+
+/* --- ignored.c --- */
+
+/* As cron_path_is_passed_over, with the options of this cron. */
+bool cron_system_passes_over(const struct cron_system *system, const char *path);
 
 /* --- packages.c --- */
 

@@ -8,6 +8,8 @@
 #include "lib/crontab/crontab_internal.h"
 #include "lib/crontab/systemd/unit.h"
 
+#define WITH_VALUE "Lmx" /* options */
+
 enum { TEXTS_MAX = 256 << 10 };
 
 /* NULL at the end. */
@@ -30,7 +32,7 @@ static bool read_of_process(pid_t pid, const char *name, struct buffer *out)
     return false;
 }
 
-/* A loader may stand before it. */
+/* A loader or the agent's stand-in may stand before it. */
 static const char *find_program(const struct buffer *arguments)
 {
     for (const char *word = NULL; (word = next_text(arguments, word)) != NULL;) {
@@ -164,7 +166,7 @@ const char *cron_daemon_option(const struct cron_daemon *daemon, char letter)
         const char *flag = word + 1;
         if (*word != '-')
             continue;
-        const size_t plain = strcspn(flag, "Lmx"); /* these have a value */
+        const size_t plain = strcspn(flag, WITH_VALUE);
         if (memchr(flag, letter, plain) != NULL)
             return "";
         flag += plain;
@@ -172,6 +174,26 @@ const char *cron_daemon_option(const struct cron_daemon *daemon, char letter)
             word = next_text(&daemon->arguments, word);
         if (*flag == letter)
             return flag[1] != '\0' ? flag + 1 : word;
+    }
+    return NULL;
+}
+
+const char *cron_daemon_program(const struct cron_daemon *daemon)
+{
+    return find_program(&daemon->arguments);
+}
+
+const char *cron_daemon_other_option(const struct cron_daemon *daemon, const char *letters)
+{
+    const char *word = find_program(&daemon->arguments);
+    while (word != NULL && (word = next_text(&daemon->arguments, word)) != NULL) {
+        if (*word != '-')
+            return word;
+        const char *flag = word + 1, *valued = flag + strcspn(flag, WITH_VALUE);
+        if (flag + strspn(flag, letters) < valued + (*valued != '\0'))
+            return word;
+        if (*valued != '\0' && valued[1] == '\0')
+            word = next_text(&daemon->arguments, word);
     }
     return NULL;
 }

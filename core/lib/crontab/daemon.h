@@ -7,6 +7,8 @@
 
 #include "lib/base/buffer.h"
 
+#define CRON_PID_FILE "/run/crond.pid" /* of Debian's cron and of cronie */
+
 /* The process that the pid file of cron names. 0: it does not run, or there is a root. */
 pid_t cron_daemon_pid(const char *root);
 
@@ -18,8 +20,11 @@ struct cron_daemon {
 void cron_daemon_read(const char *root, struct cron_daemon *ret);
 void cron_daemon_deinit(struct cron_daemon *daemon);
 
-/* Both borrow their result. NULL: cron does not have it. "" for an option without a value. */
+/* All borrow their result. NULL: cron does not have it. "" for an option without a value. */
 const char *cron_daemon_option(const struct cron_daemon *daemon, char letter);
 const char *cron_daemon_variable(const struct cron_daemon *daemon, const char *name);
+const char *cron_daemon_program(const struct cron_daemon *daemon);
+/* The first argument that is not one of these options. */
+const char *cron_daemon_other_option(const struct cron_daemon *daemon, const char *letters);
 
 #endif

@@ -12,7 +12,7 @@ static bool has_right_mode(enum cron_flavour flavour, bool is_of_user, const str
     return status->st_nlink == 1 && (is_of_user ? (status->st_mode & 07777) == 0600 : (status->st_mode & 022) == 0);
 }
 
-static bool is_passed_over(const struct cron_system *system, const char *path)
+bool cron_system_passes_over(const struct cron_system *system, const char *path)
 {
     static const char folder[] = "/etc/cron.d/";
     if (system->has_lsb_names && strncmp(path, folder, strlen(folder)) == 0)
@@ -25,7 +25,7 @@ static enum cron_obstacle judge_inode(const struct cron_system *system, const ch
     const char *owner = cron_path_owner(path);
     const size_t spool_size = strlen(system->spool);
     uid_t uid = 0;
-    if (is_passed_over(system, path) ||
+    if (cron_system_passes_over(system, path) ||
         (owner != NULL && (strncmp(path, system->spool, spool_size) != 0 || owner != path + spool_size + 1)))
         return CRON_OBSTACLE_FILE_NAME;
     if (owner != NULL && !cron_system_has_user(system, owner, &uid))

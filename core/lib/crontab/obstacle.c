@@ -1,6 +1,6 @@
 #include "lib/crontab/obstacle.h"
 
-#include <stddef.h>
+#include <string.h>
 
 struct wording {
     const char *word, *text;
@@ -28,4 +28,9 @@ const char *cron_note_word(enum cron_note_kind kind)
 const char *cron_note_text(enum cron_note_kind kind)
 {
     return notes[kind].text;
+}
+
+bool cron_obstacle_is_ignored(enum cron_obstacle obstacle)
+{
+    return obstacle != CRON_OBSTACLE_NONE && strcmp(cron_obstacle_word(obstacle), "ignored") == 0;
 }

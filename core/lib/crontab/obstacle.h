@@ -2,6 +2,8 @@
 #ifndef CHRONOS_LIB_CRONTAB_OBSTACLE_H
 #define CHRONOS_LIB_CRONTAB_OBSTACLE_H
 
+#include <stdbool.h>
+
 /* Name, the word of its class for programs, and the reason for people. */
 #define CRON_OBSTACLE_TABLE(X)                                                                                         \
     X(NONE, NULL, NULL)                                                                                                \
@@ -36,6 +38,7 @@ enum cron_obstacle {
         CRON_OBSTACLE_COUNT
 };
 
+bool cron_obstacle_is_ignored(enum cron_obstacle obstacle); /* cron does not run the line */
 /* NULL for NONE. */
 const char *cron_obstacle_word(enum cron_obstacle obstacle);
 const char *cron_obstacle_text(enum cron_obstacle obstacle);

@@ -110,11 +110,6 @@ static enum cron_obstacle judge(struct crontab *tab, const struct cron_line *lin
     return options->allows_user(options->arg, user) ? CRON_OBSTACLE_NONE : CRON_OBSTACLE_USER_NOT_ALLOWED;
 }
 
-static bool is_ignored(enum cron_obstacle obstacle)
-{
-    return obstacle != CRON_OBSTACLE_NONE && strcmp(cron_obstacle_word(obstacle), "ignored") == 0;
-}
-
 /* Scripts have the times of the line that runs their folder, unless that line leaves it to anacron. */
 static void note_run_parts(struct cron_scan *scan, const struct cron_entry *entry)
 {
@@ -158,7 +153,7 @@ static bool take_line(void *arg, const struct cron_line *line)
     tab->place.line = line->number;
     tab->place.job = is_adopted ? line->job : (struct id){{0}};
     tab->place.obstacle = is_adopted ? CRON_OBSTACLE_NONE : judge(tab, line);
-    if (!is_ignored(tab->place.obstacle))
+    if (!cron_obstacle_is_ignored(tab->place.obstacle))
         note_run_parts(scan, &line->entry);
     if (!scan->system.is_running && !scan->has_crontab_entry)
         cron_scan_note(scan, CRON_NOTE_STOPPED, CRON_PID_FILE, 0);
@@ -255,7 +250,7 @@ static void mark_duplicates(struct cron_inventory_writer *writer, struct bytes t
     if (count > 0)
         memcpy(ids, twins.data, twins.size);
     for (struct reader items = reader_of(old.data, old.size); next_item(&items, &entry, &place);)
-        if (!is_ignored(place.obstacle))
+        if (!cron_obstacle_is_ignored(place.obstacle))
             ids[count++] = cron_entry_id(entry);
     qsort(ids, count, sizeof *ids, by_id);
     buffer_init(&writer->items, old.limit);
@@ -263,7 +258,7 @@ static void mark_duplicates(struct cron_inventory_writer *writer, struct bytes t
     writer->is_full = false;
     for (int pass = 0; pass < 2; pass++)
         for (struct reader items = reader_of(old.data, old.size); next_item(&items, &entry, &place);) {
-            if (is_ignored(place.obstacle) != (pass == 1))
+            if (cron_obstacle_is_ignored(place.obstacle) != (pass == 1))
                 continue;
             if (place.obstacle == CRON_OBSTACLE_NONE && id_is_zero(&place.job) && is_repeated(ids, count, entry))
                 place.obstacle = CRON_OBSTACLE_DUPLICATE;

@@ -184,9 +184,11 @@ static void take_program(const struct cron_file *program, struct cron_system *sy
 }
 
 /* The running one counts: the machine may have both kinds, or a newer version on its disk. */
-static void find_program(pid_t pid, struct cron_system *system)
+static void find_program(const struct cron_daemon *daemon, struct cron_system *system)
 {
-    static const char *const programs[] = {"/usr/sbin/cron", "/usr/sbin/crond", "/usr/bin/crond"};
+    const pid_t pid = daemon->pid;
+    const char *const programs[] = {pid != 0 ? cron_daemon_program(daemon) : NULL, "/usr/sbin/cron", "/usr/sbin/crond",
+                                    "/usr/bin/crond"};
     char running[32];
     struct cron_file file = {.note = CRON_NOTE_UNREADABLE};
     struct error ignored;
@@ -196,6 +198,8 @@ static void find_program(pid_t pid, struct cron_system *system)
         take_program(&file, system);
     cron_file_deinit(&file);
     for (size_t i = 0; i < sizeof programs / sizeof *programs && !system->is_installed; i++) {
+        if (programs[i] == NULL || programs[i][0] != '/')
+            continue;
         if (cron_file_read(system->root, programs[i], &file, &ignored) == STATUS_OK)
             take_program(&file, system);
         cron_file_deinit(&file);
@@ -248,7 +252,7 @@ void cron_system_read(const char *root, struct cron_system *ret)
         zone[0] = '\0';
     cron_daemon_read(root, &daemon);
     ret->is_running = daemon.pid != 0 || *root != '\0';
-    find_program(daemon.pid, ret);
+    find_program(&daemon, ret);
     take_zone(cron_daemon_variable(&daemon, "TZ"), ret);
     take_options(&daemon, ret);
     cron_daemon_deinit(&daemon);

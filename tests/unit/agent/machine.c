@@ -21,7 +21,7 @@ static struct error err;
 static const char *records_path(void)
 {
     static char path[128];
-    (void)snprintf(path, sizeof path, "%s/copies/records", machine.folder);
+    (void)snprintf(path, sizeof path, "%s/%s/records", machine.folder, machine.jobs != NULL ? "lines" : "copies");
     return path;
 }
 
@@ -212,6 +212,12 @@ static int64_t crontab_changed_ms(void *arg, const struct id *job)
     return ((struct simulated *)arg)->crontab_changed_ms;
 }
 
+static bool shares_output(void *arg, const char *user)
+{
+    (void)user;
+    return ((struct simulated *)arg)->shares_output;
+}
+
 static bool can_send(void *arg)
 {
     return ((struct simulated *)arg)->is_linked;
@@ -364,6 +370,10 @@ void set_link(bool is_up)
     machine.is_linked = is_up;
     machine.acknowledged = machine.heard_count;
     (is_up ? copies_relink : copies_unlink)(machine.copies);
+    if (machine.jobs != NULL && is_up) {
+        copies_relink(machine.jobs);
+        (void)copies_work(machine.jobs);
+    }
 }
 
 /* --- the keeper --- */
@@ -385,11 +395,13 @@ static void open_copies(void)
                                      .replace_assigned = replace_assigned,
                                      .crontab_changed_ms = crontab_changed_ms,
                                      .launch = launch,
+                                     .shares_output = shares_output,
                                      .can_send = can_send,
                                      .send = receive};
     const uint32_t fail_in = machine.fail_in;
     is_in_keeper = true;
-    enum status status = copies_open(&host, &machine.copies, &err);
+    enum status status = machine.jobs != NULL ? lines_open(&host, machine.jobs, &machine.copies, &err)
+                                              : copies_open(&host, &machine.copies, &err);
     is_in_keeper = false;
     if (status != STATUS_OK && fail_in > 0 && machine.fail_in == 0) /* the service manager starts the agent again */
         status = copies_open(&host, &machine.copies, &err);
@@ -511,10 +523,19 @@ int machine_set_up(void **state)
     return 0;
 }
 
+int machine_set_up_lines(void **state)
+{
+    (void)machine_set_up(state);
+    machine.jobs = machine.copies;
+    open_copies();
+    return 0;
+}
+
 int machine_tear_down(void **state)
 {
     (void)state;
     close_copies();
+    copies_close(machine.jobs);
     while (machine.running_count > 0)
         slot_close(&machine.running[--machine.running_count].files);
     buffer_deinit(&durable);

@@ -45,11 +45,12 @@ struct command_run {
 
 extern struct simulated {
     struct copies *copies;
+    struct copies *jobs; /* not NULL: `copies` are lines, and these are the others */
     char folder[64];
     int64_t wall_ms, boot_ms;
     uint8_t boot;
     /* Set by tests: */
-    bool is_paused, is_linked, withholds_acks, sync_fails, forgets_disk;
+    bool is_paused, is_linked, withholds_acks, sync_fails, forgets_disk, shares_output;
     uint32_t places, assigned;
     int64_t duration_ms, crontab_changed_ms;
     int64_t start_boot_ms; /* of a container, at its next reboot */
@@ -70,6 +71,7 @@ extern struct simulated {
 } machine;
 
 int machine_set_up(void **state);
+int machine_set_up_lines(void **state);
 int machine_tear_down(void **state);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, machine_set_up, machine_tear_down)
 

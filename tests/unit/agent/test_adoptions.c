@@ -634,7 +634,8 @@ static void a_missing_home_stops_no_command(void **state)
     cron_system_read("", &system);
     for (int i = 0; i < 2 && system.flavour == CRON_FLAVOUR_DEBIAN; i++) {
         cJSON *config = cJSON_Parse(configs[i]);
-        assert_true(as_cron_prepare(config, &(struct account){.name = "root"}, &(struct run_assignment){0}));
+        assert_true(as_cron_prepare(&(struct supervisor_host){.acts_as_cron = true}, config,
+                                    &(struct account){.name = "root"}, &(struct run_assignment){0}));
         assert_int_equal(access(cJSON_GetStringValue(cJSON_GetObjectItem(config, "cwd")), F_OK), i == 0 ? 0 : -1);
         cJSON_Delete(config);
     }

@@ -1,0 +1,90 @@
+#include "lib/crontab/timed.h"
+
+#include "lib/crontab/crontab_internal.h"
+
+enum { PATHS_SIZE_MAX = 32 << 20 };
+
+struct timed {
+    struct cron_scan scan; /* its notes name what was not read */
+    struct cron_timed_reading *reading;
+    struct cron_timed_line present;
+    const char *text;
+    char known[CRON_USER_MAX + 1]; /* the last user that was found */
+    struct error *err;
+    enum status status;
+};
+
+static bool has_user(struct timed *timed, const char *user)
+{
+    if (strcmp(user, timed->known) != 0 && !cron_system_has_user(&timed->scan.system, user, NULL)) {
+        timed->reading->lacks_user = true;
+        return false;
+    }
+    strcpy(timed->known, user);
+    return true;
+}
+
+static bool take_line(void *arg, const struct cron_line *line)
+{
+    struct timed *timed = arg;
+    if (line->is_refused || !id_is_zero(&line->job) || cron_obstacle_is_ignored(line->obstacle) ||
+        strcmp(line->entry.written, "@reboot") == 0 || !has_user(timed, line->entry.user))
+        return true;
+    if (line->obstacle == CRON_OBSTACLE_NONE) {
+        const char *text = timed->text + line->begin;
+        timed->present.line = line;
+        timed->present.is_quiet = text[strspn(text, " \t")] == '-';
+        timed->reading->visit(timed->reading->arg, &timed->present);
+    } else if (timed->status == STATUS_OK) {
+        timed->status = error_set(timed->err, STATUS_INVALID, "%.100s:%u: %s", timed->present.path, line->number,
+                                  cron_obstacle_text(line->obstacle));
+    }
+    return true;
+}
+
+static bool is_loaded(struct timed *timed, const char *path, const struct cron_file *file)
+{
+    uint32_t line;
+    const enum cron_obstacle obstacle = cron_file_obstacle(&timed->scan.system, path, file, &line);
+    if (obstacle != CRON_OBSTACLE_UNKNOWN_USER)
+        return obstacle == CRON_OBSTACLE_NONE;
+    timed->reading->lacks_user = true;
+    return timed->reading->was_loaded(timed->reading->arg, timed->present.file_stamp);
+}
+
+static void read_crontab(struct timed *timed, const char *path)
+{
+    struct cron_file file;
+    if (cron_scan_read(&timed->scan, path, &file)) {
+        timed->text = cron_text_of(&file.text);
+        timed->present.path = path;
+        timed->present.file_stamp = hash64(hash64(0, path, strlen(path)), timed->text, file.text.size);
+        if (is_loaded(timed, path, &file))
+            timed->scan.failed |=
+                cron_table_read(&timed->scan.system, path, buffer_bytes(&file.text), take_line, timed) != STATUS_OK;
+    }
+    cron_file_deinit(&file);
+}
+
+enum status cron_timed_read(const struct cron_system *system, struct cron_timed_reading *reading, struct error *err)
+{
+    struct timed timed = {.scan.system = *system, .reading = reading, .err = err};
+    struct buffer paths;
+    struct cron_note note;
+    cron_inventory_writer_init(&timed.scan.writer);
+    buffer_init(&paths, PATHS_SIZE_MAX);
+    cron_put_text(&paths, "/etc/crontab");
+    cron_scan_list(&timed.scan, "/etc/cron.d", &paths);
+    cron_scan_list(&timed.scan, system->spool, &paths);
+    for (size_t at = 0; at < paths.size && !timed.scan.failed; at += strlen(paths.data + at) + 1)
+        if (!cron_system_passes_over(system, paths.data + at))
+            read_crontab(&timed, paths.data + at);
+    struct reader notes = reader_of(timed.scan.writer.notes.data, timed.scan.writer.notes.size);
+    if (timed.scan.failed || timed.scan.writer.notes.failed)
+        timed.status = error_no_memory(err);
+    else if (cron_note_next(&notes, &note))
+        timed.status = error_set(err, STATUS_IO, "%.100s: %s", note.path, cron_note_text(note.kind));
+    buffer_deinit(&timed.scan.writer.notes);
+    buffer_deinit(&paths);
+    return timed.status;
+}

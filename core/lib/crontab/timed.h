@@ -1,0 +1,29 @@
+/* The lines that a machine's cron starts by the clock: all but those of @reboot and those that it ignores. Blocks, and
+ * changes nothing. */
+#ifndef CHRONOS_LIB_CRONTAB_TIMED_H
+#define CHRONOS_LIB_CRONTAB_TIMED_H
+
+#include "lib/crontab/table.h"
+
+struct cron_timed_line {
+    const struct cron_line *line;
+    const char *path;
+    uint64_t file_stamp; /* changes with the file */
+    bool is_quiet;       /* cronie writes nothing about it to syslog */
+};
+
+struct cron_timed_reading {
+    void (*visit)(void *arg, const struct cron_timed_line *line);
+    /* Whether an earlier reading had lines of this file. Debian's cron ignores a file that names an unknown user, but
+     * keeps one that it has loaded before the user was deleted. */
+    bool (*was_loaded)(void *arg, uint64_t file_stamp);
+    void *arg;
+    bool lacks_user; /* result: a user was not found, which can change without a change of a file */
+};
+
+/* Visits each line that a job can run exactly, also after an error. The error is the first file that cannot be read
+ * (IO), or the first line that a job cannot run (INVALID). NO_MEMORY. */
+must_use enum status cron_timed_read(const struct cron_system *system, struct cron_timed_reading *reading,
+                                     struct error *err);
+
+#endif

@@ -1,0 +1,442 @@
+/* The agent in place of cron: who has a minute, the copies of lines, and what keeps the real cron. */
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "agent/takeover/minutes.h"
+#include "agent/takeover/service.h"
+#include "agent/takeover/survey.h"
+#include "machine.h"
+
+static struct error err;
+
+/* --- the minute protocol --- */
+
+enum { TICK_MS = 100, STORY_MINUTES = 12 };
+
+struct story {
+    struct stand_in stand_in;
+    bool has_stand_in, is_connected;
+    enum { AGENT_WELL, AGENT_REFUSING, AGENT_FROZEN, AGENT_DEAD, AGENT_STATES } agent;
+    int64_t cron_minute_ms; /* the real cron has started in this minute, or has run it */
+    uint32_t by_agent[STORY_MINUTES + 1], by_cron[STORY_MINUTES + 1];
+};
+
+static void start_cron(struct story *story, bool has_stand_in, int64_t now_ms)
+{
+    story->has_stand_in = has_stand_in;
+    story->is_connected = false;
+    story->stand_in = stand_in_begin(now_ms);
+    story->cron_minute_ms = minute_of(now_ms);
+}
+
+static void tick(struct story *story, int64_t now_ms)
+{
+    struct stand_in *stand_in = &story->stand_in;
+    const int64_t minute = (now_ms - START) / MINUTE;
+    if (!story->has_stand_in) {
+        story->by_cron[minute] += minute_of(now_ms) > story->cron_minute_ms;
+        story->cron_minute_ms = minute_of(now_ms);
+        return;
+    }
+    if (story->is_connected && story->agent == AGENT_DEAD) {
+        story->is_connected = false;
+        stand_in_hear(stand_in, ANSWER_NONE, now_ms);
+    } else if (stand_in->answer == ANSWER_AWAITED && story->agent != AGENT_FROZEN) {
+        stand_in_hear(stand_in, story->agent == AGENT_WELL ? ANSWER_YES : ANSWER_NO, now_ms);
+    }
+    const enum stand_in_step step = stand_in_next(stand_in, now_ms, now_ms - START + DAY);
+    if (step == STAND_IN_ASK) {
+        story->is_connected = story->agent != AGENT_DEAD;
+        stand_in_hear(stand_in, story->is_connected ? ANSWER_AWAITED : ANSWER_NONE, now_ms);
+    } else if (step == STAND_IN_GIVE) {
+        story->by_agent[minute]++;
+        story->is_connected = false;
+        assert_int_equal(stand_in->given.until_ms, minute_of(now_ms));
+    } else if (step == STAND_IN_LEAVE) {
+        start_cron(story, false, now_ms);
+    }
+}
+
+static void each_minute_has_one_owner(void **state)
+{
+    uint32_t by_agent = 0, by_cron = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 150; seed++) {
+        struct story story = {.agent = AGENT_WELL};
+        struct random random;
+        random_seed(&random, seed);
+        start_cron(&story, false, START);
+        for (int64_t now_ms = START; now_ms < START + STORY_MINUTES * MINUTE + SECOND; now_ms += TICK_MS) {
+            const int64_t second_ms = now_ms % MINUTE;
+            tick(&story, now_ms);
+            if (random_below(&random, second_ms >= MINUTES_ASK_MS ? 60 : 400) == 0)
+                story.agent = random_below(&random, 2) == 0 ? AGENT_WELL : random_below(&random, AGENT_STATES);
+            if (random_below(&random, 400) == 0 && second_ms < 57 * SECOND) /* a takeover, or a restart of cron */
+                start_cron(&story, true, now_ms);
+            if (random_below(&random, 3000) == 0 && story.has_stand_in) /* it is killed */
+                start_cron(&story, false, now_ms);
+        }
+        for (int minute = 1; minute <= STORY_MINUTES; minute++) {
+            if (story.by_agent[minute] + story.by_cron[minute] != 1)
+                fail_msg("seed %d, minute %d: agent %u, cron %u", (int)seed, minute, story.by_agent[minute],
+                         story.by_cron[minute]);
+            by_agent += story.by_agent[minute];
+            by_cron += story.by_cron[minute];
+        }
+    }
+    assert_true(by_agent > 300 && by_cron > 300);
+}
+
+static enum stand_in_step step_at(struct stand_in *stand_in, int64_t ms)
+{
+    return stand_in_next(stand_in, START + ms, DAY + ms);
+}
+
+static void a_silent_agent_has_until_second_55(void **state)
+{
+    struct stand_in stand_in = stand_in_begin(START + 20 * SECOND);
+    (void)state;
+    assert_int_equal(step_at(&stand_in, 49999), STAND_IN_WAIT);
+    assert_int_equal(step_at(&stand_in, 50000), STAND_IN_ASK);
+    stand_in_hear(&stand_in, ANSWER_AWAITED, START + 50000);
+    assert_int_equal(step_at(&stand_in, 54999), STAND_IN_WAIT);
+    assert_int_equal(step_at(&stand_in, 55000), STAND_IN_LEAVE);
+}
+
+static void a_yes_is_final_from_second_58(void **state)
+{
+    (void)state;
+    for (int64_t ended_ms = 57999; ended_ms <= 58000; ended_ms++) {
+        struct stand_in stand_in = stand_in_begin(START);
+        assert_int_equal(step_at(&stand_in, 50000), STAND_IN_ASK);
+        stand_in_hear(&stand_in, ANSWER_YES, START + 50000);
+        stand_in_hear(&stand_in, ANSWER_NONE, START + ended_ms);
+        assert_int_equal(step_at(&stand_in, ended_ms), ended_ms < 58000 ? STAND_IN_LEAVE : STAND_IN_WAIT);
+    }
+}
+
+/* --- the copies of lines --- */
+
+enum { LINES_MAX = 4 };
+static struct line_of_file lines[LINES_MAX];
+static struct buffer entries[LINES_MAX];
+static uint32_t line_count;
+static struct stand_in stand_in;
+
+static int lines_set_up(void **state)
+{
+    line_count = 0;
+    stand_in = stand_in_begin(START);
+    return machine_set_up_lines(state);
+}
+
+static int lines_tear_down(void **state)
+{
+    for (int i = 0; i < LINES_MAX; i++)
+        buffer_deinit(&entries[i]);
+    return machine_tear_down(state);
+}
+#define LINES_TEST(name) cmocka_unit_test_setup_teardown(name, lines_set_up, lines_tear_down)
+
+/* Returns the number by which the machine knows it. */
+static uint32_t write_line(uint32_t index, const char *schedule, const char *command)
+{
+    const struct cron_entry entry = {
+        CRON_KIND_CRONTAB, CRON_FLAVOUR_DEBIAN, schedule, {schedule}, 1, false, "UTC", "root", command, "", {"", 0}};
+    buffer_deinit(&entries[index]);
+    buffer_init(&entries[index], CRON_ENTRY_SIZE_MAX);
+    cron_entry_encode(&entry, &entries[index]);
+    lines[index] =
+        (struct line_of_file){cron_entry_id(buffer_bytes(&entries[index])), buffer_bytes(&entries[index]), index};
+    line_count = index < line_count ? line_count : index + 1;
+    return load_le32(lines[index].id.bytes + 12);
+}
+
+static void read_files(void)
+{
+    assert_int_equal(lines_put(machine.copies, lines, line_count, minute_of(machine.wall_ms), &err), STATUS_OK);
+    turn();
+}
+
+/* At this time, the stand-in gives what the agent has accepted. */
+static void give_at(int64_t at_ms)
+{
+    machine.boot_ms += at_ms > machine.wall_ms ? at_ms - machine.wall_ms : MINUTE;
+    machine.wall_ms = at_ms;
+    stand_in.answer = ANSWER_YES;
+    if (stand_in_next(&stand_in, machine.wall_ms, machine.boot_ms) == STAND_IN_GIVE)
+        lines_give(machine.copies, &stand_in.given);
+}
+
+static void run_at(int64_t at_ms)
+{
+    give_at(at_ms);
+    turn();
+}
+
+static void only_given_minutes_run(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    read_files();
+    pass(3 * MINUTE + 20 * SECOND);
+    assert_int_equal(machine.started_count, 0);
+    stand_in = stand_in_begin(machine.wall_ms);
+    run_at(START + 4 * MINUTE);
+    assert_true(lines_have_started(machine.copies));
+    pass(10 * MINUTE);
+    assert_int_equal(machine.started_count, 1);
+    assert_int_equal(heard_of(line, START + 4 * MINUTE)->outcome, RUN_SUCCESS);
+    assert_int_equal(heard_of(line, START + MINUTE)->reason, REASON_WITH_CRON);
+    assert_int_equal(heard_of(line, START + MINUTE)->count, 3);
+}
+
+static void a_killed_agent_runs_its_minute_once_or_reports_it(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    read_files();
+    for (uint32_t step = 1; step <= 8; step++) {
+        machine.kill_in = step;
+        run_at(START + step * MINUTE);
+        machine.kill_in = 0;
+        restart(5 * SECOND);
+        lines_give(machine.copies, &stand_in.given);
+        read_files();
+        const struct heard *heard = heard_of(line, START + step * MINUTE);
+        assert_true(starts_of(line, START + step * MINUTE) == 1 ||
+                    (starts_of(line, START + step * MINUTE) == 0 && heard->outcome == RUN_LOST));
+    }
+}
+
+static void a_late_minute_runs_no_new_line_and_misses_a_deleted_one(void **state)
+{
+    const uint32_t stays = write_line(0, "* * * * *", "stays"), deleted = write_line(1, "* * * * *", "deleted");
+    (void)state;
+    read_files();
+    give_at(START + MINUTE);
+    restart(2 * MINUTE);
+    const uint32_t added = write_line(1, "* * * * *", "added");
+    lines_give(machine.copies, &stand_in.given);
+    read_files();
+    assert_int_equal(machine.started_count, 1);
+    assert_int_equal(starts_of(stays, START + MINUTE), 1);
+    assert_int_equal(heard_of(deleted, START + MINUTE)->reason, REASON_MISSED);
+    assert_null(heard_of(added, START + MINUTE));
+}
+
+static void a_much_later_minute_runs_only_fixed_times(void **state)
+{
+    const uint32_t repeating = write_line(0, "* * * * *", "tick"), fixed = write_line(1, "1 0 * * *", "backup");
+    (void)state;
+    read_files();
+    give_at(START + MINUTE);
+    sleep_for(HOUR);
+    turn();
+    assert_int_equal(heard_of(repeating, START + MINUTE)->reason, REASON_MISSED);
+    assert_int_equal(starts_of(fixed, START + MINUTE), 1);
+}
+
+static void steps_of_the_clock_count_as_under_cron(void **state)
+{
+    const uint32_t repeating = write_line(0, "* * * * *", "tick"), fixed = write_line(1, "30 0-23 * * *", "backup");
+    (void)state;
+    read_files();
+    run_at(START + 3 * MINUTE);
+    assert_int_equal(machine.started_count, 3);
+    run_at(START + 40 * MINUTE);
+    assert_int_equal(starts_of(fixed, START + 30 * MINUTE), 1);
+    assert_int_equal(machine.started_count, 5);
+    run_at(START + 39 * MINUTE + 40 * SECOND); /* a small step back */
+    run_at(START + 40 * MINUTE);
+    assert_int_equal(starts_of(repeating, START + 40 * MINUTE), 1);
+    run_at(START + 10 * HOUR);
+    assert_int_equal(machine.started_count, 6);
+    const uint32_t nightly = write_line(2, "2 10 * * *", "nightly");
+    read_files();
+    run_at(START + 10 * HOUR + 2 * MINUTE);
+    run_at(START + 10 * HOUR + 30 * SECOND);
+    run_at(START + 10 * HOUR + MINUTE);
+    run_at(START + 10 * HOUR + 2 * MINUTE);
+    assert_int_equal(starts_of(repeating, START + 10 * HOUR + 2 * MINUTE), 2);
+    assert_int_equal(starts_of(nightly, START + 10 * HOUR + 2 * MINUTE), 1);
+}
+
+static void equal_lines_all_run_and_have_one_result(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    (void)write_line(1, "* * * * *", "tick");
+    read_files();
+    run_at(START + MINUTE);
+    assert_int_equal(starts_of(line, START + MINUTE), 2);
+    assert_int_equal(machine.heard_count, 1);
+}
+
+static void a_changed_line_names_its_former_one(void **state)
+{
+    (void)state;
+    (void)write_line(0, "@daily", "backup");
+    const struct id former = lines[0].id;
+    read_files();
+    assert_true(machine.told.is_from_takeover);
+    (void)write_line(0, "@daily", "backup --all");
+    read_files();
+    restart(0);
+    turn();
+    send_message(&(struct protocol_message){.type = PROTOCOL_FORGET, .order.job = former});
+    set_link(true);
+    turn();
+    assert_int_equal(copies_count(machine.copies), 1);
+    assert_memory_equal(&machine.told.former, &former, sizeof former);
+    assert_false(machine.told.is_from_takeover);
+    line_count = 0;
+    read_files();
+    assert_true(machine.told.stage == PROTOCOL_COPY_DROPPED && machine.told.has_left && machine.told.entry.size > 0);
+}
+
+static void a_failure_to_store_keeps_the_former_lines(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    read_files();
+    (void)write_line(0, "* * * * *", "edited");
+    (void)write_line(1, "61 * * * *", "not valid");
+    assert_int_equal(lines_put(machine.copies, lines, line_count, START, &err), STATUS_INVALID);
+    run_at(START + MINUTE);
+    assert_int_equal(starts_of(line, START + MINUTE), 1);
+    assert_int_equal(machine.started_count, 1);
+    assert_int_equal(copies_count(machine.copies), 1);
+}
+
+static void no_order_of_a_node_touches_a_line_or_gets_its_output(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    struct job_copy forged = job_of(1, "@every 1s");
+    (void)state;
+    machine.duration_ms = 30 * SECOND;
+    machine.output_bytes = 100;
+    machine.withholds_acks = true;
+    read_files();
+    run_at(START + MINUTE);
+    forged.spec.id = lines[0].id;
+    send_job(&forged);
+    const struct protocol_attempt attempt = {machine.running[0].report.execution, 1};
+    send_message(&(struct protocol_message){.type = PROTOCOL_CANCEL, .cancel = {attempt, REASON_USER}});
+    for (enum protocol_type type = PROTOCOL_DROP; type <= PROTOCOL_KEEP; type++)
+        send_message(&(struct protocol_message){.type = type, .order.job = lines[0].id});
+    pass(3 * SECOND); /* the keeper looks at it */
+    pass(37 * SECOND);
+    send_message(&(struct protocol_message){.type = PROTOCOL_RESEND, .output.attempt = attempt});
+    run_at(START + 2 * MINUTE);
+    const struct heard *heard = heard_of(line, START + MINUTE);
+    assert_int_equal(machine.started_count, 2);
+    assert_true(heard->outcome == RUN_SUCCESS && !heard->has_output && heard->stream_bytes == 0);
+    assert_int_equal(machine.output_received + machine.piece.size, 0);
+    machine.shares_output = true;
+    pass(3 * SECOND); /* the keeper looks at it */
+    pass(37 * SECOND);
+    assert_true(heard_of(line, START + 2 * MINUTE)->has_output && machine.output_received > 0);
+}
+
+/* --- causes --- */
+
+static const char *plan(const char *settings)
+{
+    static char text[ERROR_MESSAGE_SIZE];
+    struct unit unit;
+    struct buffer out;
+    unit_init(&unit, "cron.service");
+    buffer_init(&out, UNIT_BYTES_MAX);
+    (void)snprintf(text, sizeof text, "[Service]\nExecStart=/usr/sbin/cron -f $EXTRA_OPTS\nKillMode=process\n%s",
+                   settings);
+    assert_int_equal(unit_parse(&unit, (struct bytes){text, strlen(text)}, &err), STATUS_OK);
+    (void)snprintf(text, sizeof text, "%s",
+                   cron_service_plan(&unit, "/bin/agent", &out, &err) ? err.message : out.data);
+    buffer_deinit(&out);
+    unit_deinit(&unit);
+    return text;
+}
+
+static void only_a_plain_service_is_taken_over(void **state)
+{
+    char drop_in[ERROR_MESSAGE_SIZE];
+    (void)state;
+    strcpy(drop_in,
+           plan("EnvironmentFile=-/etc/default/cron\nRestart=on-failure\nExecReload=/bin/kill -URG $MAINPID\n"));
+    assert_non_null(strstr(drop_in, "' /bin/agent /usr/sbin/cron -f $EXTRA_OPTS\n"));
+    assert_string_equal(plan(drop_in), drop_in);
+    assert_non_null(strstr(plan("ProtectHome=yes\n"), "has ProtectHome="));
+    assert_non_null(strstr(plan("Type=forking\n"), "has Type="));
+    assert_non_null(strstr(plan("KillMode=mixed\n"), "lacks KillMode=process"));
+    assert_non_null(strstr(plan("ExecStart=\nExecStart=/usr/bin/nice /usr/sbin/cron -f\n"), "path of cron"));
+}
+
+static void put(const char *path, const char *text)
+{
+    char full[FILE_PATH_SIZE];
+    (void)snprintf(full, sizeof full, "%s%.*s", machine.folder, (int)(strrchr(path, '/') - path), path);
+    assert_int_equal(directory_make(full, 0755, &err), STATUS_OK);
+    (void)snprintf(full, sizeof full, "%s%s", machine.folder, path);
+    assert_int_equal(file_write_atomic(full, text, strlen(text), 0600, &err), STATUS_OK);
+}
+
+/* Returns "N lines" and the cause. entries[0] keeps the lines. */
+static const char *surveyed(void)
+{
+    static char text[ERROR_MESSAGE_SIZE];
+    struct survey survey;
+    struct buffer read;
+    int count = 0;
+    buffer_init(&read, SURVEY_SIZE_MAX);
+    assert_true(survey_make(&(struct survey_order){machine.folder, "", buffer_bytes(&entries[0])}, &survey, &read));
+    struct reader reader = reader_of(read.data, read.size);
+    for (struct surveyed_line line; survey_next(&reader, &line);)
+        count++;
+    buffer_deinit(&entries[0]);
+    entries[0] = read;
+    (void)snprintf(text, sizeof text, "%d lines %s", count, survey.cause.text);
+    return text;
+}
+
+static void a_survey_has_what_cron_runs_or_a_cause(void **state)
+{
+    (void)state;
+    put("/etc/passwd", "root:x:0:0::/:/bin/sh\nann:x:7:7::/:/bin/sh\n");
+    put("/etc/cron.d/a", "@reboot root boot\n0 0 30 2 * root never\n@daily root one\n@daily ann two\n");
+    put("/etc/cron.d/a.bak", "@daily root -ignored\n");
+    put("/etc/cron.d/broken", "@daily root ignored\nnonsense\n");
+    put("/var/spool/cron/crontabs/ann", "@daily three\n");
+    assert_string_equal(surveyed(), "3 lines ");
+    put("/sys/fs/selinux/enforce", "1");
+    put("/etc/selinux/config", "SELINUXTYPE=targeted\n");
+    put("/etc/selinux/targeted/seusers", "__default__:unconfined_u:s0\nann:staff_u:s0\n");
+    assert_string_equal(surveyed(), "3 lines SELinux may confine the lines of /var/spool/cron/crontabs/ann");
+    put("/etc/passwd", "root:x:0:0::/:/bin/sh\n"); /* cron keeps the file that it has loaded */
+    assert_string_equal(surveyed(), "1 lines ");
+    put("/etc/cron.d/b", "@daily root -x\n");
+    assert_string_equal(surveyed(), "1 lines /etc/cron.d/b:1: the command begins with \"-\"");
+    put("/etc/default/cron", "EXTRA_OPTS=\"-L 15 -lq\"\n");
+    assert_non_null(strstr(surveyed(), "does not know the option -lq"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_minute_has_one_owner),
+        cmocka_unit_test(a_silent_agent_has_until_second_55),
+        cmocka_unit_test(a_yes_is_final_from_second_58),
+        LINES_TEST(only_given_minutes_run),
+        LINES_TEST(a_killed_agent_runs_its_minute_once_or_reports_it),
+        LINES_TEST(a_late_minute_runs_no_new_line_and_misses_a_deleted_one),
+        LINES_TEST(a_much_later_minute_runs_only_fixed_times),
+        LINES_TEST(steps_of_the_clock_count_as_under_cron),
+        LINES_TEST(equal_lines_all_run_and_have_one_result),
+        LINES_TEST(a_changed_line_names_its_former_one),
+        LINES_TEST(a_failure_to_store_keeps_the_former_lines),
+        LINES_TEST(no_order_of_a_node_touches_a_line_or_gets_its_output),
+        cmocka_unit_test(only_a_plain_service_is_taken_over),
+        LINES_TEST(a_survey_has_what_cron_runs_or_a_cause),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
