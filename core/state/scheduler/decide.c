@@ -8,6 +8,8 @@
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
+enum { LINED_UP_PER_TURN = 100000, DECISIONS_IN_FLIGHT = 2 * DECISIONS_PER_ENTRY_MAX };
+
 /* --- the walk --- */
 
 static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
@@ -288,6 +290,7 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
     place_due_times(s, deciding->flight, job, &decision);
     decide_add(&deciding->builder, &decision);
     job->in_flight = true;
+    s->deciding++;
     scheduler_dequeue_job(s, job);
     s->stats.decided_due_times += decision.due_time_count;
     deciding->due_times += decision.due_time_count * sets_of(job) + decision.range_count * (sets_of(job) - 1);
@@ -297,10 +300,50 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
     return true;
 }
 
+/* --- the order of decisions --- */
+
+static struct job *first_job(const struct heap *heap)
+{
+    static_assert(offsetof(struct job, due) == 0, "for the cast");
+    return (struct job *)heap_peek(heap);
+}
+
+/* A job joins the line behind the others of its team, so the rush of one team does not delay another's single job. */
+static void line_up(struct scheduler *s, int64_t now_ms)
+{
+    struct job *job;
+    for (uint32_t left = LINED_UP_PER_TURN; left > 0 && (job = first_job(&s->due)) != NULL && job->due.key <= now_ms;
+         left--) {
+        struct team_share *team = job->demand->team;
+        team->last_in_line = (team->last_in_line > s->line_at ? team->last_in_line : s->line_at) + 1;
+        scheduler_dequeue_job(s, job);
+        must_be(heap_set(&s->line, &job->due, team->last_in_line));
+        job->is_in_line = true;
+    }
+}
+
+/* Everything else in the log waits behind the decisions, so few are in flight. That ends long before the wait could
+ * turn a due time into a missed one. */
+static int64_t decidable_from_ms(const struct scheduler *s, const struct job *job)
+{
+    const bool must_wait = s->deciding >= DECISIONS_IN_FLIGHT && job->next_ms <= s->wall_ms;
+    return must_wait ? job->next_ms + s->config.misfire_threshold_ms / 2 : INT64_MIN;
+}
+
+int64_t due_times_next_ms(const struct scheduler *s)
+{
+    const struct job *due = first_job(&s->due), *in_line = first_job(&s->line);
+    const int64_t next_ms = due != NULL ? due->due.key : INT64_MAX;
+    return in_line != NULL && decidable_from_ms(s, in_line) < next_ms ? decidable_from_ms(s, in_line) : next_ms;
+}
+
 static struct job *next_due(struct scheduler *s, int64_t now_ms)
 {
-    for (struct heap_node *top; (top = heap_peek(&s->due)) != NULL && top->key <= now_ms;) {
-        struct job *job = (struct job *)((char *)top - offsetof(struct job, due));
+    for (struct job *job; (job = first_job(&s->line)) != NULL && decidable_from_ms(s, job) <= now_ms;) {
+        s->line_at = job->due.key;
+        scheduler_queue_job(s, job); /* it leaves the line if the clock was set back */
+        if (!job->is_in_line)
+            continue;
         if (!restore_holds_due_times(s, job, now_ms))
             return job;
         scheduler_dequeue_job(s, job);
@@ -316,6 +359,7 @@ void due_times_propose(struct scheduler *s, int64_t now_ms)
     struct job *job;
     if (s->walk.due_times.now_ms > now_ms)
         s->walk.job = NULL; /* the clock was set back in between */
+    line_up(s, now_ms);
     while ((job = s->walk.job != NULL ? s->walk.job : next_due(s, now_ms)) != NULL) {
         uint32_t budget = total < WALK_INSTANTS_PER_TURN ? total : WALK_INSTANTS_PER_TURN;
         if (s->walk.job == NULL && !walk_begin(s, &s->walk, job, now_ms))

@@ -128,6 +128,7 @@ static void item_clear_in_flight(struct scheduler *s, enum command_type type, co
 void flight_free(struct scheduler *s, struct flight *flight)
 {
     s->rewinds -= flight->type == COMMAND_REWIND;
+    s->deciding -= flight->type == COMMAND_DECIDE ? flight->count : 0;
     if (flight->type == COMMAND_HOST_PRESENCE)
         losses_clear_in_flight(s);
     else if (flight->type == COMMAND_DEADLINE)

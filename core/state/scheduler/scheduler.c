@@ -29,14 +29,15 @@ struct run *scheduler_find_run(const struct scheduler *s, const struct id *execu
 
 static void leave_due_time(struct scheduler *s, const struct job *job)
 {
-    if (job->due.position != 0 && job->due.key == s->crowd_ms)
+    if (job->due.position != 0 && !job->is_in_line && job->due.key == s->crowd_ms)
         s->crowd_ms = INT64_MIN;
 }
 
 void scheduler_dequeue_job(struct scheduler *s, struct job *job)
 {
     leave_due_time(s, job);
-    heap_remove(&s->due, &job->due);
+    heap_remove(job->is_in_line ? &s->line : &s->due, &job->due);
+    job->is_in_line = false;
 }
 
 void scheduler_queue_job(struct scheduler *s, struct job *job)
@@ -44,6 +45,10 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
     bool may_decide = job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight &&
                       !job->awaits_handover && !job_awaits_end(job);
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
+    if (job->is_in_line && may_decide && due_ms <= s->wall_ms)
+        return; /* it keeps its place */
+    if (job->is_in_line)
+        scheduler_dequeue_job(s, job);
     if (due_ms != job->due.key)
         leave_due_time(s, job);
     if (!may_decide || due_ms == INT64_MAX)
@@ -495,6 +500,7 @@ static void drop_rows(struct scheduler *s)
     while ((run = map_next(&s->runs, &cursor)) != NULL)
         run_unlist(s, run); /* frees the queues */
     heap_deinit(&s->due);   /* before the nodes in it are freed, because it marks them as removed */
+    heap_deinit(&s->line);
     heap_deinit(&s->retries);
     heap_deinit(&s->expiries);
     heap_deinit(&s->warnings);
@@ -537,6 +543,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->stuck);
     map_init(&s->ruled);
     heap_init(&s->due);
+    heap_init(&s->line);
     s->crowd_ms = INT64_MIN;
     heap_init(&s->retries);
     heap_init(&s->expiries);
@@ -778,14 +785,12 @@ static int64_t next_of_rules(const struct scheduler *s)
 int64_t scheduler_next_ms(const struct scheduler *s)
 {
     int64_t next = INT64_MAX;
-    const struct heap_node *due = heap_peek(&s->due), *retry = heap_peek(&s->retries),
-                           *expiry = heap_peek(&s->expiries);
+    const struct heap_node *retry = heap_peek(&s->retries), *expiry = heap_peek(&s->expiries);
     if (!s->leading || s->flight_count == FLIGHTS_MAX) /* no command can be started until a result frees an element */
         return next;
     if (s->again || s->walk.job != NULL)
         return INT64_MIN;
-    if (due != NULL)
-        next = due->key;
+    next = due_times_next_ms(s);
     if (retry != NULL && retry->key - s->now.stamp_ahead_ms < next)
         next = retry->key - s->now.stamp_ahead_ms;
     if (expiry != NULL && expiry->key < next)

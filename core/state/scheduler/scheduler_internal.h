@@ -47,6 +47,7 @@ struct team_share {
     uint32_t open_runs; /* towards shares.open_runs */
     uint32_t places[COMMAND_NODES_MAX];
     int64_t served;          /* ticket of its newest place */
+    int64_t last_in_line;    /* key of its newest job in scheduler.line */
     const struct team *team; /* NULL: none, or deleted */
     struct turn turns[2];    /* [1]: of catch-up */
     char name[];
@@ -95,8 +96,9 @@ struct demand {
 };
 
 struct job {
-    struct heap_node
-        due; /* key: next due time after the mark; not in the heap: no due time, disabled, held or in flight */
+    /* In scheduler.due by its next due time after the mark, or in scheduler.line. In neither: it has no due time, or
+     * is disabled, held or in flight. */
+    struct heap_node due;
     uint64_t serial;
     struct schedule *schedule; /* NULL: held; jobs share it (schedule_pool_keep) */
     struct demand *demand;     /* of the job's current version */
@@ -120,6 +122,7 @@ struct job {
     bool fails_with_node : 1;  /* on_node_loss: fail */
     bool asks : 1;             /* runs wait for approval; `active` and `waiting` leave them out */
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
+    bool is_in_line : 1;
 };
 static_assert(JOB_CONCURRENT_MAX < 1 << 10 && CONCURRENCY_COUNT <= 8 && MISSED_POLICY_COUNT <= 4, "bits of struct job");
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");
@@ -310,7 +313,10 @@ struct scheduler {
     struct map runs; /* by execution */
     struct run_counts counts;
     struct heap due;
-    int64_t crowd_ms; /* a time at which a crowd of jobs is due; INT64_MIN: unknown, also after a job has left it */
+    struct heap line;  /* jobs that are due and await their decision; teams take turns (decide.c) */
+    int64_t line_at;   /* key of the job that has left it last */
+    uint32_t deciding; /* jobs in the decisions that are in flight */
+    int64_t crowd_ms;  /* a time at which a crowd of jobs is due; INT64_MIN: unknown, also after a job has left it */
     struct heap retries;
     struct heap expiries;
     int64_t expiries_ms; /* wall clock of the last check */
@@ -818,6 +824,7 @@ int64_t job_decided_ms(const struct scheduler *s, const struct job *job, int64_t
 
 /* decide.c */
 void due_times_propose(struct scheduler *s, int64_t now_ms);
+int64_t due_times_next_ms(const struct scheduler *s); /* INT64_MAX: nothing will be due */
 enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret,
                               bool *ret_any);
 

@@ -84,7 +84,7 @@ void job_share_unref(struct scheduler *s, struct job_share *share)
 /* The job that has begun the round of a step. 0: not known. */
 static uint64_t find_first_job(const struct scheduler *s, const struct run *step)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct round_row round;
     struct state_view view;
     struct error ignored; /* the step then counts for its own team */

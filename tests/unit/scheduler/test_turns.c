@@ -108,6 +108,23 @@ static void test_jobs_take_turns(void **state)
     assert_string_equal(order_of_all(sim), "abcabaa");
 }
 
+static void test_the_rush_of_a_team_does_not_delay_the_decision_for_another(void **state)
+{
+    struct sim *sim = *state;
+    char name[16];
+    team(sim, "t", "");
+    team(sim, "u", "");
+    sim_node_up(sim, "n1", 100, NULL);
+    for (int i = 0; i < 60; i++) {
+        (void)snprintf(name, sizeof name, i == 30 ? "u-%d" : "t-%d", i);
+        const struct job_spec spec = sim_spec(name, "5 * * * *");
+        (void)sim_create(sim, &spec);
+    }
+    sim_run_for(sim, 6 * MINUTE);
+    assert_int_equal(sim->run_count, 60);
+    assert_true(sim->runs[0]->serial == sim->jobs[30].serial || sim->runs[1]->serial == sim->jobs[30].serial);
+}
+
 static void test_teams_take_turns_whatever_their_jobs(void **state)
 {
     struct sim *sim = *state;
@@ -434,6 +451,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_jobs_take_turns),
+        TEST(test_the_rush_of_a_team_does_not_delay_the_decision_for_another),
         TEST(test_teams_take_turns_whatever_their_jobs),
         TEST(test_a_job_with_a_queue_has_turns),
         TEST(test_locks_do_not_go_before_other_teams),
