@@ -8,6 +8,7 @@
 #include "lib/base/limits.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
+#include "state/jobs/selection.h"
 
 void job_cache_init(struct job_cache *cache)
 {
@@ -86,7 +87,7 @@ static uint32_t read_max_attempts(const cJSON *document, const struct job_spec *
     return spec->retry.max_attempts > 0 ? spec->retry.max_attempts : 1;
 }
 
-/* The rest of the document takes several times as much memory. */
+/* The other members are not used again. */
 static void keep_needed(struct job *job)
 {
     for (cJSON *member = job->document->child, *next; member != NULL; member = next) {
@@ -104,7 +105,10 @@ static void keep_needed(struct job *job)
 
 static enum status read_document(struct job *job, struct bytes text, const struct job_spec *spec, struct error *err)
 {
-    enum status status = json_parse(text.data, text.size, &job->document, err);
+    static const char *const needed[] = {
+        "name",   "tags",          "executor",        "config",  "timeout", "retry_policy", "params", "outputs",
+        "expect", "on_lease_loss", "skip_exit_codes", "guarded", NULL};
+    enum status status = document_parse_members(text, needed, &job->document, err);
     if (status != STATUS_OK)
         return status == STATUS_NO_MEMORY ? status : error_set(err, STATUS_CORRUPT, "the job's document is not JSON");
     const cJSON *executor = json_get(job->document, "executor");

@@ -33,20 +33,48 @@ static const char *skip_member(const char *at, const char *end)
     return at;
 }
 
-struct bytes document_member(struct bytes document, const char *key)
+/* The value of the member from `at` to `end`; NULL: it has another key. */
+static const char *value_of_key(const char *at, const char *end, const char *key)
 {
     const size_t size = strlen(key);
+    const bool is_it = (size_t)(end - at) > size + 3 && at[0] == '"' && at[size + 1] == '"';
+    return is_it && memcmp(at + 1, key, size) == 0 ? at + size + 3 : NULL;
+}
+
+struct bytes document_member(struct bytes document, const char *key)
+{
     if (document.size == 0)
         return (struct bytes){"", 0};
     const char *end = (const char *)document.data + document.size;
     for (const char *at = document.data, *next; at < end && (*at == '{' || *at == ','); at = next) {
         next = skip_member(++at, end);
-        if ((size_t)(next - at) <= size + 3 || at[0] != '"' || memcmp(at + 1, key, size) != 0 || at[size + 1] != '"')
-            continue;
-        const char *value = at + size + 3;
-        return *value == 'n' ? (struct bytes){"", 0} : (struct bytes){value, (size_t)(next - value)};
+        const char *value = value_of_key(at, next, key);
+        if (value != NULL)
+            return *value == 'n' ? (struct bytes){"", 0} : (struct bytes){value, (size_t)(next - value)};
     }
     return (struct bytes){"", 0};
+}
+
+enum status document_parse_members(struct bytes document, const char *const *keys, cJSON **ret, struct error *err)
+{
+    struct buffer kept;
+    const char *end = (const char *)document.data + document.size;
+    buffer_init(&kept, document.size + sizeof "{}");
+    buffer_append(&kept, "{", 1);
+    for (const char *at = document.data, *next; at < end && (*at == '{' || *at == ','); at = next) {
+        const char *const *key = keys, *value = NULL;
+        next = skip_member(++at, end);
+        while (value == NULL && *key != NULL)
+            value = value_of_key(at, next, *key++);
+        if (value == NULL || *value == 'n')
+            continue;
+        buffer_append(&kept, ",", kept.size > 1);
+        buffer_append(&kept, at, (size_t)(next - at));
+    }
+    buffer_append(&kept, "}", 1);
+    const enum status status = kept.failed ? error_no_memory(err) : json_parse(kept.data, kept.size, ret, err);
+    buffer_deinit(&kept);
+    return status;
 }
 
 cJSON *document_member_parse(struct bytes document, const char *key)

@@ -10,7 +10,11 @@
 struct bytes document_member(struct bytes document, const char *key);
 /* The same as a tree; free it with cJSON_Delete. NULL: absent, null or damaged. */
 cJSON *document_member_parse(struct bytes document, const char *key);
-/* The same for a text without escapes, such as a name or a time. Empty: it is no text. */
+/* An object of the members with these keys, except null ones. `keys` ends with NULL. Parsing a whole job takes several
+ * times as long. */
+must_use enum status document_parse_members(struct bytes document, const char *const *keys, cJSON **ret,
+                                            struct error *err);
+/* As document_member, for a text without escapes, such as a name or a time. Empty: it is no text. */
 struct bytes document_member_text(struct bytes document, const char *key);
 /* A stored job without its name, with which it begins. */
 struct bytes document_behind_name(struct bytes document);

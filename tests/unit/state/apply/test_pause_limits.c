@@ -158,6 +158,14 @@ static void members_are_found_at_the_top_only(void **state)
     const struct bytes tags = document_member((struct bytes){text, sizeof text - 1}, "tags");
     assert_int_equal(tags.size, strlen("{\"x\":\"}\"}"));
     assert_memory_equal(tags.data, "{\"x\":\"}\"}", tags.size);
+    cJSON *some = NULL;
+    struct error err;
+    const char *const keys[] = {"tags", "n", "x", "a", NULL};
+    assert_int_equal(document_parse_members((struct bytes){text, sizeof text - 1}, keys, &some, &err), STATUS_OK);
+    assert_int_equal(cJSON_GetArraySize(some), 2);
+    assert_string_equal(some->child->valuestring, "\",\"tags\":1\\");
+    assert_string_equal(some->child->next->child->valuestring, "}");
+    cJSON_Delete(some);
     for (size_t size = 0; size < sizeof text; size++) { /* also of a damaged document */
         assert_int_equal(document_member((struct bytes){text, size}, "n").size, 0);
         assert_int_equal(document_member((struct bytes){text, size}, "x").size, 0);
