@@ -85,7 +85,8 @@ struct attempt {
     bool start_waits;   /* it is in the list of start_reports.c */
     bool is_deferred;   /* the loop has handled `waits` (deferred.c) */
     enum reason recall; /* why the executor was asked to give it back; NONE: it was not */
-    uint64_t start_report_ms;
+    uint64_t start_report_ms, finished_before;
+    uint32_t start_report_delays;
     struct attempt *next_start;
     void (*tried)(void *arg, const struct run_report *report); /* NULL: no trial (run.h) */
     void *tried_arg;
