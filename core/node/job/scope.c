@@ -20,7 +20,7 @@ bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope 
 
 bool scope_has_run(struct state_view *view, const struct id *execution, const struct scope *scope)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     struct error ignored; /* as above */
     if (scope_is_all(scope))

@@ -130,7 +130,7 @@ static enum status read_of_run(struct deadline_reader *r, struct deadline_key ke
 static enum status read_run(struct deadline_reader *r, const struct id *execution, struct deadline_key *ret_key,
                             int64_t *ret_end_ms)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     struct outlook outlook = {.kind = OUTLOOK_NONE};
     enum status status = state_get_open(r->outlook.view, execution, &open, r->outlook.err);

@@ -28,7 +28,7 @@ char host_class_letter(unsigned host_class)
 enum status hosts_parent_read(struct state_view *view, const struct id *execution, struct hosts_parent *ret,
                               struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     enum status status = state_get_open(view, execution, &open, err);
     if (status == STATUS_OK) {

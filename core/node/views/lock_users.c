@@ -21,7 +21,7 @@ enum status lock_holders_read(struct state_view *view, const char *lock, struct 
 enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope, uint32_t *ret,
                               struct error *err)
 {
-    static _Thread_local struct lock_holders holders;
+    struct lock_holders holders;
     *ret = 0;
     if (scope_is_all(scope))
         return STATUS_OK;
@@ -52,7 +52,7 @@ static void keep_names(struct run_locks *locks, struct bytes names)
 static enum status read_run_locks(struct state_view *view, const struct id *execution, struct run_locks *ret,
                                   struct error *err)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     struct job_marks marks;
     struct job_spec spec;
     ret->size = 0;
@@ -139,7 +139,7 @@ static enum status is_full(struct state_view *view, const char *lock, const stru
 static enum status write_holders(struct state_view *view, const struct lock_holders *holders, const struct scope *scope,
                                  struct json_writer *w, struct error *err)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     char id[ID_TEXT_SIZE];
     enum status status = STATUS_OK;
     json_key(w, "holders");
@@ -177,7 +177,7 @@ static enum status find_obstacle(struct state_view *view, struct bytes names, co
 enum status lock_wait_append(struct state_view *view, const struct id *execution, const struct scope *scope,
                              struct buffer *out, struct error *err)
 {
-    static _Thread_local struct lock_holders holders;
+    struct lock_holders holders;
     struct run_locks locks;
     const char *lock = NULL;
     enum status status = read_run_locks(view, execution, &locks, err);

@@ -80,7 +80,7 @@ struct walk {
 /* Sets failed.count of *ret if the run is slow. */
 static enum status judge_run(const struct walk *w, const struct id *execution, struct problem *ret)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     char text[DURATION_TEXT_SIZE];
     struct typical usual;
     enum status status = state_get_open(w->view, execution, &run, w->err);

@@ -27,7 +27,7 @@ void run_history_end(struct run_history *history)
 
 static enum status take_open(struct run_history *history, bool *ret, struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     enum status status = state_get_open(history->view, &history->next, &open, err);
     if (status == STATUS_NOT_FOUND) {
         history->next = (struct id){{0}}; /* retention has deleted this run and the older ones */

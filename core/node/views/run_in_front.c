@@ -24,7 +24,7 @@ static bool is_in_front(const struct open_run *other, const struct open_run *run
 
 enum status run_in_front_find(struct state_view *view, const struct id *execution, struct id *ret, struct error *err)
 {
-    static _Thread_local struct open_run run, other;
+    struct open_run run, other;
     enum status status = state_get_open(view, execution, &run, err);
     if (status || (run.phase != PHASE_WAITING && !waits_on_hosts(&run)))
         return status ? status : STATUS_NOT_FOUND;

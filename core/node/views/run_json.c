@@ -11,7 +11,7 @@ enum status execution_missing(const struct id *execution, struct error *err)
 
 enum status execution_write(struct state_view *view, const struct id *execution, struct buffer *out, struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row row;
     int64_t clock_behind_ms;
     enum status status = state_get_clock_behind(view, &clock_behind_ms, err);

@@ -21,7 +21,7 @@ struct bytes run_member(struct bytes json, const char *name)
 /* The run before an open one. NOT_FOUND: retention has deleted the run. */
 static enum status read_previous(struct state_view *view, struct id *at, struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     enum status status = state_get_open(view, at, &open, err);
     if (status == STATUS_OK)
         *at = open.previous;

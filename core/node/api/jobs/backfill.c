@@ -292,7 +292,7 @@ static enum status add_ended(struct filling *filling, const struct timetable *ti
 static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_due_times *done,
                              struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     struct id at = timetable->marks.newest;
     enum status status = STATUS_OK;

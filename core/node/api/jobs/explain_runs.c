@@ -35,7 +35,7 @@ static enum status add_run(struct explain_context *e, struct found_runs *runs, s
 enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
 {
     struct state_view *view = e->timetable.view;
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     struct id at = e->timetable.marks.newest;
     struct history_row history;

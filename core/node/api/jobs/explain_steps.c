@@ -246,7 +246,7 @@ enum status explain_step(struct explain_context *e, int64_t at_ms, struct verdic
 
 static enum status find_open_run(struct explain_context *e, int64_t at_ms, struct found_run *ret)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     struct rows rows = rows_of(e->timetable.view, KEY(&open_by_job_table, e->timetable.job.serial), e->err);
     enum status status = STATUS_OK;
     while (status == STATUS_OK && id_is_zero(&ret->execution) && rows_next_key(&rows)) {

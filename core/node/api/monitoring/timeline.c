@@ -103,7 +103,7 @@ static enum status read_ranges(struct timeline_query *query)
 
 static enum status read_open(struct timeline_query *query)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct rows rows = rows_of(query->view, KEY(&open_table), query->err);
     while (rows_next(&rows, &open))
         if (open.trigger != TRIGGER_NOTIFICATION && is_in_scope(query, open.serial))

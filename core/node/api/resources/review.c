@@ -184,7 +184,7 @@ static bool mentions(struct bytes json, const char *name)
 static enum status check_run(const struct resource_edit *edit, struct state_view *view, const struct id *execution,
                              struct error *err)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     struct bytes text = {NULL, 0};
     cJSON *overrides = NULL, *job = NULL;
     enum status status = state_get_open(view, execution, &run, err);

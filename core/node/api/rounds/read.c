@@ -109,7 +109,7 @@ static enum status parse_list(const struct http_request *request, const struct r
 /* Moves past one run. NOT_FOUND: it stands for no round of its own. Under `placement: all`, the first run does. */
 static enum status take_run(struct round_reader *r, struct position *at)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row run = {.trigger = TRIGGER_SCHEDULE};
     const struct id id = at->run;
     enum status status = state_get_execution(r->view, &id, &run, r->err);

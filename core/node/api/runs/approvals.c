@@ -49,7 +49,7 @@ struct run_version {
 static enum status read_run_version(struct state_view *view, const struct id *execution, struct run_version *ret,
                                     struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row ended;
     struct bytes overrides;
     enum status status = state_get_open(view, execution, &open, err);
@@ -81,7 +81,7 @@ static bool lay_over(cJSON *document, const cJSON *overrides)
 static enum status append_variables(struct state_view *view, const struct id *execution, const struct caller *caller,
                                     struct buffer *out, struct error *err)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     const enum status status = state_get_open(view, execution, &run, err);
     uint32_t count = 0;
     for (struct input input = {.value = NULL}; !status && inputs_next(run.extras.approval.inputs, &input);) {

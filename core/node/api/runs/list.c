@@ -281,7 +281,7 @@ static struct rows runs_from(struct run_list_query *query, const struct row_tabl
 
 static enum status list_open_id(struct run_list_query *query, const struct id *execution, struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     enum status status = state_get_open(query->view, execution, &open, err);
     if (status == STATUS_OK)
         status = list_open(query, &open, err);
@@ -395,7 +395,7 @@ static enum status find_older_open(struct run_list_query *query, const struct id
 static enum status list_link(struct run_list_query *query, const struct id *execution, struct id *ret_previous,
                              struct error *err)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row row;
     query->examined++;
     enum status status = state_get_open(query->view, execution, &open, err);

@@ -82,7 +82,7 @@ static int compare_work(const void *a, const void *b)
 /* The runs that have succeeded, or have not ended. */
 static enum status read_done(struct planning *p, uint64_t serial)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row run;
     struct job_marks marks;
     enum status status = state_get_marks(p->view, serial, &marks, p->err);

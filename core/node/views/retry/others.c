@@ -26,7 +26,7 @@ static enum status is_timed(struct retry_planner *p, const struct work_key *work
 
 enum status check_open_runs(struct retry_planner *p, const struct work_key *work, bool with_later)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     bool needs_own = true;
     enum status status = with_later && !p->request->force ? is_timed(p, work, &needs_own) : STATUS_OK;
     struct rows rows = rows_of(p->view, KEY(&open_by_job_table, work->serial), p->err);
@@ -197,7 +197,7 @@ static enum status refuse_double(struct retry_planner *p, uint64_t serial, struc
 enum status check_corrected_work(struct retry_planner *p, const struct round *round, uint64_t serial, int64_t due_ms,
                                  struct bytes params)
 {
-    static _Thread_local struct open_run open;
+    struct open_run open;
     struct execution_row run;
     struct job_marks marks;
     enum status status = state_get_marks(p->view, serial, &marks, p->err);

@@ -56,7 +56,7 @@ static void take_open_run(const struct open_run *run, struct shown_step *step)
 
 enum status round_show_step(struct round_reader *r, struct shown_step *step)
 {
-    static _Thread_local struct open_run run;
+    struct open_run run;
     struct step_row *row = &step->row;
     r->work++;
     step->status = step_status(row);
