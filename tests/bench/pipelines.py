@@ -98,7 +98,7 @@ def chain(options, scale, nodes=1):
     count = round(100 * scale)
     with leader_of(options, nodes) as node:
         pairs = [(step, shell_loop_s()) for step in chain_step_s(node, count, options.rounds)]
-    ratio, aim = median(step / loop for step, loop in pairs), 2 if nodes == 1 else 4
+    ratio, aim = median(step / loop for step, loop in pairs), 1.5 if nodes == 1 else 4
     yield {"steps": count, "step_ms": round(median(p[0] for p in pairs) * 1000, 2),
            "loop_ms": round(median(p[1] for p in pairs) * 1000, 2), "ratio": round(ratio, 2), "aim": aim, "met": ratio <= aim}
 
