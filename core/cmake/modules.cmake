@@ -5,6 +5,7 @@ set(chronos_cold_sources
   "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
   "daemon/(crash|daemon|drill|job_review|main|options|parts|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
   "api/search/"
+  "forecast/(answer|cron_lines|edits|effect|hosts|words)"
   "search/(part|search|stream|targets)"
   "attempt/(crash_notes|message)"
   "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"

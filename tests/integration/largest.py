@@ -236,6 +236,7 @@ def lists_of_jobs(c, admin):
         c.get(f"jobs?limit=1000&{query}")
     c.get("jobs:export", "jobs:export?q=nothing", "attention?limit=1000", "audit?limit=1000", "audit?limit=1000&principal=nobody")
     c.get(f"timeline?from={rfc3339(NOW - 6 * DAY)}&until={rfc3339(NOW + 6 * DAY)}&step_ms=1080000")
+    c.get(f"forecast?until={rfc3339(NOW + DAY)}&step_ms=60000&limit=10000")
 
 
 def reads_of_jobs(c, admin):

@@ -1,16 +1,18 @@
 # ctest: once timeout=600
 """The inventory, adopt and release through the API and chronosctl, with real agents that each scan a folder of their own. No cron runs."""
+import collections
 import json
 import os
 import re
 import shlex
 import signal
 import subprocess
+import time
 import unittest
 
 from agents import LISTENS, USER, Agent, token
 from ctl import CTL, DONE, NOT_FOUND, REFUSED, USAGE, CtlCase
-from harness import DEADLINE_S, Node, wait_for
+from harness import DEADLINE_S, Node, rfc3339, wait_for
 from manual import Page
 
 GUIDE = Page("guides/fleet-cron.md")
@@ -99,6 +101,14 @@ class Fleet(CtlCase):
             self.assertEqual([e["id"] for e in self.entries(query)], [e["id"] for e in expected], query)
         self.assertIn("differs", self.entries("host=web-3")[0])
         self.assertEqual(self.node.get(f"/api/v1/cron/entries/{clean['id'][5:13]}").json["id"], clean["id"])
+
+    def test_forecast(self):
+        day = (time.time() // 86400 + 2) * 86400
+        path = f"/api/v1/forecast?from={rfc3339(day)}&until={rfc3339(day + 86400)}"
+        for query, expected in (("", {("backup --all", "web-1, web-2"): 1, ("backup --all", "web-3"): 1, ("clean", "web-1, web-2, web-3"): 24}),
+                                ("&host=web-3", {("backup --all", "web-3"): 1, ("clean", "web-3"): 24})):
+            runs = [run for run in self.node.get(path + query).json["runs"] if run["name"] != HOSTILE]
+            self.assertEqual(collections.Counter((run["name"].removeprefix("/usr/local/bin/"), run["place"]) for run in runs), expected)
 
     def test_pages(self):
         for name in ("entries", "notes"):

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/array.h"
+#include "lib/base/codec.h"
 #include "node/index/indexes.h"
 
 enum { ENDED_MAX = 1 << 19 };
@@ -57,12 +58,21 @@ bool timeline_is_missed(enum reason reason)
     return reason != REASON_PAUSED && reason != REASON_CALENDAR;
 }
 
+static bool moves_due_times(struct bytes resource_change)
+{
+    struct reader r = reader_of(resource_change.data, resource_change.size);
+    enum resource_kind kind;
+    char name[JOB_NAME_TEXT_SIZE];
+    return resource_key_read(take_blob(&r), &kind, name) && (kind == RESOURCE_CALENDAR || kind == RESOURCE_PAUSE);
+}
+
 static void index_change(struct indexes *indexes, const struct state_change *change, struct turn_slice slice)
 {
     struct timeline *timeline = &indexes->timeline;
     struct ended ended = {
         .index = change->index, .due_time_ms = change->scheduled_ms, .last_ms = change->scheduled_ms, .count = 1};
     (void)slice;
+    timeline->resource_edits += change->kind == CHANGE_RESOURCE && moves_due_times(change->row);
     if (timeline->past == NULL && timeline->reading == 0)
         return;
     if (change->kind == CHANGE_DROPPED && timeline_is_missed(change->reason)) {

@@ -21,7 +21,8 @@ struct timeline {
     struct minutes *due;               /* NULL: not computed yet */
     uint64_t past_index;               /* `past` has what ended up to this log entry, and the changes since */
     int64_t due_from_ms, due_until_ms; /* the times that `due` has */
-    uint64_t due_edits;                /* last_runs.edits at that time */
+    uint64_t due_edits;                /* of jobs and resources, at that time */
+    uint64_t resource_edits;           /* of calendars and pauses */
     uint32_t reading;                  /* requests that read the history at present */
     uint64_t generation;               /* of the state: counts up when it is replaced */
     struct ended *ended;               /* what has ended since the first of them began */

@@ -87,13 +87,18 @@ static enum status recent_time(struct estimate *e, int64_t *ret_ms, struct error
     return or_absent(status);
 }
 
+static int64_t time_of_weekday(struct estimate *e, uint32_t day)
+{
+    const int64_t ms = time_apart(e, day - 7);
+    return ms >= 0 && time_apart(e, day - 14) >= 0 ? ms : -1;
+}
+
 /* Trends do not tell values apart, so weekdays count only for the defaults. */
 static enum status estimate(struct estimate e, int64_t due_ms, struct typical *ret, struct error *err)
 {
-    const uint32_t day = trend_day_of(due_ms);
     enum status status = STATUS_OK;
-    ret->ms = e.values == NULL || *e.values == 0 ? time_apart(&e, day - 7) : -1;
-    if (ret->ms < 0 || time_apart(&e, day - 14) < 0)
+    ret->ms = e.values == NULL || *e.values == 0 ? time_of_weekday(&e, trend_day_of(due_ms)) : -1;
+    if (ret->ms < 0)
         status = recent_time(&e, &ret->ms, err);
     ret->work = e.work;
     return status;
@@ -109,4 +114,16 @@ enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64
                                 struct typical *ret, struct error *err)
 {
     return estimate((struct estimate){.view = view, .serial = serial, .values = &values}, due_ms, ret, err);
+}
+
+enum status typical_week(struct state_view *view, uint64_t serial, int64_t now_ms, int64_t ret_ms[7], struct error *err)
+{
+    struct estimate e = {.view = view, .serial = serial};
+    int64_t recent_ms;
+    const enum status status = recent_time(&e, &recent_ms, err);
+    for (uint32_t day = trend_day_of(now_ms); !status && day < trend_day_of(now_ms) + 7; day++) {
+        const int64_t ms = time_of_weekday(&e, day);
+        ret_ms[day % 7] = ms >= 0 ? ms : recent_ms;
+    }
+    return status;
 }

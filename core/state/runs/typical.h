@@ -18,5 +18,8 @@ must_use enum status typical_duration(struct state_view *view, uint64_t serial, 
 /* The same among the runs that have this values_key. */
 must_use enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64_t values, int64_t due_ms,
                                          struct typical *ret, struct error *err);
+/* typical_duration for today and the next six days, at the index trend_day_of(due_ms) % 7. */
+must_use enum status typical_week(struct state_view *view, uint64_t serial, int64_t now_ms, int64_t ret_ms[7],
+                                  struct error *err);
 
 #endif

@@ -14,6 +14,7 @@
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/tables.h"
+#include "state/scheduler/compile.h"
 
 /* --- the index --- */
 
@@ -112,8 +113,8 @@ static void hold(struct scheduler *s, struct job *job, const struct error *err)
 }
 
 /* @every counts from start_at, which is its first due time, or from the creation, which is none. */
-enum status scheduler_compile(const struct scheduler *s, const struct job_spec *spec, struct schedule **ret,
-                              struct error *err)
+enum status spec_compile(struct zone_table *zones, const struct job_spec *spec, struct schedule **ret,
+                         struct error *err)
 {
     const struct zone *zone;
     bool has_start = spec->rules.start_ms > 0;
@@ -123,11 +124,17 @@ enum status scheduler_compile(const struct scheduler *s, const struct job_spec *
                                        .job = &spec->id,
                                        .allows_reboot = true,
                                        .from_anchor = has_start};
-    enum status status = zone_table_get(s->zones, spec->timezone, &zone, err);
+    enum status status = zone_table_get(zones, spec->timezone, &zone, err);
     if (status != STATUS_OK)
         return status;
     return schedule_parse(spec->schedules, spec->schedule_count, zone, options,
                           has_start ? spec->rules.start_ms : spec->anchor_ms, ret, err);
+}
+
+enum status scheduler_compile(const struct scheduler *s, const struct job_spec *spec, struct schedule **ret,
+                              struct error *err)
+{
+    return spec_compile(s->zones, spec, ret, err);
 }
 
 /* A schedule that is valid on another node may be invalid here, because tzdata differs. The job is kept and held. */

@@ -5,8 +5,8 @@
 
 #include "lib/base/system_clock.h"
 #include "node/api/request/context.h"
-#include "node/index/due_runs.h"
 #include "node/views/run_history.h"
+#include "state/scheduler/compile.h"
 
 enum { WORDS_MAX = 64 * 1024 };
 

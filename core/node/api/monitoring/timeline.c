@@ -1,7 +1,8 @@
 /* GET /timeline: runs counted by result, and what is due, for each step of time.
  *
  * Two tables of minutes hold the counts for all jobs. The past one follows the changes of the state. The coming one is
- * computed again after a job has changed. A caller for some jobs gets his own counts, from the history. */
+ * a forecast, which is made again after a job or a resource has changed. A caller for some jobs gets his own counts,
+ * from the history. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,9 +11,8 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
-#include "node/index/due_runs.h"
+#include "node/forecast/forecast.h"
 #include "node/index/minutes.h"
-#include "state/scheduler/pause_table.h"
 #include "node/index/timeline.h"
 #include "state/tables.h"
 
@@ -129,9 +129,21 @@ static enum status read_past(struct timeline_query *query)
     return read_ranges(query);
 }
 
-static bool wants_job(void *arg, uint64_t serial)
+static enum status read_due(struct timeline_query *query)
 {
-    return is_in_scope(arg, serial);
+    const struct forecast_query asked = {.asker = {query->now_ms, query->zones, &query->scope},
+                                         .from_ms = query->now_ms - query->now_ms % FORECAST_STEP_MS_MAX,
+                                         .until_ms = query->due_until_ms,
+                                         .step_ms = MINUTE_MS,
+                                         .counts_due_times = true};
+    struct forecast *forecast;
+    const enum status status = forecast_make(query->view, &asked, &forecast, query->err);
+    if (status != STATUS_OK)
+        return status;
+    for (int64_t at_ms = asked.from_ms; at_ms < asked.until_ms; at_ms += MINUTE_MS)
+        minutes_add(query->due, at_ms, MINUTE_DUE, (uint32_t)forecast_due_in_step(forecast, at_ms));
+    forecast_free(forecast);
+    return STATUS_OK;
 }
 
 static enum status read_timeline(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -149,10 +161,8 @@ static enum status read_timeline(void *data, struct state_view *view, struct buf
     enum status status = read_open(query);
     if (status == STATUS_OK && query->reads_past)
         status = read_past(query);
-    if (status == STATUS_OK && query->reads_due) {
-        const struct due_span span = {.from_ms = query->now_ms, .until_ms = query->due_until_ms};
-        status = due_runs_count(view, query->zones, &span, wants_job, query, query->due, err);
-    }
+    if (status == STATUS_OK && query->reads_due)
+        status = read_due(query);
     return status;
 }
 
@@ -182,21 +192,10 @@ static void install(struct timeline *timeline, struct timeline_query *query)
     }
 }
 
-/* When a pause of all jobs ends; 0: there is none. */
-static int64_t paused_until(const struct api *api, int64_t now_ms)
-{
-    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
-    int64_t until_ms = 0;
-    for (uint32_t i = 0; i < all->count; i++)
-        if (all->items[i]->is_of_all && pause_is_in_force(all->items[i], now_ms) && all->items[i]->until_ms > until_ms)
-            until_ms = all->items[i]->until_ms;
-    return until_ms;
-}
-
 static void write_bucket(struct json_writer *w, const struct minutes *past, const struct minutes *due,
-                         const struct timeline_query *query, int64_t at_ms, int64_t due_from_ms)
+                         const struct timeline_query *query, int64_t at_ms)
 {
-    const int64_t end_ms = at_ms + query->step_ms, from_ms = at_ms > due_from_ms ? at_ms : due_from_ms;
+    const int64_t end_ms = at_ms + query->step_ms, from_ms = at_ms > query->now_ms ? at_ms : query->now_ms;
     int64_t coming = from_ms < end_ms ? minutes_sum(due, from_ms, end_ms, MINUTE_DUE) : 0;
     json_object_begin(w);
     json_member_time(w, "start", at_ms);
@@ -217,8 +216,6 @@ static void finish_timeline(struct api *api, void *data, struct bytes read, stru
     install(timeline, query);
     const struct minutes *past = query->past != NULL ? query->past : timeline->past;
     const struct minutes *due = query->due != NULL ? query->due : timeline->due;
-    const int64_t paused_ms = paused_until(api, query->now_ms);
-    const int64_t due_from_ms = paused_ms > query->now_ms ? paused_ms : query->now_ms;
     json_object_begin(&w);
     json_member_time(&w, "from", query->from_ms);
     json_member_time(&w, "until", query->until_ms);
@@ -226,7 +223,7 @@ static void finish_timeline(struct api *api, void *data, struct bytes read, stru
     json_key(&w, "buckets");
     json_array_begin(&w);
     for (int64_t at_ms = query->from_ms; at_ms < query->until_ms; at_ms += query->step_ms)
-        write_bucket(&w, past, due, query, at_ms, due_from_ms);
+        write_bucket(&w, past, due, query, at_ms);
     json_array_end(&w);
     json_object_end(&w);
 }
@@ -257,10 +254,15 @@ static enum status read_span(const struct http_request *request, struct timeline
     return STATUS_OK;
 }
 
+static uint64_t count_edits(const struct api *api)
+{
+    return api->indexes.jobs.edits + api->indexes.timeline.resource_edits;
+}
+
 static bool is_due_current(const struct api *api, const struct timeline_query *query)
 {
     const struct timeline *timeline = &api->indexes.timeline;
-    return timeline->due != NULL && timeline->due_edits == api->indexes.jobs.edits &&
+    return timeline->due != NULL && timeline->due_edits == count_edits(api) &&
            timeline->due_until_ms >= query->until_ms && query->now_ms >= timeline->due_from_ms &&
            query->now_ms - timeline->due_from_ms < DUE_AGAIN_MS;
 }
@@ -272,7 +274,7 @@ static void choose_work(struct api *api, struct timeline_query *query)
     query->reads_due = query->until_ms > query->now_ms && (!is_all || !is_due_current(api, query));
     query->due_until_ms = query->until_ms > query->now_ms + DAY_MS ? query->until_ms : query->now_ms + DAY_MS;
     query->generation = api->indexes.timeline.generation;
-    query->edits = api->indexes.jobs.edits;
+    query->edits = count_edits(api);
     if (!is_all || !query->reads_past)
         return;
     query->recording = &api->indexes.timeline;

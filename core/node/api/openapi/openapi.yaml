@@ -1140,6 +1140,20 @@ routes:
       until!: time - at most 7 days ahead
       step_ms!: integer 60000..86400000 - whole minutes; at most 1000 steps
     "200": Timeline
+  GET /api/v1/forecast:
+    id: getForecast
+    summary: What will run when and where, with the locks that collide and the deadlines that would be missed
+    query:
+      from: time - at most 2 days ago; the part before now is empty. Default is the beginning of the present step
+      until: time - at most 366 days ahead; default is a day after from
+      step_ms: integer 60000..3600000 - whole minutes that divide an hour, by default an hour; at most 10,000 steps
+      limit: integer 1..10000 - of each list; default 100
+      host: text - names or patterns, with commas; only what can run on one of these hosts
+      team: text - only the jobs of this team, or else those with this value of the tag team
+      pipeline: text - id or name of a job; only the steps of its pipeline
+      job: text - id or name; only this job
+    "200": Forecast
+    refuses: 404 422
 
 types:
   Problem:
@@ -2479,6 +2493,69 @@ types:
     failed: integer
     missed: integer
     due: integer
+  Forecast:
+    from: time
+    until: time
+    step_ms: integer
+    totals: ForecastTotals
+    checked_until: time or null - later conflicts of frequent jobs are not known
+    quietest_hour: QuietestHour or null - the first with the least work; a start counts as a minute of it
+    conflicts: list of ForecastConflict - one for each job and kind, deadlines first
+    frequent: list of FrequentRuns - jobs that are due more than 48 times a day; runs does not list them
+    runs: list of ForecastRun - by their start; also those that begin earlier and are still running
+    steps: list 1..10000 of ForecastStep
+  ForecastCounts:
+    runs: integer 0.. - that start
+    busy_ms: integer 0.. - the time that all runs take together, by their usual durations
+    skipped: integer 0.. - runs that concurrency skips or replaces
+    lock_waits: integer 0..
+    missed_deadlines: integer 0..
+  ForecastStep:
+    like: ForecastCounts
+    start: time
+  ForecastTotals:
+    like: ForecastCounts
+    jobs: integer 0.. - jobs and lines that have runs
+    unknown_durations: integer 0.. - those of them without a usual duration; they count as taking no time
+    lines_without_times: integer 0.. - entries of the inventory that are left out, such as those of anacron
+    listable_runs: integer 0.. - the length of runs without a limit, as the next two for their lists
+    frequent: integer 0..
+    conflicts: integer 0..
+  QuietestHour:
+    start: time
+    runs: integer 0..
+    busy_ms: integer 0..
+  ForecastConflict:
+    kind: deadline|lock|overlap
+    job_name: text
+    at: time - the first missed deadline or skipped run, or the longest wait
+    count: integer 1..
+    text: text - follows the name of the job
+  ForecastSubject:
+    kind: job|crontab|timer|anacron|script - only administrators without a scope get other kinds than job
+    id: text - of the job, or of the entry of the inventory
+    name: text - of the job, or the command of the entry
+    place: text - where it runs, for people
+  FrequentRuns:
+    like: ForecastSubject
+    runs: integer 1..
+    estimate: boolean - the number rests on a sample
+    typical_ms: integer or null
+  ForecastRun:
+    like: ForecastSubject
+    due: time - of its round
+    start: time
+    end: time or null - by the usual duration
+    sets: integer 1.. - the runs that it stands for, of a job with each and the steps below it
+    after: text or null - of a step, the job that begins its round
+    waits_for_lock: text or null
+    misses_deadline: boolean
+    needs_approval: boolean - it starts only once a person approves it
+  Effect:
+    kind: runs|never|steps|calendar|overlap|timeout|lock|deadline|clock_change|hosts|rollout|more
+    level: info|warning
+    estimate: boolean - it rests on usual durations
+    text: text - whole sentences
 
   # --- events ---
   SearchMatch:

@@ -86,6 +86,7 @@ enum route_flags {
     X(attention_routes)                                                                                                \
     X(event_routes)                                                                                                    \
     X(timeline_routes)                                                                                                 \
+    X(forecast_routes)                                                                                                 \
     X(openapi_routes)
 
 #define ROUTE_TABLE_DECLARE(name) extern const struct route name[];

@@ -36,6 +36,7 @@ const VIEWS = [
   [/^runs\/(\w+)$/, later("Run")],
   [/^search$/, later("Search")],
   [/^runs$/, later("Runs")],
+  [/^forecast$/, later("Forecast")],
   [/^hosts$/, later("Hosts")],
   [/^hosts\/([^/]+)$/, later("Host")],
   [/^hosts\/([^/]+)\/edit$/, later("EditHost"), "administrator"],
@@ -91,14 +92,14 @@ function readName(text = "") {
 
 const areKeysOff = () => localStorage.getItem("chronos.keys") === "off";
 
-/** Keys work while no field has the focus: / finds a job, g then o, j, p, r, h, c or s opens a view, n makes a job. */
+/** Keys work while no field has the focus: / finds a job, g then o, j, p, r, f, h, c or s opens a view, n makes a job. */
 function useKeys() {
   const last = useRef("");
   useEffect(() => {
     const listener = (event) => {
       const isTaken = event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog");
       if (areKeysOff() || isTaken) return;
-      const to = last.current === "g" ? {o: "#/", j: "#/jobs", p: "#/pipelines", r: "#/runs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
+      const to = last.current === "g" ? {o: "#/", j: "#/jobs", p: "#/pipelines", r: "#/runs", f: "#/forecast", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
       last.current = event.key;
       if (!to) return;
       event.preventDefault();
@@ -142,6 +143,7 @@ function Head({path, now}) {
       tab("jobs", "Jobs", /^(jobs|import|new$)/.test(path)),
       tab("pipelines", "Pipelines", /^(pipelines|rounds)/.test(path)),
       tab("runs", "Runs", /^(runs|search)/.test(path)),
+      tab("forecast", "Forecast", path === "forecast"),
       tab("hosts", "Hosts", path.startsWith("host")),
       may("administrator") && tab("cron", "Cron", path.startsWith("cron")),
       tab("cluster", "Cluster", path === "cluster"),

@@ -12,6 +12,7 @@ export {Cluster} from "./views/cluster.js";
 export {Copies, JobCopies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
 export {Editor} from "./views/editor.js";
+export {Coming, Forecast} from "./views/forecast.js";
 export {EditHost, Host} from "./views/host.js";
 export {HostTokens, NewHostToken} from "./views/host-tokens.js";
 export {Hosts} from "./views/hosts.js";

@@ -88,7 +88,8 @@ export function Timeline({now, chosen, onChoose}) {
     range &&
       (data ? h(Bars, {data, range: {...range, from: Date.parse(data.from)}, now, chosen, onChoose}) : h(Waiting, {what: "the timeline", error})),
     h("p", {className: "quiet caption"},
-      `Runs in each ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}. Below the line: failed, or missed (outlined).`,
+      `Runs in each ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}. Below the line: failed, or missed (outlined). `,
+      h("a", {href: "#/forecast"}, "See the next 30 days"),
     ),
   );
 }

@@ -5,6 +5,7 @@ import {about, clock, coming, count, day, isAway, kind, number, openRuns, result
 import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
+import {Later} from "../parts/later.js";
 import {LateWork, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
@@ -109,7 +110,7 @@ function Within({start, step, now}) {
   const runs = answers.flat().sort((a, b) => ORDER.indexOf(kind(a)) - ORDER.indexOf(kind(b)));
   return h("section", {className: "within"},
     h("h2", null, `${day(from)} ${clock(from)} to ${clock(from + step)}`),
-    runs.length === 0 && h("p", {className: "quiet"}, from > now ? "Nothing has run yet." : "Nothing ran."),
+    runs.length === 0 && from + step <= now && h("p", {className: "quiet"}, "Nothing ran."),
     h("ul", {className: "lines"},
       runs.slice(0, limit).map((run) =>
         h("li", {key: run.id},
@@ -120,6 +121,7 @@ function Within({start, step, now}) {
       ),
     ),
     runs.length > limit && limit < 1000 && h("p", {className: "further"}, h(Button, {onClick: () => setLimit(Math.min(1000, limit * 5))}, "Show more")),
+    from + step > now && h(Later, {part: "Coming", from, until: from + step, now}),
   );
 }
 

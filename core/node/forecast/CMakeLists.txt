@@ -1,0 +1,1 @@
+chronos_module(forecast USES chronos_base chronos_crontab chronos_index chronos_job chronos_schedule chronos_scheduler chronos_state)

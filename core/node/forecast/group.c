@@ -1,0 +1,339 @@
+/* Loads the jobs of one group, and says when each is due. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/forecast/forecast_internal.h"
+#include "node/job/lookup.h"
+#include "state/hosts/match.h"
+#include "state/policy/policy.h"
+#include "state/runs/typical.h"
+#include "state/scheduler/compile.h"
+#include "state/trends/trends.h"
+
+/* --- due times --- */
+
+bool forecast_job_has_schedule(const struct forecast_job *job)
+{
+    return job->schedule != NULL && !schedule_is_manual(job->schedule);
+}
+
+int64_t forecast_job_next(const struct forecast_job *job, int64_t from_ms)
+{
+    int64_t next_ms;
+    const bool has_next =
+        job->schedule != NULL && schedule_next(job->schedule, later(from_ms, job->start_ms - 1), &next_ms);
+    return has_next && next_ms < job->end_ms ? next_ms : NEVER;
+}
+
+bool forecast_job_is_paused(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    const bool has_pause = job->pauses != NULL && pause_sweep_to(job->pauses, at_ms);
+    const bool is_paused = has_pause && job->pauses->from_ms <= at_ms;
+    *ret_until_ms = is_paused ? job->pauses->until_ms : has_pause ? job->pauses->from_ms : NEVER;
+    return is_paused;
+}
+
+bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    *ret_until_ms = at_ms < job->start_ms ? job->start_ms : NEVER;
+    if (at_ms < job->start_ms || at_ms >= job->end_ms)
+        return true;
+    const bool is_refused =
+        job->calendars.exclude_count + job->calendars.only_count > 0 && job->schedule != NULL &&
+        calendar_rules_refuse(&job->calendars, schedule_zone(job->schedule), at_ms, ret_until_ms) >= 0;
+    *ret_until_ms = earlier(*ret_until_ms, job->end_ms);
+    return is_refused;
+}
+
+enum reason forecast_job_refuses(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    int64_t until_ms;
+    if (forecast_job_is_paused(job, at_ms, ret_until_ms))
+        return REASON_PAUSED;
+    const bool is_left_out = forecast_job_leaves_out(job, at_ms, &until_ms);
+    *ret_until_ms = earlier(*ret_until_ms, until_ms);
+    return is_left_out ? REASON_CALENDAR : REASON_NONE;
+}
+
+int64_t forecast_job_takes_ms(const struct forecast_job *job, int64_t due_ms, uint32_t sets)
+{
+    const int64_t usual_ms = job->usual_ms[trend_day_of(due_ms) % 7];
+    return usual_ms < 0 ? -1 : usual_ms * ((sets + job->sets_at_once - 1) / job->sets_at_once);
+}
+
+/* --- one job --- */
+
+void forecast_job_init(struct forecast_job *job)
+{
+    *job = (struct forecast_job){.due.job = job,
+                                 .kind = "job",
+                                 .end_ms = NEVER,
+                                 .runs_left = INT64_MAX,
+                                 .usual_ms = {-1, -1, -1, -1, -1, -1, -1},
+                                 .concurrency = CONCURRENCY_ALLOW,
+                                 .places = JOB_CONCURRENT_MAX,
+                                 .sets = 1,
+                                 .sets_at_once = 1,
+                                 .outcome.first_ms = NEVER};
+}
+
+void forecast_job_deinit(struct forecast_job *job)
+{
+    if (job->pauses != NULL)
+        pause_sweep_end(job->pauses);
+    free(job->pauses);
+    schedule_free(job->schedule);
+    free(job->name);
+    free(job->place);
+}
+
+/* A calendar that does not exist leaves nothing out. */
+static enum status add_calendars(struct forecast_group *g, struct forecast_job *job, struct bytes names,
+                                 uint32_t *count)
+{
+    const uint32_t first = job->calendars.exclude_count;
+    struct forecast_calendar *named;
+    for (const char *name = NULL; (name = texts_next(names, name)) != NULL && *count < JOB_CALENDARS_MAX;) {
+        const enum status status = forecast_model_calendar(g->model, name, &named);
+        if (status)
+            return status;
+        job->uses_cause |= job->cause == NULL && named->edit != NULL;
+        job->cause = job->cause != NULL ? job->cause : named->edit;
+        if (named->calendar[g->side] != NULL)
+            job->calendar_list[first + (*count)++] = named->calendar[g->side];
+    }
+    return STATUS_OK;
+}
+
+static void take_limits(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
+{
+    const struct job_rules *rules = &spec->rules;
+    const bool is_awaited = rules->ping_grace_ms > 0;
+    job->concurrency = is_awaited ? CONCURRENCY_ALLOW : spec->concurrency;
+    job->places = policy_places(job->concurrency, spec->max_concurrent);
+    job->sets = rules->set_count > 0 ? (uint32_t)rules->set_count : 1;
+    job->sets_at_once = rules->set_count > 0 ? policy_places(CONCURRENCY_ALLOW, spec->max_concurrent) : job->places;
+    for (const char *name = NULL; (name = texts_next(rules->locks, name)) != NULL && job->lock_count < JOB_LOCKS_MAX;) {
+        struct forecast_lock *lock = map_get(&g->model->locks, name, strlen(name));
+        if (lock == NULL)
+            continue;
+        job->locks[job->lock_count++] = lock;
+        job->sets_at_once = (uint32_t)later(1, earlier(job->sets_at_once, lock->capacity[g->side]));
+    }
+    job->start_ms = rules->start_ms;
+    job->end_ms = rules->end_ms > 0 ? rules->end_ms : NEVER;
+    job->runs_left = rules->max_runs > 0 ? rules->max_runs : INT64_MAX;
+    job->jitter_ms =
+        rules->on_all_hosts || g->model->counts_due_times ? 0 : rules->jitter_ms; /* else part of the run */
+    job->timeout_ms = job_tracks_hosts(rules) || is_awaited ? NEVER : spec->timeout_ms;
+    job->deadline = rules->deadline;
+    job->needs_approval = rules->approval_role != 0;
+    job->counts_each_run = rules->every_run_counts != 0;
+    job->is_any_join = rules->depends_any != 0;
+}
+
+static enum status take_spec(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
+{
+    char place[PLACE_SIZE];
+    struct error ignored; /* the job is held: it is due at no time */
+    forecast_place_of(spec, place);
+    job->exists = true;
+    job->is_enabled = spec->enabled;
+    job->id = spec->id;
+    job->name = strdup(spec->name);
+    job->place = strdup(place);
+    if (job->name == NULL || job->place == NULL ||
+        (spec->schedule_count > 0 && spec_compile(g->model->zones, spec, &job->schedule, &ignored) == STATUS_NO_MEMORY))
+        return error_no_memory(g->model->err);
+    take_limits(g, job, spec);
+    uint32_t excluded = 0;
+    enum status status = add_calendars(g, job, spec->rules.exclude, &excluded);
+    job->calendars = (struct calendar_rules){job->calendar_list, job->calendar_list + excluded, excluded, 0};
+    return status ? status : add_calendars(g, job, spec->rules.only, &job->calendars.only_count);
+}
+
+/* Pauses and scopes choose jobs by name and tags. A rename takes the job's pauses along. */
+static enum status take_label(struct forecast_group *g, struct forecast_job *job)
+{
+    const struct forecast_model *m = g->model;
+    const struct forecast_edit *edit = g->side == AFTER ? job->member->edit : NULL;
+    struct job_label label = {.tags = NULL};
+    enum status status = STATUS_OK;
+    job->is_visible = scope_is_all(m->asker->scope);
+    if (job->is_visible && m->pauses == NULL)
+        return STATUS_OK;
+    if (job->member->serial != 0)
+        status = state_read_label(m->view, job->member->serial, &label, m->err);
+    else
+        strcpy(label.name, job->name);
+    if (!status && edit != NULL) {
+        job_label_deinit(&label);
+        label.tags = edit->document.size > 0 ? cJSON_ParseWithLength(edit->document.data, edit->document.size) : NULL;
+    }
+    job->is_visible |= !job_name_is_hidden(job->name) && scope_matches(m->asker->scope, job->name, label.tags);
+    if (!status && m->pauses != NULL && (job->pauses = malloc(sizeof *job->pauses)) == NULL)
+        status = error_no_memory(m->err);
+    if (job->pauses != NULL)
+        pause_sweep_begin(job->pauses, m->pauses, &label);
+    else
+        job_label_deinit(&label);
+    return status;
+}
+
+/* What the job has done so far. An edit that enables it begins anew, as does another max_runs. */
+static enum status take_history(struct forecast_group *g, struct forecast_job *job)
+{
+    const struct forecast_model *m = g->model;
+    const uint64_t serial = job->member->serial;
+    struct job_spec stored;
+    struct job_marks marks;
+    struct job_tally tally = {.runs = 0};
+    bool keeps_count = job->runs_left != INT64_MAX, keeps_mark = true;
+    enum status status = state_get_marks(m->view, serial, &marks, m->err);
+    if (!status && g->side == AFTER && job->member->edit != NULL &&
+        !(status = state_get_spec(m->view, serial, &stored, m->err))) {
+        keeps_count &= stored.enabled && stored.rules.max_runs == job->runs_left;
+        keeps_mark = stored.enabled && spec_counts_from_end(&stored);
+    }
+    if (!status && keeps_count)
+        status = state_get_tally(m->view, serial, &tally, m->err);
+    if (status)
+        return status;
+    job->runs_left -= tally.runs;
+    job->mark_ms = keeps_mark ? marks.mark_ms : job->mark_ms;
+    if (m->counts_due_times || id_is_zero(&marks.newest))
+        return STATUS_OK;
+    job->has_open_above = marks.active > 0;
+    return typical_week(m->view, serial, m->asker->now_ms, job->usual_ms, m->err);
+}
+
+static enum status load_job(struct forecast_group *g, struct forecast_member *member)
+{
+    struct forecast_job *job = &g->jobs[g->count++];
+    struct job_spec spec;
+    forecast_job_init(job);
+    job->member = member;
+    job->cause = member->edit;
+    job->mark_ms = g->model->asker->now_ms;
+    enum status status = forecast_model_spec(g->model, member, g->side, &spec);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if ((status = take_spec(g, job, &spec)) || (status = take_label(g, job)))
+        return status;
+    job->is_shown = member->is_wanted && job->is_visible;
+    return member->serial != 0 ? take_history(g, job) : STATUS_OK;
+}
+
+/* --- dependencies --- */
+
+static const struct forecast_tie *ties_of(const struct forecast_group *g, const struct forecast_member *member,
+                                          uint32_t *ret_count)
+{
+    const struct forecast_edit *edit = g->side == AFTER ? member->edit : NULL;
+    *ret_count = edit != NULL ? edit->tie_count : member->tie_count;
+    return *ret_count > 0 ? &g->model->ties[edit != NULL ? edit->first_tie : member->first_tie] : NULL;
+}
+
+/* An edit that keeps the parents of a join also keeps what it has collected. */
+static enum status take_collection(struct forecast_group *g, struct forecast_job *job)
+{
+    const struct forecast_model *m = g->model;
+    struct job_tally tally;
+    if (job->parent_count < 2 || job->parent_count != job->member->tie_count)
+        return STATUS_OK;
+    const struct forecast_tie *ties = &m->ties[job->member->first_tie];
+    const enum status status = state_get_tally(m->view, job->member->serial, &tally, m->err);
+    for (uint32_t i = 0; i < job->parent_count && !status; i++) {
+        struct forecast_link *link = g->jobs[m->members[ties[i].parent].position].children;
+        if (link == NULL || link->child != job)
+            continue;
+        link->collected = ties[i].collected;
+        link->collected.is_there &= ties[i].collection == tally.round;
+        job->collected += link->collected.is_there;
+        job->has_waited = tally.has_waited != 0;
+    }
+    return status;
+}
+
+static enum status link_jobs(struct forecast_group *g)
+{
+    size_t total = 0;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < g->count; i++)
+        total += ties_of(g, g->jobs[i].member, &g->jobs[i].parent_count) != NULL ? g->jobs[i].parent_count : 0;
+    if (total == 0)
+        return STATUS_OK;
+    struct forecast_link *link = g->links = calloc(total, sizeof *g->links);
+    if (link == NULL)
+        return error_no_memory(g->model->err);
+    for (struct forecast_job *job = g->jobs; job < g->jobs + g->count && !status; job++) {
+        const struct forecast_tie *ties = ties_of(g, job->member, &job->parent_count);
+        job->parents = link;
+        for (uint32_t i = 0; i < job->parent_count; i++, link++) {
+            struct forecast_job *parent = &g->jobs[g->model->members[ties[i].parent].position];
+            *link = (struct forecast_link){
+                .parent = parent, .child = job, .next_child = parent->children, .on = ties[i].on};
+            parent->children = link;
+        }
+        status = take_collection(g, job);
+    }
+    return status;
+}
+
+/* Its parents are ordered. A job has an origin if each round of that job, and nothing else, gives it one result. */
+static void inherit(struct forecast_job *job)
+{
+    const bool has_schedule = job->is_enabled && forecast_job_has_schedule(job);
+    job->is_ordered = true;
+    job->origin = job->parent_count == 0 ? job : job->parents[0].parent->origin;
+    for (const struct forecast_link *link = job->parents; link < job->parents + job->parent_count; link++) {
+        if (link->parent->origin != job->origin || has_schedule || (job->is_any_join && job->parent_count > 1))
+            job->origin = NULL;
+        job->has_open_above |= link->parent->has_open_above;
+        job->cause = job->cause != NULL ? job->cause : link->parent->cause;
+    }
+}
+
+/* Visits parents before their children. */
+static enum status order_jobs(struct forecast_group *g)
+{
+    uint32_t *queue = malloc(2 * sizeof *queue * g->count), count = 0;
+    if (queue == NULL)
+        return error_no_memory(g->model->err);
+    uint32_t *awaited = queue + g->count;
+    for (uint32_t i = 0; i < g->count; i++)
+        if ((awaited[i] = g->jobs[i].parent_count) == 0)
+            queue[count++] = i;
+    for (uint32_t i = 0; i < count; i++) {
+        inherit(&g->jobs[queue[i]]);
+        for (const struct forecast_link *link = g->jobs[queue[i]].children; link != NULL; link = link->next_child)
+            if (--awaited[link->child - g->jobs] == 0)
+                queue[count++] = (uint32_t)(link->child - g->jobs);
+    }
+    free(queue);
+    return STATUS_OK;
+}
+
+/* --- the group --- */
+
+enum status forecast_group_load(struct forecast_group *ret, struct forecast_model *m, uint32_t first,
+                                enum forecast_side side)
+{
+    enum { WORK_PER_JOB = 50 };
+    *ret =
+        (struct forecast_group){.model = m, .side = side, .jobs = malloc(m->members[first].size * sizeof *ret->jobs)};
+    enum status status = ret->jobs != NULL ? load_job(ret, &m->members[first]) : error_no_memory(m->err);
+    for (uint32_t at = m->members[first].next; at != 0 && !status; at = m->members[at].next)
+        status = load_job(ret, &m->members[at]);
+    m->work += (uint64_t)ret->count * WORK_PER_JOB;
+    return status || (status = link_jobs(ret)) ? status : order_jobs(ret);
+}
+
+void forecast_group_deinit(struct forecast_group *group)
+{
+    for (uint32_t i = 0; i < group->count; i++)
+        forecast_job_deinit(&group->jobs[i]);
+    free(group->jobs);
+    free(group->links);
+    *group = (struct forecast_group){.count = 0};
+}

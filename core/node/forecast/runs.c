@@ -1,0 +1,276 @@
+/* A simulated run from its creation to its end. state/policy/policy.h decides overlaps. Locks go to the oldest run, and
+ * no younger one that needs one of them passes it, as in state/scheduler/gate.c. */
+#include <stdlib.h>
+
+#include "lib/schedule/walk.h"
+#include "node/forecast/simulate_internal.h"
+#include "state/policy/policy.h"
+#include "state/scheduler/deadlines.h"
+
+/* A run starts a little after its due time. So if it ends at another due time, it still overlaps that one. */
+void forecast_set_event(struct forecast_simulation *s, struct forecast_event *event, int64_t at_ms)
+{
+    s->lacks_memory |= heap_set(&s->events, &event->node, 2 * at_ms + (event != &event->job->due)) != STATUS_OK;
+}
+
+/* --- locks --- */
+
+static void mark_locks(struct forecast_simulation *s, const struct forecast_job *job)
+{
+    for (uint32_t i = 0; i < job->lock_count; i++) {
+        if (job->locks[i]->is_changed)
+            continue;
+        job->locks[i]->is_changed = true;
+        job->locks[i]->next_changed = s->changed;
+        s->changed = job->locks[i];
+    }
+}
+
+static struct forecast_run *first_waiting(const struct forecast_lock *lock)
+{
+    const struct lock_claim *claim = (const struct lock_claim *)heap_peek(&lock->waiting);
+    return claim != NULL ? claim->run : NULL;
+}
+
+/* `lock` NULL: the run can take its locks. */
+static struct forecast_lock_wait find_obstacle(const struct forecast_simulation *s, const struct forecast_run *run)
+{
+    const struct forecast_job *job = run->event.job;
+    for (uint32_t i = 0; i < job->lock_count; i++) {
+        const struct forecast_lock *lock = job->locks[i];
+        if (lock->users >= lock->capacity[s->group->side] && lock->holder != NULL)
+            return (struct forecast_lock_wait){.lock = lock, .holder = lock->holder};
+        if (first_waiting(lock) != run)
+            return (struct forecast_lock_wait){.lock = lock, .holder = first_waiting(lock)->event.job};
+    }
+    return (struct forecast_lock_wait){.lock = NULL};
+}
+
+static void claim_locks(struct forecast_simulation *s, struct forecast_run *run)
+{
+    const struct forecast_job *job = run->event.job;
+    run->stage = STAGE_LOCKED_OUT;
+    run->since_ms = s->now_ms;
+    for (uint32_t i = 0; i < job->lock_count; i++) {
+        run->claims[i].run = run;
+        s->lacks_memory |= heap_set(&job->locks[i]->waiting, &run->claims[i].node, run->age) != STATUS_OK;
+    }
+    if (!s->lacks_memory)
+        run->wait = find_obstacle(s, run);
+    mark_locks(s, job);
+}
+
+/* Gives up the locks that the run holds or waits for. */
+static void release_locks(struct forecast_simulation *s, struct forecast_run *run)
+{
+    const struct forecast_job *job = run->event.job;
+    for (uint32_t i = 0; i < job->lock_count; i++) {
+        job->locks[i]->users -= run->stage == STAGE_RUNNING;
+        heap_remove(&job->locks[i]->waiting, &run->claims[i].node);
+    }
+    mark_locks(s, job);
+}
+
+/* --- a run --- */
+
+struct forecast_run *forecast_run_new(struct forecast_simulation *s, struct forecast_job *job,
+                                      const struct forecast_round *round)
+{
+    struct forecast_run *run = malloc(sizeof *run + job->lock_count * sizeof *run->claims);
+    s->lacks_memory |= run == NULL;
+    if (run == NULL)
+        return NULL;
+    *run = (struct forecast_run){.event.job = job, .round = *round, .age = (int64_t)++s->numbers};
+    for (uint32_t i = 0; i < job->lock_count; i++)
+        run->claims[i].node.position = 0;
+    return run;
+}
+
+void forecast_run_free(struct forecast_run *run)
+{
+    for (struct forecast_run *older; run != NULL; run = older) {
+        older = run->superseded;
+        free(run);
+    }
+}
+
+void forecast_run_open(struct forecast_run *run)
+{
+    struct forecast_job *job = run->event.job;
+    const int64_t deadline_ms = job->deadline != 0 && job->schedule != NULL
+                                    ? deadline_time(job->deadline, schedule_zone(job->schedule), run->round.due_ms)
+                                    : NEVER;
+    if (deadline_ms != NEVER && (run->round.deadline_of == NULL || deadline_ms < run->round.deadline_ms)) {
+        run->round.deadline_of = job;
+        run->round.deadline_ms = deadline_ms;
+    }
+    run->previous = job->last_run;
+    *(job->last_run != NULL ? &job->last_run->next : &job->first_run) = run;
+    job->last_run = run;
+    run->is_waiting = job->open++ >= job->places;
+    job->waiting += run->is_waiting;
+}
+
+void forecast_run_close(struct forecast_simulation *s, struct forecast_run *run)
+{
+    struct forecast_job *job = run->event.job;
+    *(run->previous != NULL ? &run->previous->next : &job->first_run) = run->next;
+    *(run->next != NULL ? &run->next->previous : &job->last_run) = run->previous;
+    heap_remove(&s->events, &run->event.node);
+    release_locks(s, run);
+    job->open--;
+    job->turns -= run->stage != STAGE_QUEUED;
+    job->waiting -= run->is_waiting;
+    job->running -= run->stage == STAGE_RUNNING;
+    run->stage = STAGE_OVER;
+}
+
+void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run, int64_t start_ms)
+{
+    struct forecast_job *job = run->event.job;
+    for (uint32_t i = 0; i < job->lock_count; i++) {
+        job->locks[i]->users++;
+        job->locks[i]->holder = job;
+    }
+    job->waiting -= run->is_waiting;
+    job->running++;
+    run->is_waiting = false;
+    run->stage = STAGE_RUNNING;
+    run->start_ms = start_ms;
+    run->round.has_started = true;
+    forecast_set_event(s, &run->event,
+                       later(s->now_ms, start_ms + forecast_job_takes_ms(job, run->round.due_ms, run->round.sets)));
+}
+
+/* True: jitter or a pause holds the run. */
+static bool delay_run(struct forecast_simulation *s, struct forecast_run *run)
+{
+    int64_t until_ms = run->not_before_ms;
+    if (until_ms <= s->now_ms && !forecast_job_is_paused(run->event.job, s->now_ms, &until_ms))
+        return false;
+    run->stage = STAGE_DELAYED;
+    if (until_ms != NEVER)
+        forecast_set_event(s, &run->event, until_ms);
+    return true;
+}
+
+void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run)
+{
+    if (delay_run(s, run))
+        return;
+    if (run->event.job->lock_count > 0)
+        claim_locks(s, run);
+    else
+        forecast_run_start(s, run, s->now_ms);
+}
+
+void forecast_give_turns(struct forecast_simulation *s, struct forecast_job *job)
+{
+    if (job->turns >= job->places || job->turns == job->open)
+        return;
+    struct forecast_run *run = job->open - job->turns == 1 ? job->last_run : job->first_run;
+    for (; run != NULL && job->turns < job->places; run = run->next) {
+        if (run->stage != STAGE_QUEUED)
+            continue;
+        job->turns++;
+        forecast_run_advance(s, run);
+    }
+}
+
+void forecast_grant_locks(struct forecast_simulation *s)
+{
+    for (struct forecast_lock *lock; (lock = s->changed) != NULL;) {
+        struct forecast_run *run = s->lacks_memory ? NULL : first_waiting(lock);
+        s->changed = lock->next_changed;
+        lock->is_changed = false;
+        if (run == NULL || find_obstacle(s, run).lock != NULL)
+            continue;
+        release_locks(s, run);
+        forecast_note_wait(s, run);
+        if (!delay_run(s, run))
+            forecast_run_start(s, run, s->now_ms);
+    }
+}
+
+static void pass_on(struct forecast_simulation *s, struct forecast_run *run)
+{
+    if (run->event.job->children != NULL && !run->is_alone)
+        forecast_set_event(s, &run->event, s->now_ms);
+    if (run->event.node.position == 0)
+        forecast_run_free(run);
+}
+
+void forecast_pass(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                   enum forecast_end end)
+{
+    struct forecast_run *run = job->children != NULL ? forecast_run_new(s, job, round) : NULL;
+    if (run == NULL)
+        return;
+    run->stage = STAGE_OVER;
+    run->end = end;
+    pass_on(s, run);
+}
+
+void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, enum forecast_end end)
+{
+    run->end = end;
+    if (run->stage == STAGE_RUNNING)
+        forecast_note_run(s, run);
+    if (end != END_SUCCEEDED)
+        forecast_note_skip(s, run->event.job, &run->round);
+    forecast_run_close(s, run);
+    pass_on(s, run);
+}
+
+/* --- new runs --- */
+
+/* False: the policy skips the new run. */
+static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bool is_step,
+                     struct forecast_run **ret_superseded)
+{
+    struct forecast_run *last = job->last_run;
+    const struct crowd crowd = {.waiting = job->waiting, .overlap = job->running > 0 ? REASON_OVERLAP : REASON_NONE};
+    const bool forbids = job->concurrency == CONCURRENCY_FORBID;
+    const bool lacks_stand_in = (is_step || job->counts_each_run) && job->running == 0;
+    const bool keeps_turn = job->concurrency != CONCURRENCY_REPLACE && ((is_step && forbids) || lacks_stand_in);
+    if (policy_skip_reason(job->concurrency, &crowd, keeps_turn) != REASON_NONE)
+        return false;
+    while (policy_replaces(job->concurrency, keeps_turn) && job->first_run != NULL)
+        forecast_run_end(s, job->first_run, END_BLOCKED);
+    if (forbids && is_step && last->is_step && last->is_waiting && !job->counts_each_run) {
+        forecast_note_skip(s, job, &last->round);
+        forecast_run_close(s, last);
+        *ret_superseded = last;
+    }
+    return true;
+}
+
+void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                    bool is_step)
+{
+    struct forecast_run *superseded = NULL;
+    forecast_note_offer(s, job, round, is_step);
+    if (round->source != NULL && round->source->is_frequent) {
+        job->is_frequent |=
+            job->origin == round->source || job->is_any_join || job->offered > (uint64_t)SAMPLE_ROUNDS * round->sets;
+        s->events_left--;
+    }
+    if (job->open >= job->places && !make_way(s, job, is_step, &superseded)) {
+        forecast_note_skip(s, job, round);
+        forecast_pass(s, job, round, END_BLOCKED);
+        return;
+    }
+    struct forecast_run *run = forecast_run_new(s, job, round);
+    if (run == NULL) {
+        forecast_run_free(superseded);
+        return;
+    }
+    run->is_step = is_step;
+    run->superseded = superseded;
+    if (!is_step && job->jitter_ms > 0)
+        run->not_before_ms =
+            round->due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round->due_ms, round->next_ms);
+    job->runs_left -= !is_step && job->runs_left != INT64_MAX;
+    forecast_run_open(run);
+    forecast_give_turns(s, job);
+}

@@ -1,0 +1,223 @@
+/* A discrete-event simulation of one group: it begins with the open runs of the state, and follows the due times. */
+#include "lib/base/codec.h"
+#include "lib/schedule/count.h"
+#include "lib/schedule/walk.h"
+#include "node/forecast/simulate_internal.h"
+#include "state/tables.h"
+
+enum {
+    SAMPLE_ROUNDS_MIN = 20, /* of a frequent job, before it is counted for lack of events */
+    OPEN_RUNS_MAX = 1000,   /* of one job, that are taken from the state */
+};
+
+/* --- due times --- */
+
+static bool counts_from_end(const struct forecast_job *job)
+{
+    return job->schedule != NULL && schedule_after_ms(job->schedule) > 0;
+}
+
+static void await_due_time(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
+{
+    if (due_ms < s->span->until_ms && job->is_enabled && job->runs_left > 0 && !job->is_counted)
+        forecast_set_event(s, &job->due, later(due_ms, s->now_ms));
+    else
+        heap_remove(&s->events, &job->due.node);
+}
+
+static void await_after(struct forecast_simulation *s, struct forecast_job *job, int64_t from_ms)
+{
+    schedule_count_from(job->schedule, from_ms, job->start_ms, &job->calendars);
+    await_due_time(s, job, forecast_job_next(job, from_ms));
+}
+
+/* The last due time of @after within a pause that holds it now. */
+static int64_t last_paused(const struct forecast_simulation *s, const struct forecast_job *job, int64_t until_ms)
+{
+    const int64_t last_ms = earlier(until_ms, s->span->until_ms) - 1;
+    return last_ms - (last_ms - s->now_ms) % schedule_after_ms(job->schedule);
+}
+
+/* Whether count.c takes the job over from now on. */
+static bool is_better_counted(struct forecast_simulation *s, struct forecast_job *job)
+{
+    const int64_t days = (s->span->until_ms - s->model->asker->now_ms) / DAY_MS + 1;
+    job->is_frequent |= job->rounds > SAMPLE_ROUNDS + FREQUENT_PER_DAY * (uint64_t)days;
+    if (!job->is_frequent)
+        return false;
+    const bool is_free =
+        s->group->count == 1 && job->dropped + job->waiting + job->outcome.wait.count + job->outcome.miss.count == 0;
+    if (is_free && (job->rounds >= SAMPLE_ROUNDS || forecast_job_takes_ms(job, s->now_ms, 1) < 0))
+        return true;
+    if (s->events_left > 0 || job->rounds < SAMPLE_ROUNDS_MIN)
+        return false;
+    if (s->span->tally != NULL && (job->lock_count > 0 || job->deadline != 0 || job->children != NULL))
+        s->span->tally->checked_until_ms = earlier(s->span->tally->checked_until_ms, s->now_ms);
+    return true;
+}
+
+static void take_due_time(struct forecast_simulation *s, struct forecast_job *job)
+{
+    int64_t until_ms;
+    if (is_better_counted(s, job)) {
+        heap_remove(&s->events, &job->due.node);
+        forecast_count(s->group, s->span, job, s->now_ms);
+        return;
+    }
+    const enum reason refusal = forecast_job_refuses(job, s->now_ms, &until_ms);
+    const struct forecast_round round = {.number = ++s->numbers,
+                                         .source = job,
+                                         .due_ms = s->now_ms,
+                                         .next_ms = forecast_job_next(job, s->now_ms),
+                                         .sets = job->sets};
+    job->rounds += refusal == REASON_NONE;
+    if (refusal == REASON_NONE)
+        forecast_offer(s, job, &round, false);
+    else if (refusal == REASON_PAUSED)
+        forecast_pass(s, job, &round, END_BLOCKED);
+    if (counts_from_end(job) && job->open > 0)
+        await_due_time(s, job, NEVER);
+    else if (counts_from_end(job)) /* it counts from the last due time that is dropped */
+        await_after(s, job, refusal == REASON_PAUSED ? last_paused(s, job, until_ms) : s->now_ms);
+    else if (refusal != REASON_NONE && until_ms > round.next_ms)
+        await_due_time(s, job, until_ms < s->span->until_ms ? forecast_job_next(job, until_ms - 1) : NEVER);
+    else
+        await_due_time(s, job, round.next_ms);
+}
+
+/* A frequent job begins shortly before the span, or it would be counted by then. */
+static void await_first(struct forecast_simulation *s, struct forecast_job *job)
+{
+    if (job->schedule == NULL || !job->is_enabled)
+        return;
+    const int64_t first_ms = forecast_job_next(job, later(s->now_ms, s->span->from_ms - 1));
+    if (first_ms < s->span->until_ms) {
+        const struct due_time_count day =
+            schedule_count(job->schedule, first_ms, earlier(first_ms + DAY_MS, job->end_ms));
+        s->model->work += day.steps;
+        job->is_frequent = day.count > FREQUENT_PER_DAY;
+    }
+    const int64_t lead_ms = 2 * later(0, forecast_job_takes_ms(job, s->span->from_ms, job->sets)) + job->jitter_ms + 1;
+    if (!counts_from_end(job)) {
+        const bool skips_ahead = (job->is_frequent || (first_ms >= s->span->until_ms && s->group->count == 1)) &&
+                                 job->runs_left == INT64_MAX;
+        await_due_time(s, job,
+                       forecast_job_next(job, skips_ahead ? later(s->now_ms, s->span->from_ms - lead_ms) : s->now_ms));
+    } else if (job->open == 0) {
+        await_after(s, job, job->mark_ms);
+    }
+}
+
+/* --- runs that are open in the state --- */
+
+static void take_open_run(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open)
+{
+    enum { AGES_PER_MS = 1 << 20 };
+    const struct id *round_id = id_is_zero(&open->extras.round) ? &open->execution : &open->extras.round;
+    struct forecast_job *source = open->trigger == TRIGGER_DEPENDENCY ? job->origin : job;
+    const struct forecast_round round = {
+        .number = hash64(0, round_id, sizeof *round_id) | ROUND_OF_STATE,
+        .source = source,
+        .due_ms = open->scheduled_ms,
+        .next_ms = source != NULL ? forecast_job_next(source, open->scheduled_ms) : NEVER,
+        .sets = 1};
+    struct forecast_run *run = open->phase != PHASE_APPROVAL ? forecast_run_new(s, job, &round) : NULL;
+    if (run == NULL)
+        return;
+    run->age = (earlier(open->created_ms, s->now_ms) - s->now_ms - 1) * AGES_PER_MS + run->age % AGES_PER_MS;
+    run->is_step = open->trigger == TRIGGER_DEPENDENCY;
+    run->is_alone = open->extras.no_dependents || open->trigger == TRIGGER_CALL;
+    if (open->phase == PHASE_BACKOFF)
+        run->not_before_ms = open->next_attempt_ms;
+    else if (open->trigger == TRIGGER_SCHEDULE && job->jitter_ms > 0)
+        run->not_before_ms = round.due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round.due_ms, round.next_ms);
+    forecast_run_open(run);
+    if (open->phase != PHASE_RUNNING && open->phase != PHASE_ASSIGNED)
+        return;
+    job->turns++;
+    const int64_t start_ms = later(open->started_ms, open->attempt_started_ms);
+    forecast_run_start(s, run, start_ms != 0 ? earlier(start_ms, s->now_ms - 1) : s->now_ms);
+}
+
+static enum status take_open_runs(struct forecast_simulation *s, struct forecast_job *job)
+{
+    struct open_run open;
+    enum status status = STATUS_OK;
+    if (!job->has_open_above || job->member->serial == 0)
+        return STATUS_OK;
+    struct rows rows = rows_of(s->model->view, KEY(&open_by_job_table, job->member->serial), s->model->err);
+    for (uint32_t count = 0; !status && count < OPEN_RUNS_MAX && rows_next_key(&rows); count++) {
+        const struct id execution = key_id(&rows.key, 1);
+        if (!(status = state_get_open(s->model->view, &execution, &open, s->model->err)))
+            take_open_run(s, job, &open);
+    }
+    return rows_end(&rows, status == STATUS_NOT_FOUND ? STATUS_OK : status);
+}
+
+/* --- the simulation --- */
+
+static void take_run_event(struct forecast_simulation *s, struct forecast_run *run)
+{
+    struct forecast_job *job = run->event.job;
+    heap_remove(&s->events, &run->event.node);
+    if (run->stage == STAGE_DELAYED) {
+        forecast_run_advance(s, run);
+    } else if (run->stage == STAGE_RUNNING) {
+        forecast_run_end(s, run, END_SUCCEEDED);
+        forecast_give_turns(s, job);
+        if (counts_from_end(job) && job->open == 0 && !job->is_counted)
+            await_after(s, job, s->now_ms);
+    } else {
+        for (struct forecast_run *each = run; each != NULL; each = each->superseded) {
+            each->round.has_started |= run->round.has_started;
+            forecast_tell_children(s, job, &each->round, run->end);
+        }
+        forecast_run_free(run);
+    }
+}
+
+static void clean_up(struct forecast_simulation *s)
+{
+    for (struct forecast_job *job = s->group->jobs; job < s->group->jobs + s->group->count; job++) {
+        for (struct forecast_run *run; (run = job->first_run) != NULL; forecast_run_free(run))
+            forecast_run_close(s, run);
+        heap_remove(&s->events, &job->due.node);
+        forecast_forget_arrivals(job);
+        for (uint32_t i = 0; i < job->lock_count; i++)
+            job->locks[i]->holder = NULL;
+    }
+    for (struct heap_node *top; (top = heap_peek(&s->events)) != NULL; forecast_run_free((struct forecast_run *)top))
+        heap_remove(&s->events, top);
+    for (; s->changed != NULL; s->changed = s->changed->next_changed)
+        s->changed->is_changed = false;
+    heap_deinit(&s->events);
+}
+
+enum status forecast_simulate(struct forecast_group *group, const struct forecast_span *span)
+{
+    struct forecast_model *m = group->model;
+    struct forecast_simulation s = {.group = group,
+                                    .model = m,
+                                    .span = span,
+                                    .now_ms = m->asker->now_ms,
+                                    .events_left = (int64_t)span->events_per_job * group->count};
+    enum status status = STATUS_OK;
+    heap_init(&s.events);
+    for (uint32_t i = 0; i < group->count && !status; i++)
+        status = take_open_runs(&s, &group->jobs[i]);
+    for (uint32_t i = 0; i < group->count; i++) {
+        forecast_give_turns(&s, &group->jobs[i]);
+        await_first(&s, &group->jobs[i]);
+    }
+    for (struct heap_node *top; !status && (forecast_grant_locks(&s), top = heap_peek(&s.events)) != NULL;) {
+        struct forecast_event *event = (struct forecast_event *)top;
+        s.now_ms = top->key / 2;
+        if (event == &event->job->due)
+            take_due_time(&s, event->job);
+        else
+            take_run_event(&s, (struct forecast_run *)event);
+        status = s.lacks_memory ? STATUS_NO_MEMORY : ++m->work > m->work_max ? STATUS_TOO_LARGE : STATUS_OK;
+    }
+    clean_up(&s);
+    return s.lacks_memory ? error_no_memory(m->err) : status;
+}

@@ -1,0 +1,97 @@
+/* The parts of the simulation. A lack of memory sets `lacks_memory`, which ends it after the present event. */
+#ifndef CHRONOS_NODE_FORECAST_SIMULATE_INTERNAL_H
+#define CHRONOS_NODE_FORECAST_SIMULATE_INTERNAL_H
+
+#include "node/forecast/forecast_internal.h"
+
+#define ROUND_OF_STATE (UINT64_C(1) << 63) /* a bit in the number of a round that is open already */
+
+enum { SAMPLE_ROUNDS = 200 }; /* of a frequent job, before it is counted because nothing has held it up */
+
+/* What a step knows of its round. */
+struct forecast_round {
+    uint64_t number;
+    struct forecast_job *source; /* NULL: not known */
+    int64_t due_ms, next_ms;     /* of the source */
+    uint32_t sets;
+    bool has_started;                 /* a step above has */
+    struct forecast_job *deadline_of; /* the job above with the earliest deadline; NULL: none */
+    int64_t deadline_ms;
+    struct forecast_lock_wait wait; /* the newest of a step above */
+};
+
+/* No run fails in a forecast. BLOCKED: skipped, paused or replaced. */
+enum forecast_end { END_SUCCEEDED, END_NOT_PLANNED, END_BLOCKED };
+
+enum run_stage { STAGE_QUEUED, STAGE_DELAYED, STAGE_LOCKED_OUT, STAGE_RUNNING, STAGE_OVER };
+
+struct forecast_run {
+    struct forecast_event event; /* first; the end of a delay or of the run, or the news for the children */
+    struct forecast_run *previous, *next;
+    struct forecast_run *superseded; /* a list of older steps, whose rounds get its result */
+    struct forecast_round round;
+    enum run_stage stage;
+    enum forecast_end end;
+    bool is_step, is_alone; /* is_alone: it starts no steps */
+    bool is_waiting;        /* PHASE_WAITING: it came behind another run, and has not started */
+    int64_t age;            /* the lowest gets a lock first */
+    int64_t not_before_ms, since_ms, start_ms;
+    struct forecast_lock_wait wait;
+    struct lock_claim {
+        struct heap_node node;
+        struct forecast_run *run;
+    } claims[]; /* for each lock of the job */
+};
+
+struct forecast_simulation {
+    struct forecast_group *group;
+    struct forecast_model *model;
+    const struct forecast_span *span;
+    struct heap events;
+    struct forecast_lock *changed; /* a run may be able to take these */
+    int64_t now_ms;
+    uint64_t numbers; /* of rounds and runs */
+    int64_t events_left;
+    bool lacks_memory;
+};
+
+/* --- runs.c --- */
+
+void forecast_set_event(struct forecast_simulation *s, struct forecast_event *event, int64_t at_ms);
+/* The job gets a run, unless its `concurrency` skips it. */
+void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                    bool is_step);
+/* The job gets no run in this round. Its children learn that in a later event, so a long chain needs no recursion. */
+void forecast_pass(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                   enum forecast_end end);
+
+/* In the order of a run's life. */
+struct forecast_run *forecast_run_new(struct forecast_simulation *s, struct forecast_job *job,
+                                      const struct forecast_round *round); /* or NULL */
+void forecast_run_open(struct forecast_run *run);                          /* it queues behind the others of its job */
+void forecast_give_turns(struct forecast_simulation *s, struct forecast_job *job);
+void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run); /* it has its turn */
+void forecast_grant_locks(struct forecast_simulation *s);
+void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run, int64_t start_ms);
+void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, enum forecast_end end); /* may free it */
+void forecast_run_close(struct forecast_simulation *s, struct forecast_run *run); /* without a result */
+void forecast_run_free(struct forecast_run *run); /* with those that it has superseded; accepts NULL */
+
+/* --- notes.c --- */
+
+void forecast_note_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                         bool is_step);
+void forecast_note_skip(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round);
+void forecast_note_wait(struct forecast_simulation *s, struct forecast_run *run);      /* it gets its locks now */
+void forecast_note_run(struct forecast_simulation *s, const struct forecast_run *run); /* it ends now */
+/* The step ends after the deadline of the round; end_ms NEVER: it does not run. */
+void forecast_note_miss(struct forecast_simulation *s, const struct forecast_job *step,
+                        const struct forecast_round *round, int64_t end_ms);
+
+/* --- steps.c --- */
+
+void forecast_tell_children(struct forecast_simulation *s, const struct forecast_job *job,
+                            const struct forecast_round *round, enum forecast_end end);
+void forecast_forget_arrivals(struct forecast_job *job);
+
+#endif

@@ -1,0 +1,182 @@
+/* What the end of a step means for the jobs below it, by the rules of docs/reference/dependencies.md. */
+#include <stdlib.h>
+
+#include "node/forecast/simulate_internal.h"
+
+/* The parents of a join that have ended in one round. */
+struct forecast_arrivals {
+    struct forecast_arrivals *next;
+    struct forecast_round round;
+    uint32_t awaited;
+    enum forecast_end end; /* the worst */
+};
+
+void forecast_forget_arrivals(struct forecast_job *job)
+{
+    for (struct forecast_arrivals *next; job->arrivals != NULL; job->arrivals = next) {
+        next = job->arrivals->next;
+        free(job->arrivals);
+    }
+}
+
+/* SUCCEEDED: the condition holds. */
+static enum forecast_end judge(enum link_on on, enum forecast_end end, const struct forecast_round *round)
+{
+    if (on == LINK_ON_ALWAYS || (on == LINK_ON_NOT_FAILED && end == END_NOT_PLANNED))
+        return round->has_started ? END_SUCCEEDED : END_NOT_PLANNED;
+    return end == END_SUCCEEDED && !link_follows(on, true) ? END_NOT_PLANNED : end;
+}
+
+static void begin_step(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
+                       enum forecast_end end)
+{
+    int64_t ignored;
+    if (end == END_SUCCEEDED && forecast_job_leaves_out(job, round->due_ms, &ignored))
+        end = END_NOT_PLANNED;
+    const bool was_paused = forecast_job_is_paused(job, s->now_ms, &ignored) && job->pauses->from_ms <= round->due_ms;
+    if (end == END_SUCCEEDED && (!job->is_enabled || (was_paused && !job->counts_each_run))) {
+        end = END_BLOCKED;
+        if (round->deadline_of != NULL)
+            forecast_note_miss(s, job, round, NEVER);
+    }
+    if (end == END_SUCCEEDED)
+        forecast_offer(s, job, round, true);
+    else
+        forecast_pass(s, job, round, end);
+}
+
+/* --- a join whose parents are in one round --- */
+
+static uint32_t count_awaited(const struct forecast_job *join, const struct forecast_round *round)
+{
+    uint32_t count = 0;
+    if ((round->number & ROUND_OF_STATE) == 0)
+        return join->parent_count;
+    for (uint32_t i = 0; i < join->parent_count; i++)
+        count += join->parents[i].parent->has_open_above;
+    return count;
+}
+
+static void merge(struct forecast_round *sum, const struct forecast_round *round)
+{
+    sum->has_started |= round->has_started;
+    sum->wait = round->wait.lock != NULL ? round->wait : sum->wait;
+    if (round->deadline_of == NULL || (sum->deadline_of != NULL && sum->deadline_ms <= round->deadline_ms))
+        return;
+    sum->deadline_of = round->deadline_of;
+    sum->deadline_ms = round->deadline_ms;
+}
+
+static void arrive(struct forecast_simulation *s, struct forecast_job *join, const struct forecast_round *round,
+                   enum forecast_end end)
+{
+    struct forecast_arrivals **at = &join->arrivals;
+    for (; *at != NULL && (*at)->round.number != round->number; at = &(*at)->next)
+        s->model->work++;
+    if (*at == NULL && (*at = malloc(sizeof **at)) != NULL)
+        **at = (struct forecast_arrivals){.round = *round, .awaited = count_awaited(join, round)};
+    struct forecast_arrivals *arrivals = *at;
+    if (arrivals == NULL) {
+        s->lacks_memory = true;
+        return;
+    }
+    merge(&arrivals->round, round);
+    arrivals->end = end > arrivals->end ? end : arrivals->end;
+    if (--arrivals->awaited > 0)
+        return;
+    *at = arrivals->next;
+    begin_step(s, join, &arrivals->round, arrivals->end);
+    free(arrivals);
+}
+
+/* --- a join that collects the newest result of each parent --- */
+
+/* The shortest time between the next due times, as the leader tells it to apply. 0: there are none. */
+static int64_t period_of(const struct forecast_result *result)
+{
+    enum { GAPS = 4 };
+    int64_t period_ms = NEVER, at_ms = result->next_ms;
+    if (result->source == NULL)
+        return result->period_ms;
+    for (int64_t i = 0, next_ms;
+         at_ms != 0 && i < GAPS && (next_ms = forecast_job_next(result->source, at_ms)) != NEVER; i++, at_ms = next_ms)
+        period_ms = earlier(period_ms, next_ms - at_ms);
+    return period_ms != NEVER ? period_ms : 0;
+}
+
+/* As collect_is_worth_waiting in apply: the parent is about to end for a due time that is nearer to `own`. */
+static bool is_worth_waiting(const struct forecast_link *link, const struct forecast_result *own, int64_t own_period_ms)
+{
+    const struct forecast_result *other = &link->collected;
+    const int64_t distance_ms = llabs(other->due_ms - own->due_ms);
+    if (other->round == own->round || link->parent->is_counted)
+        return false;
+    if (own->source != NULL && (other->source == own->source || link->parent->origin == own->source))
+        return true;
+    const int64_t period_ms = period_of(other);
+    if (period_ms > 0 && (own_period_ms == 0 || period_ms < own_period_ms - own_period_ms / 5))
+        return false;
+    for (const struct forecast_run *run = link->parent->first_run; run != NULL; run = run->next)
+        if (run->round.due_ms > other->due_ms && llabs(run->round.due_ms - own->due_ms) < distance_ms)
+            return true;
+    return other->next_ms != 0 && llabs(other->next_ms - own->due_ms) < distance_ms &&
+           (other->source == NULL || other->source->runs_left > 0);
+}
+
+/* A parent that is only counted has a new result at any time. */
+static void forget(struct forecast_link *link)
+{
+    link->collected.is_there = link->parent->is_counted;
+    link->child->collected -= !link->collected.is_there;
+}
+
+static void collect(struct forecast_simulation *s, struct forecast_link *own, const struct forecast_round *round,
+                    enum forecast_end end)
+{
+    enum { WORK_PER_PARENT = 5 };
+    struct forecast_job *join = own->child;
+    struct forecast_link *const last = join->parents + join->parent_count;
+    struct forecast_round alone = *round;
+    if (own->collected.due_ms > round->due_ms) /* a newer result has overtaken it */
+        return;
+    join->collected += !own->collected.is_there;
+    own->collected = (struct forecast_result){.is_there = true,
+                                              .is_as_asked = end == END_SUCCEEDED,
+                                              .round = round->number,
+                                              .source = round->source,
+                                              .due_ms = round->due_ms,
+                                              .next_ms = round->next_ms != NEVER ? round->next_ms : 0};
+    if (join->collected < join->parent_count)
+        return;
+    const int64_t period_ms = period_of(&own->collected);
+    s->model->work += WORK_PER_PARENT * join->parent_count;
+    for (struct forecast_link *link = join->parents; link < last && !join->has_waited; link++)
+        if (is_worth_waiting(link, &own->collected, period_ms))
+            forget(link);
+    if ((join->has_waited = join->collected < join->parent_count))
+        return;
+    for (struct forecast_link *link = join->parents; link < last; link++) {
+        end = end == END_SUCCEEDED && !link->collected.is_as_asked ? END_BLOCKED : end;
+        forget(link);
+    }
+    alone.deadline_of = NULL; /* it is no part of the deadlines above it */
+    begin_step(s, join, &alone, end);
+}
+
+void forecast_tell_children(struct forecast_simulation *s, const struct forecast_job *job,
+                            const struct forecast_round *round, enum forecast_end end)
+{
+    for (struct forecast_link *link = job->children; link != NULL; link = link->next_child) {
+        struct forecast_job *child = link->child;
+        const enum forecast_end judged = judge(link->on, end, round);
+        s->model->work++;
+        if (!child->is_ordered || (child->is_any_join && child->parent_count > 1 && judged != END_SUCCEEDED))
+            continue;
+        if (child->parent_count == 1 || child->is_any_join)
+            begin_step(s, child, round, judged);
+        else if (child->origin != NULL)
+            arrive(s, child, round, judged);
+        else
+            collect(s, link, round, judged);
+    }
+}

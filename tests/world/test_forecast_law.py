@@ -1,0 +1,112 @@
+"""The forecast is true: random jobs with calendars, pauses, locks, steps and fixed durations start when it has said, also over a clock change.
+CHRONOS_TEST_SEED is the first seed and CHRONOS_TEST_SEEDS their number. Even seeds have the spring, and odd ones the autumn."""
+import collections
+import os
+import random
+import unittest
+
+from world import Node
+
+from harness import TestCase, instant, rfc3339
+
+MINUTE, HOUR = 60, 3600
+CHANGES = (instant("2035-03-25T01:00:00.000Z"), instant("2035-10-28T01:00:00.000Z"))  # of Berlin
+ZONES = ("Europe/Berlin", "Europe/Berlin", "Europe/London", "UTC")
+JOBS, STEPS = 9, 5
+SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
+
+
+class Story:
+    """Each job is due at a second of its own, and no run ends at a due time. Otherwise the order of two runs would be chance."""
+
+    def __init__(self, seed):
+        self.random, self.change = random.Random(seed), CHANGES[seed % 2]
+        self.begin, self.end = self.change - 70 * MINUTE, self.change + 80 * MINUTE
+        self.jobs = {f"job-{i}": self.job(second=6 * i + 3) for i in range(JOBS)}
+        for i in range(STEPS):
+            self.jobs[f"step-{i}"] = self.step()
+        self.seconds = {name: self.random.randint(1, 14) * MINUTE + 0.02 * (i + 1) for i, name in enumerate(self.jobs)}
+
+    def moment(self):
+        return rfc3339(self.random.randrange(int(self.begin), int(self.end), MINUTE) + 1)
+
+    def period(self, end):
+        start = self.moment()
+        return {"from": start, end: rfc3339(instant(start) + self.random.randint(5, 45) * MINUTE)}
+
+    def maybe(self, **chances):
+        return {name: value for name, (chance, value) in chances.items() if self.random.random() < chance}
+
+    def common(self):
+        choice = self.random.choice
+        calendar = choice(({"exclude": ["periods"]}, {"exclude": ["periods"]}, {"exclude": ["weekly"]}, {"only": ["weekly"]}))
+        return {**self.maybe(locks=(0.45, choice((["a"], ["b"], ["a", "b"], ["c"])))), **(calendar if self.random.random() < 0.4 else {})}
+
+    def job(self, second):
+        choice = self.random.choice
+        minutes = ",".join(map(str, sorted(self.random.sample(range(60), self.random.randint(1, 5)))))
+        every = choice((7, 10, 20))
+        schedule = choice((f"{second} {minutes} 0-4 * * *", f"{second} {minutes} 2 * * *", f"{second} {minutes} 1,2,3 * * *", f"{second} */{every} 0-4 * * *",
+                           f"{second} */{every} * * * *", f"@every {every}m", f"@after {every * 5}m"))
+        concurrency = choice(("forbid", "forbid", "forbid", "allow", "queue", "queue_all", "replace"))
+        start = {"start_at": rfc3339(self.begin - 10 * MINUTE + second)} if schedule[0] == "@" else self.maybe(start_at=(0.1, self.moment()))
+        return {"schedule": schedule, "timezone": choice(ZONES), "dst_gap": choice(("fire", "skip")), "dst_overlap": choice(("first", "second", "both")),
+                "concurrency": concurrency, **({"max_concurrent": 2} if concurrency == "allow" else {}), **start, **self.common(),
+                **self.maybe(jitter=(0.15, "4m"), max_runs=(0.1, 3))}
+
+    def step(self):
+        parents = self.random.sample(sorted(self.jobs), self.random.choice((1, 1, 1, 2)))
+        on = self.random.choice(("success", "success", "success", "any", "failed"))
+        return {"depends_on": [{"job": parents[0], "on": on}, *parents[1:]], **self.common(), **self.maybe(depends_match=(0.5 * (len(parents) > 1), "any"))}
+
+
+class Law(TestCase):
+    def done(self, answer):
+        self.assertLess(answer.status, 300, answer)
+        return answer.json
+
+    def prepare(self, node, story):
+        """Each job runs once for its usual duration. The forecast then meets runs that are open."""
+        self.done(node.put("/api/v1/calendars/periods", {"periods": [story.period("to") for _ in range(2)]}))
+        self.done(node.put("/api/v1/calendars/weekly", {"timezone": "Europe/Berlin", "days": ["06-01"], "weekly": [{"days": "SUN", "from": "01:20", "to": "03:10"}]}))
+        self.done(node.put("/api/v1/locks/c", {"capacity": 2}))
+        for name, seconds in story.seconds.items():
+            node.create(name=name, schedule="@manually", command=f"sleep {seconds:.2f}")
+            node.trigger(name)
+        node.clock.step(story.begin - 15 * MINUTE - node.clock.now())
+        for name, fields in story.jobs.items():
+            self.done(node.patch(f"/api/v1/jobs/{name}", fields))
+        for _ in range(2):
+            self.done(node.post("/api/v1/pauses", {"jobs": story.random.sample(sorted(story.jobs), 2), **story.period("until")}))
+        node.clock.step(story.begin - node.clock.now())
+
+    def check(self, story):
+        with Node(now=story.begin - 31 * MINUTE) as node:
+            self.prepare(node, story)
+            path = f"/api/v1/forecast?from={rfc3339(story.begin)}&until={rfc3339(story.end)}&step_ms=60000&limit=1000"
+            forecast = self.done(node.get(path))
+            said = collections.defaultdict(list)
+            for run in forecast["runs"]:
+                said[run["name"]] += [instant(run["start"])] * (instant(run["start"]) >= story.begin)
+            counted = {one["name"]: self.done(node.get(f"{path}&job={one['name']}"))["steps"] for one in forecast["frequent"]}
+            node.clock.step(story.end - node.clock.now())
+            runs = node.executions()
+        self.assertGreater(forecast["totals"]["runs"], JOBS)
+        wrong = []
+        for name, fields in story.jobs.items():
+            starts = sorted(at for run in runs if run["job_name"] == name and run["started_at"] and story.begin <= (at := instant(run["started_at"])) < story.end)
+            if name in counted:
+                said[name] = [instant(step["start"]) for step in counted[name] for _ in range(step["runs"])]
+                starts = [at // MINUTE * MINUTE for at in starts]
+            if len(starts) != len(said[name]) or any(abs(a - b) > 0.5 for a, b in zip(starts, said[name])):
+                wrong.append(f"{name} {fields}, {story.seconds[name]} s\n  forecast {[rfc3339(at)[11:] for at in said[name]]}\n  started  {[rfc3339(at)[11:] for at in starts]}")
+        self.assertEqual(len(wrong), 0, "\n" + "\n".join(wrong))
+
+    def test_the_same_starts(self):
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                self.check(Story(seed))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
