@@ -11,6 +11,7 @@ import fcntl
 import json
 import os
 import re
+import shutil
 import signal
 import time
 from collections import Counter
@@ -23,11 +24,12 @@ from clock import Clock
 from cron_guests import DATA, SPOOL, CronGuest, install_clock, install_cronie, write
 from cron_hosts import fetch_cron
 from guests import AGENT, BareGuestCase, install_agent, main
-from harness import ROOT, Node, wait_for
+from harness import BUILD, ROOT, Node, wait_for
 
 IS_FULL = os.environ.get("CHRONOS_TEST_SCALE") == "full"
 IS_CRONIE = os.environ.get("CHRONOS_TEST_CRON") == "cronie"
 UNIT = "cronie.service" if IS_CRONIE else "cron.service"
+FETCHED = BUILD / "tests/cronie"
 FOLDERS = [Path(__file__).parent / "adoption_crontabs", *map(Path, filter(None, [os.environ.get("CHRONOS_TEST_CRONTABS")]))]
 ENTRY = re.compile(rb"^([ \t]*(?:@\w+|[0-9*]\S*(?:[ \t]+\S+){4})[ \t]+)(.*)$", re.MULTILINE)
 OWN = {"tick": "* * * * * root /srv/probe tick $$; :\n@reboot root /srv/probe boot $$; :\n",
@@ -63,7 +65,7 @@ class Differential(BareGuestCase):
         for script in ("agent-setup", "systemd/end-runs"):
             write(layer / "usr/libexec/chronos" / Path(script).name, (ROOT / "packaging" / script).read_text(), 0o755)
         if IS_CRONIE:
-            install_cronie(layer, fetch_cron("cronie", self.work / "fetched"))
+            install_cronie(layer, FETCHED / "files")
         self.node = self.enterContext(Node('agents: {address: "127.0.0.1:22200"}\n', clock=self.clock))
         self.real, self.ours = self.both = [CronGuest(name, self.work, services) for name, services in
                                             (("real", [UNIT]), ("ours", [UNIT, "chronos-agent.service"]))]
@@ -77,6 +79,11 @@ class Differential(BareGuestCase):
             guest.start()
         self.await_boots()
         self.on_both("hostname same")
+        self.addCleanup(self.show_log)
+
+    def show_log(self):
+        if not self.ours.downs[1:] and (self._outcome.result.failures or self._outcome.result.errors):
+            print(self.ours.status(), self.ours.shell("journalctl -o cat -u chronos-agent | grep -v 'connect\\|link lost' | tail -40"))
 
     def fill(self, guest, has_all_crontabs):
         files = {path: with_probes(path, path.parent.name == "system") for folder in FOLDERS if has_all_crontabs
@@ -115,6 +122,8 @@ class Differential(BareGuestCase):
         if self.ours.has_stand_in():
             self.at(25)  # so the link stays
         self.at(50)
+        for _ in range(0 if self.is_agent_down else 2):  # it has had a turn; a minute without one is a stall
+            self.ours.status()
         if not self.is_cron_stopped:
             wait_for(lambda: self.ours.cron_wakes() or (not self.is_agent_down and self.ours.status().get("accepted")), "the answer of the agent")
 
@@ -124,7 +133,7 @@ class Differential(BareGuestCase):
             self.at(wakes - minute)
         if guest.has_stand_in():
             return self.is_agent_down or guest.status().get("last_minute", "").startswith(time.strftime("%FT%R", time.gmtime(minute)))
-        return self.is_cron_stopped or wakes > minute + 60
+        return self.is_cron_stopped or wakes >= minute + 60
 
     def enter_minute(self):
         minute = int(self.clock.now()) // 60 * 60 + 60
@@ -203,7 +212,7 @@ class Differential(BareGuestCase):
         self.turn_on()
         for _ in range(24 * 60 if IS_FULL else 20 if zone == "+01:00" else 135):
             self.minute("agent")
-        self.assertEqual(self.logged(self.ours), self.logged(self.real))
+        self.assertEqual(dict(self.logged(self.ours)), dict(self.logged(self.real)))
         self.assertIn("(root) CMD (/srv/probe tick $$; :)", self.logged(self.ours))
         print(self.compared, "starts compared")
 
@@ -374,4 +383,7 @@ class Differential(BareGuestCase):
 
 
 if __name__ == "__main__":
+    if IS_CRONIE and not (FETCHED / "files/usr/sbin/crond").exists():  # the test itself has no network
+        shutil.rmtree(FETCHED, ignore_errors=True)
+        fetch_cron("cronie", FETCHED)
     main()

@@ -1,6 +1,8 @@
 /* Preloaded into a real cron: its time() and sleep() follow the clock that the test steps (tests/clock/stepped.h).
  * While it sleeps, /run/cron-sleeps has its process id and the time at which it wakes. */
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +37,12 @@ EXPORTED unsigned sleep(unsigned seconds)
     const int fd = open("/run/cron-sleeps", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (dprintf(fd, "%10d %20lld\n", (int)getpid(), (long long)end) < 0 || close(fd) != 0)
         abort();
-    while (time(NULL) < end) /* a signal does not end it: cron would only sleep again */
-        (void)nanosleep(&(struct timespec){.tv_nsec = 10 * 1000 * 1000}, NULL);
-    return 0;
+    sigset_t all, before;
+    time_t now;
+    (void)sigfillset(&all);
+    (void)sigprocmask(SIG_SETMASK, &all, &before); /* so each signal ends the sleep */
+    while ((now = time(NULL)) < end && ppoll(NULL, 0, &(struct timespec){.tv_nsec = 10 * 1000 * 1000}, &before) == 0)
+        continue;
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    return now < end ? (unsigned)(end - now) : 0;
 }

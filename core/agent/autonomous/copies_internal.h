@@ -5,6 +5,7 @@
 #include "agent/autonomous/lines.h"
 #include "agent/paths.h"
 #include "lib/crontab/entry.h"
+#include "lib/crontab/reading.h"
 #include "lib/schedule/calendar.h"
 
 enum {
@@ -34,7 +35,7 @@ struct output_flow {
 struct due_run {
     int64_t due_ms, after_ms; /* `after_ms`: the due time before it */
     int64_t at_ms;
-    uint32_t version;       /* of a line: which of its twins */
+    uint32_t version;       /* of a line: its number among the runs of that due time */
     uint32_t attempt, slot; /* attempt 0: none yet */
     uint8_t phase;
     uint8_t cancel;  /* enum reason */
@@ -77,7 +78,7 @@ struct line {
     struct id former;
     bool is_from_takeover, is_deleted;
     /* Not stored: */
-    bool has_fixed_time;
+    struct cron_reading reading;
     uint32_t twins, found; /* how many equal lines the files have; while lines_put counts them */
     uint64_t work, place;  /* hashes of its user with its command, and with its place */
     uint32_t size;
@@ -182,6 +183,7 @@ void copy_changed(struct copies *copies, struct copy *copy); /* its record must 
 /* --- lines.c --- */
 must_use enum status lines_load(struct copies *copies, struct error *err); /* after the records */
 struct cron_entry line_entry(const struct line *line);
+void line_add_runs(struct copies *copies, struct copy *copy, struct due_run run); /* all of that due time */
 
 /* --- timetable.c --- */
 void timetable_compile(struct copies *copies, struct copy *copy); /* sets `problem` and `next_ms` */

@@ -88,7 +88,7 @@ static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 static uint8_t refuse_minute(const struct minutes *given, const struct line *line, int64_t due_time_ms,
                              int64_t *ret_until_ms)
 {
-    const int64_t after_ms = line->has_fixed_time ? given->after_ms : time_max(given->after_ms, given->jumped_ms);
+    const int64_t after_ms = time_max(given->after_ms, line->reading.by_interval ? given->jumped_ms : 0);
     *ret_until_ms = due_time_ms <= after_ms ? after_ms + 1 : INT64_MAX;
     return due_time_ms <= after_ms ? REASON_WITH_CRON : REASON_NONE;
 }
@@ -161,19 +161,16 @@ static void take_part(struct copies *copies, struct copy *copy, const struct par
         return;
     }
     const int64_t at_ms = start_of(copies, copy, range->first_ms, part->is_missed);
-    struct due_run run = {.due_ms = range->first_ms,
-                          .after_ms = after_ms,
-                          .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
-                          .version = copy->version,
-                          .is_catchup = part->is_missed,
-                          .watch = -1};
+    const struct due_run run = {.due_ms = range->first_ms,
+                                .after_ms = after_ms,
+                                .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
+                                .version = copy->version,
+                                .is_catchup = part->is_missed,
+                                .watch = -1};
     copy->ran_ms = range->first_ms;
-    if (copy->line == NULL) {
-        runs_add(copies, copy, &run);
-        return;
-    }
-    run.at_ms = copies->now_ms;
-    for (run.version = 0; run.version < copy->line->twins; run.version++)
+    if (copy->line != NULL)
+        line_add_runs(copies, copy, run);
+    else
         runs_add(copies, copy, &run);
 }
 

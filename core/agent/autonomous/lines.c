@@ -8,6 +8,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "agent/text.h"
 #include "lib/base/codec.h"
+#include "lib/crontab/fields.h"
 #include "lib/crontab/job.h"
 #include "lib/schedule/walk.h"
 
@@ -35,13 +36,27 @@ struct cron_entry line_entry(const struct line *line)
     return entry;
 }
 
-/* For cron, a line has no fixed time if its minute or its hour begins with "*". */
-static bool has_fixed_time(const char *written)
+/* Of a macro, only `by_interval`: it has at most one time in an hour. */
+static struct cron_reading reading_of(const struct cron_entry *entry)
 {
-    if (written[0] == '@')
-        return strcmp(written, "@hourly") != 0;
-    const char *hour = written + strcspn(written, " ");
-    return written[0] != '*' && (hour[0] == '\0' || hour[1] != '*');
+    struct cron_fields fields;
+    const bool has_fields = cron_fields_read(entry->written, &fields) != NULL && entry->written[0] != '@';
+    const struct cron_reading reading =
+        has_fields ? fields.reading : (struct cron_reading){.by_interval = strcmp(entry->written, "@hourly") == 0};
+    cron_fields_deinit(&fields);
+    return reading;
+}
+
+/* Cron pauses between the starts that a skipped hour has gathered, too. */
+void line_add_runs(struct copies *copies, struct copy *copy, struct due_run run)
+{
+    enum { PAUSE_MS = 1000, PAUSES_MS = 30 * 1000 };
+    const uint32_t count =
+        cron_reading_count(&copy->line->reading, schedule_zone(copy->timetable.schedule), run.due_ms);
+    for (run.version = 0; run.version < count * copy->line->twins; run.version++) {
+        run.at_ms = copies->now_ms + run.version / copy->line->twins * time_min(PAUSE_MS, PAUSES_MS / count);
+        runs_add(copies, copy, &run);
+    }
 }
 
 static bool attach(struct copy *copy, struct bytes encoded)
@@ -51,7 +66,7 @@ static bool attach(struct copy *copy, struct bytes encoded)
         return false;
     copy->line->size = (uint32_t)encoded.size;
     memcpy(copy->line->entry, encoded.data, encoded.size);
-    copy->line->has_fixed_time = has_fixed_time(entry.written);
+    copy->line->reading = reading_of(&entry);
     copy->line->work = hash64(hash64(0, entry.user, strlen(entry.user)), entry.command, strlen(entry.command));
     cron_job_name(&entry, &copy->kept.id, copy->name);
     return true;
@@ -59,7 +74,7 @@ static bool attach(struct copy *copy, struct bytes encoded)
 
 static void compile(struct copies *copies, struct copy *copy)
 {
-    copy->kept.job = copy->job = copy->line->has_fixed_time ? &fixed_job : &repeating_job;
+    copy->kept.job = copy->job = copy->line->reading.by_interval ? &repeating_job : &fixed_job;
     timetable_compile(copies, copy);
 }
 

@@ -561,7 +561,7 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
     assignment.scheduled_ms = run->due_ms;
     if (copy->line != NULL) {
         assignment.job_id = copy->kept.id;
-        assignment.job_version = run->version;
+        assignment.job_version = run->version % copy->line->twins;
     }
     due_run_move(run, DUE_RUNNING);
     run->is_start_sent = false;

@@ -176,7 +176,7 @@ static void log_command(const char *event, long level)
         return;
     buffer_init(&text, RUN_ASSIGNMENT_MAX);
     append_plain(mail.command, &text);
-    cron_log(mail.account.name, event, buffer_bytes(&text));
+    cron_log_command(mail.account.name, event, buffer_bytes(&text));
     buffer_deinit(&text);
 }
 
@@ -377,6 +377,6 @@ void as_cron_end(struct bytes output)
     if (output.size > 0 && cron_sends_mail())
         mail_output(output);
     else if (mail.replaces_cron && cron_logs_output())
-        cron_log(mail.account.name, "CMDOUT", output);
+        cron_log_output(mail.account.name, output);
     log_command(is_cronie() ? "CMDEND" : "END", 2);
 }

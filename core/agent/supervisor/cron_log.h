@@ -6,7 +6,8 @@
 #include "lib/base/buffer.h"
 
 void cron_log_open(bool is_cronie); /* before the PAM session, whose entries then have cron's name, too */
-/* "(root) CMD (backup)" for each line of the text. */
-void cron_log(const char *user, const char *event, struct bytes text);
+/* "(root) CMD (backup)", with escapes for all but printable ASCII. */
+void cron_log_command(const char *user, const char *event, struct bytes command);
+void cron_log_output(const char *user, struct bytes text); /* cronie's CMDOUT for each line */
 
 #endif

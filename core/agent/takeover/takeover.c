@@ -312,10 +312,6 @@ static void judge(struct keeper *keeper, int64_t now_ms)
     if (strcmp(cause.text, takeover->cause.text) != 0 && cause.word[0] != '\0')
         LOG_WARN("the agent takes no further minute from cron", LOG_STRING("cause", cause.text));
     takeover->cause = cause;
-    takeover->judged = takeover->errands.ended;
-    if (survey->cron != takeover->cron)
-        takeover->cron_ms = now_ms;
-    takeover->cron = survey->cron;
     if (!has_cause(takeover))
         return;
     takeover->healthy_ms = now_ms;
@@ -383,6 +379,21 @@ static void report(struct keeper *keeper, int64_t now_ms)
 
 /* --- the loop --- */
 
+static void take_look(struct keeper *keeper, int64_t now_ms)
+{
+    struct takeover *takeover = &keeper->takeover;
+    if (takeover->errands.survey.cron != takeover->cron)
+        takeover->cron_ms = now_ms;
+    takeover->cron = takeover->errands.survey.cron;
+    takeover->judged = takeover->errands.ended;
+    if (has_service(keeper) && takeover->cron == 0 && now_ms - takeover->cron_ms < CRON_AGE_MS)
+        return; /* it may be restarting, also for a takeover */
+    judge(keeper, now_ms);
+    answer(takeover);
+    if (takeover->is_wanted)
+        report(keeper, now_ms);
+}
+
 static void follow_link(struct keeper *keeper)
 {
     struct takeover *takeover = &keeper->takeover;
@@ -427,10 +438,7 @@ int64_t takeover_work(struct keeper *keeper)
     take_minutes(takeover);
     if (takeover->judged != takeover->errands.ended && errands_have_looked(&takeover->errands) &&
         copies_are_settled(takeover->lines)) {
-        judge(keeper, now_ms);
-        answer(takeover);
-        if (takeover->is_wanted)
-            report(keeper, now_ms);
+        take_look(keeper, now_ms);
     }
     if (!takeover->is_wanted)
         wind_down(keeper);

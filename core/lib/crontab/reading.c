@@ -122,6 +122,16 @@ bool cron_reading_next(const struct cron_reading *reading, const struct zone *zo
     return false;
 }
 
+uint32_t cron_reading_count(const struct cron_reading *reading, const struct zone *zone, int64_t start_ms)
+{
+    const int64_t minute = floor_divide(start_ms, MINUTE_MS), last = local_minute(zone, minute);
+    const int64_t done = local_minute(zone, minute - 1);
+    uint32_t count = 0;
+    for (int64_t local = done + 1; local <= last && last - done <= CHANGE_MINUTES_MAX && !reading->by_interval; local++)
+        count += matches(reading, local);
+    return count > 0 ? count : 1;
+}
+
 /* Each date falls on each weekday in some year. */
 bool cron_reading_ever_starts(const struct cron_reading *reading)
 {

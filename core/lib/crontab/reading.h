@@ -28,6 +28,10 @@ struct cron_reading {
 bool cron_reading_next(const struct cron_reading *reading, const struct zone *zone, int64_t from_ms, int years,
                        int64_t *ret_ms);
 
+/* How often cron starts the line at one of its starts: at the end of an hour that the clock skips, also once for each
+ * fixed time in that hour. */
+uint32_t cron_reading_count(const struct cron_reading *reading, const struct zone *zone, int64_t start_ms);
+
 /* False for "0 0 30 2 *". */
 bool cron_reading_ever_starts(const struct cron_reading *reading);
 

@@ -141,8 +141,17 @@ static int lines_tear_down(void **state)
 /* Returns the number by which the machine knows it. */
 static uint32_t write_line(uint32_t index, const char *schedule, const char *command)
 {
-    const struct cron_entry entry = {
-        CRON_KIND_CRONTAB, CRON_FLAVOUR_DEBIAN, schedule, {schedule}, 1, false, "UTC", "root", command, "", {"", 0}};
+    const struct cron_entry entry = {CRON_KIND_CRONTAB,
+                                     CRON_FLAVOUR_DEBIAN,
+                                     schedule,
+                                     {schedule},
+                                     1,
+                                     false,
+                                     machine.zone != NULL ? machine.zone : "UTC",
+                                     "root",
+                                     command,
+                                     "",
+                                     {"", 0}};
     buffer_deinit(&entries[index]);
     buffer_init(&entries[index], CRON_ENTRY_SIZE_MAX);
     cron_entry_encode(&entry, &entries[index]);
@@ -271,6 +280,21 @@ static void equal_lines_all_run_and_have_one_result(void **state)
     run_at(START + MINUTE);
     assert_int_equal(starts_of(line, START + MINUTE), 2);
     assert_int_equal(machine.heard_count, 1);
+}
+
+static void each_time_of_a_skipped_hour_runs(void **state)
+{
+    const int64_t change_ms = START + 86 * DAY + HOUR; /* 2027-03-28, 02:00 in Berlin */
+    (void)state;
+    machine.zone = "Europe/Berlin";
+    const uint32_t fixed = write_line(0, "0,30 2-3 * * *", "backup"), hourly = write_line(1, "@hourly", "clean");
+    machine.wall_ms = change_ms - MINUTE;
+    stand_in = stand_in_begin(machine.wall_ms);
+    read_files();
+    run_at(change_ms);
+    pass(40 * SECOND);
+    assert_int_equal(starts_of(fixed, change_ms), 3);
+    assert_int_equal(starts_of(hourly, change_ms), 1);
 }
 
 static void a_changed_line_names_its_former_one(void **state)
@@ -432,6 +456,7 @@ int main(void)
         LINES_TEST(a_much_later_minute_runs_only_fixed_times),
         LINES_TEST(steps_of_the_clock_count_as_under_cron),
         LINES_TEST(equal_lines_all_run_and_have_one_result),
+        LINES_TEST(each_time_of_a_skipped_hour_runs),
         LINES_TEST(a_changed_line_names_its_former_one),
         LINES_TEST(a_failure_to_store_keeps_the_former_lines),
         LINES_TEST(no_order_of_a_node_touches_a_line_or_gets_its_output),
