@@ -298,6 +298,17 @@ class Differential(BareGuestCase):
     def signal_init(guest):
         os.kill(int(guest.inside("").parent.name), signal.SIGRTMIN + 5)  # reboot
 
+    def test_the_clock_is_set_forward(self):
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        self.with_time_held(lambda: self.ours.shell(f"touch {DATA}/replace-cron; systemctl reload chronos-agent"))
+        self.ours.status()
+        self.clock.set(self.clock.now() // 60 * 60 + 12)
+        wait_for(lambda: self.clock.now() % 60 > 19, "the agent's next looks")
+        for _ in range(6):
+            self.minute("cron")
+        self.await_takeover()
+        self.minute("agent")
+
     def test_our_parts_fail(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
         self.turn_on()

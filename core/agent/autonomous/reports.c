@@ -399,7 +399,9 @@ static void take_ack(struct copies *copies, const struct protocol_attempt *attem
     struct copy *copy = find_sent(copies, attempt, &index);
     if (copy == NULL)
         return;
-    backlog_remove(copies, copy, index);
+    do /* equal lines can have several results for one run */
+        backlog_remove(copies, copy, index);
+    while (copy->line != NULL && find_sent(copies, attempt, &index) == copy);
     copy->is_dirty = true;
     if (copies->flush_boot_ms == 0)
         copies->flush_boot_ms = copies->now_boot_ms + FLUSH_MS;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "agent/keeper.h"
@@ -23,6 +24,7 @@ enum {
     CRON_AGE_MS = 3000,    /* by then it has started the lines of @reboot */
     TAKEOVER_MS = 5000,    /* must be left of the handover */
     STALL_MS = HANDOVER_MINUTE_MS,
+    JUMP_MS = 5000, /* a smaller one cannot move a minute of cron into the handover */
     SILENT_MS = 3 * HANDOVER_MINUTE_MS,
     HEALTHY_MS = 5 * HANDOVER_MINUTE_MS,
     FREE_BYTES_MIN = 16 << 20, /* for the slots of all runs of a minute */
@@ -331,6 +333,19 @@ static void answer(struct takeover *takeover)
         end_call(takeover);
 }
 
+/* After a jump of the local time, cron runs the skipped minutes when it wakes, and slowly. A restart would lose them.
+ */
+static void follow_local_time(struct takeover *takeover, int64_t now_ms)
+{
+    const int64_t wall_ms = clock_wall_ms();
+    struct tm local = {.tm_gmtoff = 0};
+    (void)localtime_r(&(time_t){(time_t)(wall_ms / 1000)}, &local); /* fails only beyond the years of an int */
+    const int64_t offset_ms = wall_ms + local.tm_gmtoff * INT64_C(1000) - clock_boot_ms();
+    if (takeover->offset_ms != 0 && offset_ms - takeover->offset_ms > JUMP_MS)
+        takeover->steady_ms = now_ms + HEALTHY_MS;
+    takeover->offset_ms = offset_ms;
+}
+
 /* With a cause the drop-in goes, so that it hides no change of the unit. */
 static void change_service(struct keeper *keeper, int64_t now_ms)
 {
@@ -346,8 +361,9 @@ static void change_service(struct keeper *keeper, int64_t now_ms)
     const bool is_due = takeover->stand_in != 0
                             ? !takeover->errands.survey.has_drop_in && now_ms >= takeover->restore_ms
                             : takeover->is_eager || now_ms - takeover->healthy_ms >= HEALTHY_MS;
-    if (!is_due || now_ms - takeover->cron_ms < CRON_AGE_MS || !handover_is_open(wall_ms) ||
-        !handover_is_open(wall_ms + TAKEOVER_MS) || access(keeper->paths->replace_cron, F_OK) != 0)
+    if (!is_due || now_ms < takeover->steady_ms || now_ms - takeover->cron_ms < CRON_AGE_MS ||
+        !handover_is_open(wall_ms) || !handover_is_open(wall_ms + TAKEOVER_MS) ||
+        access(keeper->paths->replace_cron, F_OK) != 0)
         return;
     takeover->restore_ms = now_ms + HANDOVER_MINUTE_MS;
     takeover->healthy_ms = now_ms;
@@ -429,6 +445,7 @@ int64_t takeover_work(struct keeper *keeper)
     takeover->worked_ms = now_ms;
     const pid_t before = takeover->stand_in;
     follow_link(keeper);
+    follow_local_time(takeover, now_ms);
     follow_stand_in(keeper, now_ms);
     takeover->look_ms = takeover->stand_in != before ? 0 : takeover->look_ms;
     plan_looks(takeover, now_ms);

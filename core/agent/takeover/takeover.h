@@ -53,6 +53,7 @@ struct takeover {
     bool is_eager; /* no failure of the agent lies behind the real cron, so it need not prove itself */
     pid_t cron;
     int64_t cron_ms, absent_ms, healthy_ms; /* since when `cron` runs, no stand-in runs, and there is no cause */
+    int64_t offset_ms, steady_ms;           /* of the local time; from when on cron has caught up with its last jump */
     int64_t worked_ms, look_ms, restore_ms;
 };
 

@@ -282,6 +282,27 @@ static void equal_lines_all_run_and_have_one_result(void **state)
     assert_int_equal(machine.heard_count, 1);
 }
 
+static enum run_status fail_all(const struct started *run)
+{
+    (void)run;
+    return RUN_FAILED;
+}
+
+static void one_ack_settles_the_failures_of_equal_lines(void **state)
+{
+    (void)state;
+    (void)write_line(0, "* * * * *", "tick");
+    (void)write_line(1, "* * * * *", "tick");
+    machine.outcome_of = fail_all;
+    machine.withholds_acks = true;
+    read_files();
+    run_at(START + MINUTE);
+    send_message(&(struct protocol_message){.type = PROTOCOL_ACK, .ack = machine.heard[0].name});
+    set_link(true);
+    turn();
+    assert_int_equal(machine.heard_count, 2);
+}
+
 static void each_time_of_a_skipped_hour_runs(void **state)
 {
     const int64_t change_ms = START + 86 * DAY + HOUR; /* 2027-03-28, 02:00 in Berlin */
@@ -456,6 +477,7 @@ int main(void)
         LINES_TEST(a_much_later_minute_runs_only_fixed_times),
         LINES_TEST(steps_of_the_clock_count_as_under_cron),
         LINES_TEST(equal_lines_all_run_and_have_one_result),
+        LINES_TEST(one_ack_settles_the_failures_of_equal_lines),
         LINES_TEST(each_time_of_a_skipped_hour_runs),
         LINES_TEST(a_changed_line_names_its_former_one),
         LINES_TEST(a_failure_to_store_keeps_the_former_lines),
