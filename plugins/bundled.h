@@ -6,6 +6,11 @@
 
 #include <chronos/plugin.h>
 
+/* For tables of options, and the members of a component that name one. */
+#define PER_JOB CHRONOS_OPTION_PER_JOB
+#define BUNDLED_OPTIONS(table)                                                                                         \
+    .options = table, .n_options = sizeof(table) / sizeof(table[0]), .option_stride = sizeof(table[0])
+
 /* Defines chronos_plugin_v1() for a plugin with one component. `build` names its compiler or its library. */
 #define BUNDLED_PLUGIN(plugin_name, component, build)                                                                  \
     const struct chronos_plugin *chronos_plugin_v1(void)                                                               \

@@ -61,7 +61,7 @@ static bool read_progress(struct progress *progress, const char *at)
            (!skip(&at, "; refused ") || read_parts(progress, PART_REFUSED, &at)) && skip(&at, "]");
 }
 
-void progress_init(struct progress *progress, const struct chronos_run *run, size_t count)
+void progress_of_run_init(struct progress *progress, const struct chronos_run *run, size_t count)
 {
     const char *earlier = plugin_context_get(run, "progress");
 

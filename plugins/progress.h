@@ -28,7 +28,7 @@ struct progress {
 
 /* Starts with the progress of the earlier attempts. At least one part is open afterwards. `count`: 1 to
  * PROGRESS_PARTS_MAX. */
-void progress_init(struct progress *progress, const struct chronos_run *run, size_t count);
+void progress_of_run_init(struct progress *progress, const struct chronos_run *run, size_t count);
 /* The index of the first part in this state at or after `from`; `count` if there is none. */
 size_t progress_find(const struct progress *progress, enum part_state state, size_t from);
 bool progress_has(const struct progress *progress, enum part_state state);

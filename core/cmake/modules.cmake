@@ -8,7 +8,7 @@ set(chronos_cold_sources
   "forecast/(answer|cron_lines|edits|effect|hosts|words)"
   "search/(part|search|stream|targets)"
   "attempt/(crash_notes|message)"
-  "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"
+  "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource|teams)"
   "runner/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
   "api/trends/"
   "state/trends/(change|apply/sweep)"

@@ -12,6 +12,7 @@
 #include "container_job.h"
 #include "leftovers.h"
 #include "owner.h"
+#include "options.h"
 
 static const struct run_kind kind = {
     .name = "container", .copy = container_job_new, .work = container_run, .release = container_job_free};
@@ -120,42 +121,10 @@ static const struct chronos_executor_ops container_ops = {
     .cancel = container_cancel,
 };
 
-#define PER_JOB CHRONOS_OPTION_PER_JOB
-
-static const struct chronos_option container_options[] = {
-    {"socket", CHRONOS_OPTION_STRING, 0, NULL, "1..107",
-     "Socket of the engine. Default: /run/podman/podman.sock, or /var/run/docker.sock if only that exists."},
-    {"auth_file", CHRONOS_OPTION_STRING, 0, NULL, "1..4095",
-     "File with logins for registries. Default: those that docker login and podman login write for the node's user."},
-    {"image", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..512",
-     "The image, such as docker.io/library/alpine:3."},
-    {"args", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..1000",
-     "Arguments, instead of the image's own."},
-    {"entrypoint", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..100",
-     "The program, instead of the image's own."},
-    {"environment", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP | CHRONOS_OPTION_VALUES_TEXT, NULL, "1..1000",
-     "Variables."},
-    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256", "User in the container. Default: that of the image."},
-    {"directory", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095", "Working directory in the container."},
-    {"network", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256",
-     "A network of the engine, host, or none. Default: the engine's own."},
-    {"memory", CHRONOS_OPTION_SIZE, PER_JOB, NULL, "6MiB..1TiB", "Memory limit of the container."},
-    {"cpus", CHRONOS_OPTION_NUMBER, PER_JOB, NULL, "0.01..1024", "CPU limit of the container, in processors."},
-    {"volumes", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_ADMINISTRATOR, NULL, "1..100",
-     "Bind mounts from the node: /srv/data:/data, or /srv/data:/data:ro to read only."},
-    {"pull", CHRONOS_OPTION_ENUM, PER_JOB, "missing", "missing|always|never",
-     "When the engine pulls the image from its registry."},
-};
-
 static const struct chronos_component container_component = {
     .struct_size = sizeof(container_component),
     .kind = CHRONOS_KIND_EXECUTOR,
-    .id = "container",
-    .summary = "Runs a container with Podman or Docker",
-    .shorthand = "container",
-    .options = container_options,
-    .n_options = sizeof(container_options) / sizeof(container_options[0]),
-    .option_stride = sizeof(container_options[0]),
+    CONTAINER_DESCRIPTION,
     .ops = &container_ops,
     .create = container_create,
     .destroy = container_destroy,

@@ -14,7 +14,7 @@
 #include "../run_params.h"
 #include "../template.h"
 
-const char *http_method_name(enum http_method method)
+const char *request_method_name(enum http_method method)
 {
     static const char *const names[METHOD_COUNT] = {"GET", "POST", "PUT", "PATCH", "DELETE", "HEAD"};
 
@@ -227,7 +227,7 @@ static int32_t resume(struct http_job *job, const struct chronos_run *run, struc
     if (job->progress == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
-    progress_init(job->progress, run, count);
+    progress_of_run_init(job->progress, run, count);
     (void)http_job_next_body(job); /* one is open */
     return CHRONOS_OK;
 }

@@ -58,6 +58,6 @@ void http_job_deinit(struct http_job *job); /* accepts a zeroed one */
 /* Moves on to the first body from the current one that is still to be sent. False: there is none. */
 bool http_job_next_body(struct http_job *job);
 
-const char *http_method_name(enum http_method method);
+const char *request_method_name(enum http_method method);
 
 #endif

@@ -50,7 +50,7 @@ static int32_t read_method(struct job_view *view, const struct chronos_param *pa
 {
     int method = 0;
 
-    while (method < METHOD_COUNT && strcmp(http_method_name((enum http_method)method), param_text(param)) != 0) {
+    while (method < METHOD_COUNT && strcmp(request_method_name((enum http_method)method), param_text(param)) != 0) {
         method++;
     }
     view->method = (enum http_method)method;
@@ -270,7 +270,7 @@ int32_t job_view_init(struct job_view *view, const struct chronos_run *run, bool
         status_set_add(&view->success, 200, 299);
     }
     if (view->body != NULL && (view->method == METHOD_GET || view->method == METHOD_HEAD)) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "body: a %s request has none", http_method_name(view->method));
+        return plugin_error(err, CHRONOS_INVALID, 0, "body: a %s request has none", request_method_name(view->method));
     }
     if (view->url == NULL || view->url[0] == '\0') {
         return plugin_error(err, CHRONOS_INVALID, 0, "url: is missing");

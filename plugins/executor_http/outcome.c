@@ -82,7 +82,7 @@ static const char *format_limit(int64_t ms, char out[LIMIT_SIZE])
  * given up. */
 static void describe_timeout(const struct transfer *t, char *message)
 {
-    const char *verb = http_method_name(t->method);
+    const char *verb = request_method_name(t->method);
     int64_t now_ns = transfer_now_ns(t) + EARLY_MS * 1000000;
     char limit[LIMIT_SIZE];
 
@@ -128,7 +128,7 @@ void outcome_of_error(struct transfer *t, CURLcode code, struct chronos_result *
     result->retry = is_final_error(code) ? CHRONOS_RETRY_NO : CHRONOS_RETRY_YES;
     name_reason(t, code);
     clean_text(t, t->curl_error);
-    (void)snprintf(message, MESSAGE_SIZE, "%s %s: %s%s", http_method_name(t->method), t->origin,
+    (void)snprintf(message, MESSAGE_SIZE, "%s %s: %s%s", request_method_name(t->method), t->origin,
                    t->repeat_refused          ? "the server closed the connection without an answer"
                    : t->curl_error[0] != '\0' ? t->curl_error
                                               : curl_easy_strerror(code),
@@ -150,7 +150,7 @@ void outcome_of_status(struct transfer *t, long status, struct chronos_result *r
     result->outcome = CHRONOS_OUTCOME_FAILED;
     result->retry = is_retried_status(status) ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO;
     result->retry_after_ms = is_retried_status(status) ? t->retry_after_ms : 0;
-    (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %ld%s", http_method_name(t->method), t->origin, status,
+    (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %ld%s", request_method_name(t->method), t->origin, status,
                    !is_redirect_status(status)     ? ""
                    : t->redirects == REDIRECTS_MAX ? " after 10 redirects, which is the limit"
                    : t->job.follow_redirects       ? ""
@@ -175,8 +175,8 @@ void outcome_of_content(struct transfer *t, long status, struct chronos_result *
     result->outcome = CHRONOS_OUTCOME_FAILED;
     result->retry = CHRONOS_RETRY_YES;
     result->message = message;
-    (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %ld, but %s", http_method_name(t->method), t->origin, status,
-                   why);
+    (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %ld, but %s", request_method_name(t->method), t->origin,
+                   status, why);
 }
 
 /* A hop that was not sent. */
@@ -196,7 +196,7 @@ void outcome_of_denial(const struct transfer *t, struct chronos_result *result, 
     *result = unsent(CHRONOS_RETRY_NO, 0, message);
     (void)snprintf(message, MESSAGE_SIZE,
                    "%s %s: this node denies webhooks to %s; executors.http.allow_networks can allow it",
-                   http_method_name(t->method), t->origin, t->denied);
+                   request_method_name(t->method), t->origin, t->denied);
 }
 
 void outcome_of_pause(const struct transfer *t, enum breaker_scope scope, int64_t wait_ms,
@@ -208,7 +208,7 @@ void outcome_of_pause(const struct transfer *t, enum breaker_scope scope, int64_
     (void)snprintf(message, MESSAGE_SIZE,
                    "%s %s: the request was not sent, because the last ones %sto this host failed; the next one may "
                    "begin in %s (executors.http.breaker)",
-                   http_method_name(t->method), t->origin,
+                   request_method_name(t->method), t->origin,
                    scope == SCOPE_HOST        ? ""
                    : t->call_group[0] == '\0' ? "of this job "
                                               : "of this group ",
@@ -225,11 +225,11 @@ void outcome_of_wait(const struct transfer *t, struct chronos_result *result, ch
         (void)snprintf(message, MESSAGE_SIZE,
                        "%s %s: the request was not sent, because the last ones to this host failed, and the one that "
                        "tries it again had no answer within %lld ms (executors.http.breaker)",
-                       http_method_name(t->method), t->origin, waited_ms);
+                       request_method_name(t->method), t->origin, waited_ms);
         return;
     }
     (void)snprintf(message, MESSAGE_SIZE,
                    "%s %s: the request was not sent, because all connections %s were in use for %lld ms (%s)",
-                   http_method_name(t->method), t->origin, host ? "to this host" : "of this node", waited_ms,
+                   request_method_name(t->method), t->origin, host ? "to this host" : "of this node", waited_ms,
                    host ? "max_connections_per_host, at most half of max_connections" : "max_connections");
 }

@@ -324,7 +324,7 @@ static bool set_method(struct transfer *t)
     SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)(t->with_body ? t->job.body_size : 0));
     SET(CURLOPT_POSTFIELDS, t->with_body ? t->job.body : "");
     if (t->method != METHOD_POST) {
-        SET(CURLOPT_CUSTOMREQUEST, http_method_name(t->method));
+        SET(CURLOPT_CUSTOMREQUEST, request_method_name(t->method));
     }
     return ok;
 }
@@ -507,7 +507,7 @@ static bool finish_part(struct transfer *t, struct chronos_result *result, char 
         result->status_code = STATUS_BAD_REQUEST;
         result->outcome = CHRONOS_OUTCOME_FAILED;
         result->message = message;
-        (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %d", http_method_name(t->method), t->origin,
+        (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %d", request_method_name(t->method), t->origin,
                        STATUS_BAD_REQUEST);
     }
     return false;

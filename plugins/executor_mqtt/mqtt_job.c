@@ -4,15 +4,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include <mosquitto.h>
-
 #include <chronos/plugin_error.h>
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
 #include "../template.h"
 
-enum { PORT = 1883, PORT_TLS = 8883, PAYLOAD_MAX = 268435455 /* of MQTT */ };
+enum { PORT = 1883, PORT_TLS = 8883, TOPIC_MAX = 65535, PAYLOAD_MAX = 268435455 /* both of MQTT */ };
 
 /* ---- Address ---- */
 
@@ -66,6 +64,11 @@ bool mqtt_address_parse(const char *url, struct mqtt_address *ret)
 
 /* ---- Checks ---- */
 
+static bool is_topic(const char *text)
+{
+    return strlen(text) <= TOPIC_MAX && strpbrk(text, "+#") == NULL;
+}
+
 static int32_t check_address(const char *url, bool saving, struct chronos_error *err)
 {
     struct mqtt_address ignored;
@@ -92,7 +95,7 @@ static int32_t check(const struct chronos_run *run, bool saving, struct chronos_
     if (url == NULL || topic == NULL) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing", url == NULL ? "url" : "topic");
     }
-    if (!(saving && text_has_secret(topic)) && mosquitto_pub_topic_check(topic) != MOSQ_ERR_SUCCESS) {
+    if (!(saving && text_has_secret(topic)) && !is_topic(topic)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "topic: a message has one topic, without + and #");
     }
     if (ca_file != NULL && ca_file[0] != '/' && !(saving && text_has_secret(ca_file))) {
@@ -120,7 +123,7 @@ static int32_t fill_in(struct mqtt_job *job, const struct chronos_run *run, stru
     if (status != CHRONOS_OK) {
         return status;
     }
-    if (size == 0 || mosquitto_pub_topic_check(job->topic) != MOSQ_ERR_SUCCESS) {
+    if (size == 0 || !is_topic(job->topic)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "topic: is empty or too long with the values of its placeholders");
     }
     status = template_expand(text, payload != NULL ? (size_t)payload->value.size : 0, run, template_escape_for(text),

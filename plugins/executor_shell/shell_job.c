@@ -286,7 +286,7 @@ static int32_t view_init(struct view *view, const struct shell_node *node, const
     if (status == CHRONOS_OK) {
         status = check_whole(view, err);
     }
-    return status == CHRONOS_OK ? run_as_check(node->rules, &view->as, err) : status;
+    return status == CHRONOS_OK && node->rules != NULL ? run_as_check(node->rules, &view->as, err) : status;
 }
 
 int32_t shell_job_check(const struct shell_node *node, const struct chronos_run *run, struct chronos_error *err)

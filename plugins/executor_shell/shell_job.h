@@ -47,7 +47,7 @@ enum { JOB_DEFAULTS_MAX = 16 };
 /* Settings that this node adds to each job. */
 struct shell_node {
     struct shell_user user;
-    struct run_rules *rules;
+    struct run_rules *rules;                         /* NULL: shell_job_check accepts each user, group and limit */
     struct chronos_param defaults[JOB_DEFAULTS_MAX]; /* for jobs that do not set these options */
     uint32_t default_count;
     /* NULL: the host does not provide it, and jobs start with the guardian's values. */

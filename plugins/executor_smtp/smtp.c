@@ -7,6 +7,7 @@
 #include "../bundled.h"
 #include "helo.h"
 #include "sender.h"
+#include "options.h"
 
 static int32_t smtp_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
 {
@@ -82,33 +83,10 @@ static const struct chronos_executor_ops smtp_ops = {
     .cancel = smtp_cancel,
 };
 
-#define PER_JOB CHRONOS_OPTION_PER_JOB
-
-static const struct chronos_option smtp_options[] = {
-    {"host", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..253", "Name of the mail server."},
-    {"port", CHRONOS_OPTION_INT, PER_JOB, NULL, "1..65535",
-     "Its port. Default: 587 with starttls, 465 with implicit, 25 with none."},
-    {"tls", CHRONOS_OPTION_ENUM, PER_JOB, "starttls", "starttls|implicit|none",
-     "How the connection is encrypted. Chronos sends nothing if the server can't do it."},
-    {"ca_file", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
-     "PEM file with the CA certificates to trust, an absolute path. Default: those of the system."},
-    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256", "User name. Default: the server asks for none."},
-    {"password", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, NULL, "Password of that user."},
-    {"helo_name", CHRONOS_OPTION_STRING, 0, NULL, "1..253",
-     "Name with which the node greets the server (EHLO). Default: its host name, with the domain from /etc/hosts."},
-    {"from", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..254", "Address of the sender."},
-    {"to", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_REQUIRED, NULL, "1..50",
-     "Addresses that get the e-mail."},
-};
-
 static const struct chronos_component smtp_component = {
     .struct_size = sizeof(smtp_component),
     .kind = CHRONOS_KIND_EXECUTOR,
-    .id = "smtp",
-    .summary = "Sends notifications by e-mail",
-    .options = smtp_options,
-    .n_options = sizeof(smtp_options) / sizeof(smtp_options[0]),
-    .option_stride = sizeof(smtp_options[0]),
+    SMTP_DESCRIPTION,
     .ops = &smtp_ops,
     .create = smtp_create,
     .destroy = smtp_destroy,

@@ -144,7 +144,7 @@ static bool choose_recipients(struct smtp_job *job, const struct chronos_run *ru
     for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
         count++;
     }
-    progress_init(&job->progress, run, count); /* the option has a lower limit than PROGRESS_PARTS_MAX */
+    progress_of_run_init(&job->progress, run, count); /* the option has a lower limit than PROGRESS_PARTS_MAX */
     for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
         if (job->progress.parts[index++] != PART_OPEN) {
             continue;

@@ -14,15 +14,11 @@
 
 #include "../run_params.h"
 #include "../template.h"
+#include "sql_texts.h"
 
 enum { TIME_SIZE = 48 };
 
 /* ---- Checks ---- */
-
-static bool is_url(const char *text)
-{
-    return strncmp(text, "postgresql://", 13) == 0 || strncmp(text, "postgres://", 11) == 0;
-}
 
 /* Settings that make libpq read passwords of the daemon's user, which are not the job's, or write its files. */
 static const char *find_refused(const PQconninfoOption *options)
@@ -55,10 +51,6 @@ static int32_t check_url(const char *url, struct chronos_error *err)
     char *reason = NULL;
     int32_t status = CHRONOS_OK;
 
-    if (!is_url(url)) { /* libpq would take a text such as "host=db password=secret", whose password is not masked */
-        return plugin_error(err, CHRONOS_INVALID, 0,
-                            "url: write an address such as postgresql://user@db.example.com/name");
-    }
     PQconninfoOption *options = PQconninfoParse(url, &reason);
     if (options == NULL) { /* libpq's reason may quote the URL with its password */
         status =
@@ -81,20 +73,10 @@ static int32_t check_url(const char *url, struct chronos_error *err)
 
 static int32_t check(const struct chronos_run *run, bool saving, struct chronos_error *err)
 {
-    const char *url = run_param_text(run, "url"), *statement = run_param_text(run, "statement");
+    const char *url = run_param_text(run, "url");
+    const int32_t status = sql_texts_check(run, saving, err);
 
-    for (uint32_t i = 0; i < run->n_params; i++) {
-        if (param_check_text(&run->params[i], err) != CHRONOS_OK) {
-            return CHRONOS_INVALID;
-        }
-    }
-    if (url == NULL || statement == NULL) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing", url == NULL ? "url" : "statement");
-    }
-    if (statement[strspn(statement, " \t\r\n;")] == '\0') {
-        return plugin_error(err, CHRONOS_INVALID, 0, "statement: is empty");
-    }
-    return saving && text_has_secret(url) ? CHRONOS_OK : check_url(url, err);
+    return status != CHRONOS_OK || (saving && text_has_secret(url)) ? status : check_url(url, err);
 }
 
 int32_t sql_job_check(const struct chronos_run *run, struct chronos_error *err)

@@ -9,7 +9,7 @@ static struct progress read_text(const char *text)
     struct chronos_kv item = {{"progress", 8}, {text, strlen(text)}};
     struct chronos_run run = {.struct_size = sizeof run, .context = &item, .n_context = 1};
     struct progress progress;
-    progress_init(&progress, &run, 100);
+    progress_of_run_init(&progress, &run, 100);
     return progress;
 }
 

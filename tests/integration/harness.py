@@ -87,6 +87,13 @@ class Answer:
         return f"{self.status} {self.body[:600]!r}"
 
 
+def note_refusal(method, path, body, answer):
+    """For tests/openapi/wrong_documents.py."""
+    if isinstance(body, str):
+        with open(os.environ["CHRONOS_TEST_REFUSED"], "ab", buffering=0) as file:
+            file.write(json.dumps({"request": f"{method} {path}", "body": body, "errors": answer.json.get("errors", [])}).encode() + b"\n")
+
+
 class Node:
     """One daemon with its own data directory. `config` is YAML text; without it the embedded defaults apply. `clock`: see clock.py."""
 
@@ -199,6 +206,8 @@ class Node:
             connection.close()
         if self.program in CURRENT_PROGRAMS:  # not an older version
             openapi.check(BUILD / "tests" / "chronos-openapi", method, path, answer)
+            if answer.status == 422 and "CHRONOS_TEST_REFUSED" in os.environ:
+                note_refusal(method, path, data, answer)
         return answer
 
     def get(self, path, **more):

@@ -352,7 +352,9 @@ class Files(CtlCase):
         self.assertRegex(self.out("job", "apply", "-f", *paths, "--dry-run"), r'^job "a" unchanged .*\njob "b" unchanged .*\njob "c" would be created')
         self.out("job", "import", *paths)
         self.assertEqual(self.out("job", "list", "-o", "name"), "a\nb\nc\n")
-        self.assertIn(f"is a folder; name its files: -f {self.node.work}/*.yaml", self.err("job", "apply", "-f", str(self.node.work), code=USAGE))
+        (self.node.work / "all/more").mkdir(parents=True)
+        self.file("all/more/d.yml", JOB.format("d", "true", "x"))
+        self.assertEqual(self.out("job", "diff", "-f", str(self.node.work / "all"), "-o", "name", code=DIFFERENT), "d\n")
         self.assertIn("write --name for the name of a job", self.err("job", "create", "nightly", "more", "--schedule", "@daily", code=USAGE))
 
     def test_a_target_is_checked_first(self):

@@ -95,6 +95,8 @@ class Requests(Tools):
         del self.document["paths"]["/api/v1/jobs:import"]  # schemathesis cannot make lines of JSON
         # The schema describes the whole stream as text, and schemathesis would compare each event with it.
         self.document["paths"]["/api/v1/search"]["get"]["responses"]["200"]["content"]["text/event-stream"] = {}
+        for schema in self.document["components"]["schemas"].values():
+            schema.pop("if", None), schema.pop("then", None)  # it cannot follow the rules between fields
         for operation in (operation for path in self.document["paths"].values() for operation in path.values()):
             del operation["responses"]["default"]  # it would allow every status
             # `follow` can last as long as a run, and the answer is 503 if the log has no such entry.

@@ -5,6 +5,9 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 versions=$(cat "$here/requirements.txt" "$here/package.json" | cksum | cut -d' ' -f1)
 place=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/chronos-tests/openapi-$versions
+mkdir -p "${place%/*}"
+exec 9>"$place.lock"
+flock 9 # several tests begin together
 if [ ! -e "$place/complete" ]; then
     rm -rf "$place"
     mkdir -p "$place"

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that docs/reference/api.md matches the OpenAPI document: `reference.py PATH/chronos-openapi`. With CHRONOS_TEST_WRITE_DOCS
-it writes the page."""
+"""Checks that docs/reference/api.md and the output of `chronosctl schema` match the OpenAPI document: `reference.py PATH/chronos-openapi`.
+With CHRONOS_TEST_WRITE_DOCS it writes both files."""
 import json
 import os
 import re
@@ -8,7 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-REFERENCE = Path(__file__).resolve().parents[2] / "docs" / "reference"
+import files_schema
+
+ROOT = Path(__file__).resolve().parents[2]
+REFERENCE = ROOT / "docs" / "reference"
 HEAD = """# REST API
 
 <!-- generated from core/node/api/openapi/openapi.yaml: CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs -->
@@ -29,6 +32,7 @@ SECTIONS = [("The node", ""), ("Jobs", "/v1/jobs"), ("Schedules", "/v1/schedules
 JOB_TYPES = {"Job", "NewJob", "JobPatch", "RetryPolicy", "Ping"}  # jobs.md has most of their fields, from the same table
 WITH_EXAMPLE = {"Job", "NewJob", "JobPatch", "Execution", "NewBackfill", "NewCalendar", "NewPause", "NewNotifier", "NewToken", "NewNode",
                 "ScheduleQuestion", "Executor", "ExecutorTest", "ExecutorTestResult"}  # the document makes up the other examples
+CONFIGS = {f"{name}Config" for name in "Shell Http Smtp Sql Mqtt Container Kubernetes Systemd".split()}  # the pages of the executors have them
 ON_EACH_GET = {"consistent", "X-Chronos-Min-Index"}
 
 
@@ -49,7 +53,7 @@ def bounds(schema, low, high, unit=""):
 
 def type_text(schema):
     if "$ref" in schema:
-        return link(last_part(schema))
+        return "map" if last_part(schema) in CONFIGS else link(last_part(schema))
     if "anyOf" in schema:
         return " or ".join(map(type_text, schema["anyOf"]))
     if words := schema.get("enum") or schema.get("x-extensible-enum"):
@@ -64,7 +68,7 @@ def type_text(schema):
     if kind == "string" and schema.get("format") == "date-time":
         return "time"
     if kind == "string":
-        return "duration" if "ms|s|m|h|d" in schema.get("pattern", "") else "text" + bounds(schema, "minLength", "maxLength", " bytes")
+        return "duration" if "([0-9]+ms)?" in schema.get("pattern", "") else "text" + bounds(schema, "minLength", "maxLength", " bytes")
     return kind + (bounds(schema, "minimum", "maximum") if kind in ("integer", "number") else "")
 
 
@@ -155,6 +159,8 @@ def types(schemas):
     yield "## Types"
     yield "A field with `?` can be absent."
     for name, schema in schemas.items():
+        if name in CONFIGS:
+            continue
         yield f"### {name}"
         if "properties" in schema:
             yield from fields(name, schema, earlier)
@@ -167,11 +173,12 @@ def types(schemas):
 
 def main():
     document = json.loads(subprocess.run([sys.argv[1]], stdout=subprocess.PIPE, check=True).stdout)
-    page, text = REFERENCE / "api.md", "\n\n".join([HEAD.strip(), *routes(document), *types(document["components"]["schemas"])]) + "\n"
-    if "CHRONOS_TEST_WRITE_DOCS" in os.environ:
-        page.write_text(text)
-    if page.read_text() != text:
-        return "docs/reference/api.md is out of date; `CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs` writes it"
+    page = "\n\n".join([HEAD.strip(), *routes(document), *types(document["components"]["schemas"])]) + "\n"
+    for file, text in (REFERENCE / "api.md", page), (ROOT / "core/ctl/validate/files.schema.json", files_schema.text(document)):
+        if "CHRONOS_TEST_WRITE_DOCS" in os.environ and file.read_text() != text:
+            file.write_text(text)
+        if file.read_text() != text:
+            return f"{file.relative_to(ROOT)} is out of date; `CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs` writes it"
     return 0
 
 

@@ -29,6 +29,11 @@ part_cases() { # all cases of the tests of which the gate runs a choice
     done
 }
 
+part_documents() { # validate and the JSON Schema refuse what the node refuses in its tests
+    check "the programs of the tests" ninja -C build test_job_document test_job_rules &&
+        check "wrong documents" /usr/bin/python3 -B tests/openapi/wrong_documents.py
+}
+
 part_requests() { # the largest input of each route, on a node with 100,000 jobs and 1,000,000 runs
     check "the largest requests" full python3 -B tests/integration/test_largest_requests.py
 }

@@ -45,6 +45,7 @@ extern const struct command command_token_create, command_token_list, command_to
 extern const struct command command_team_list, command_team_get, command_team_set, command_team_delete;
 extern const struct command command_session_list, command_session_end;
 extern const struct command command_audit_list, command_audit_export;
+extern const struct command command_validate, command_schema;
 extern const struct command command_status, command_top, command_login, command_logout, command_version, command_help,
     command_completion;
 
@@ -60,7 +61,7 @@ extern const struct flag job_list_flags[], backfill_flags[];
 #define WAIT_FLAG {"wait", 0, FLAG_SWITCH, NULL, "wait for the run and print its output; exit code 4 unless it succeeds"}
 #define NO_DEPENDENTS_FLAG {"no-dependents", 0, FLAG_SWITCH, NULL, "do not start dependent jobs"}
 #define PARAM_FLAG {"param", 'p', FLAG_LIST, "NAME=VALUE", "value of a parameter; repeatable"}
-#define JOB_FILES_FLAG {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file with jobs; - is standard input; repeatable"}
+#define JOB_FILES_FLAG {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file with jobs, or a folder; - is standard input; repeatable"}
 #define DOCUMENTS_FLAG \
     {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file that replaces it; - is standard input; repeatable"}
 #define JOB_TAG_FLAG \

@@ -38,6 +38,11 @@ bool json_lines_detect(const char *text, size_t size);
  * MALFORMED with "label:line: ...", or NO_MEMORY. Free it with cJSON_Delete. */
 must_use enum status json_lines_parse(const char *text, size_t size, const char *label, cJSON **ret, struct error *err);
 
+/* --- lines.c --- */
+
+/* Gives each value its line, as yaml_to_json does. json_parse has made the tree of this text. */
+void json_set_lines(cJSON *tree, const char *text, size_t size, uint32_t first_line);
+
 /* --- json_arena.c --- */
 
 /* An arena allocator for the JSON tree of a large file. With malloc, a value and its two texts take twice as much. The

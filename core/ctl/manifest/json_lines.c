@@ -40,7 +40,7 @@ static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t 
         memmove(err->message, err->message + skip, strlen(err->message + skip) + 1);
         return error_wrap(err, "%s:%u", label, line);
     }
-    yaml_set_line(json, line);
+    json_set_lines(json, at, size, line);
     if (cJSON_AddItemToArray(lines, json))
         return STATUS_OK;
     cJSON_Delete(json);

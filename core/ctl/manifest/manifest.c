@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ctl/manifest/folder.h"
 #include "ctl/manifest/json.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
@@ -206,6 +207,8 @@ static enum status parse_text(struct manifest *manifest, const char *text, size_
     if (!looks_like_json(text, size, label))
         return yaml_to_json(text, size, label, ret, err);
     enum status status = parse_bounded_json(manifest, text, size, label, ret, err);
+    if (status == STATUS_OK && manifest->report != NULL && !is_lines_name(label) && !json_lines_detect(text, size))
+        json_set_lines((*ret)->child, text, size, 1);
     if (status == STATUS_OK || status == STATUS_NO_MEMORY || ends_in(label, ".json") || is_lines_name(label))
         return status;
     struct error of_json = *err; /* YAML's flow style also begins with a brace */
@@ -251,13 +254,10 @@ static enum status read_input(struct buffer *out, struct error *err)
 
 static enum status add_file(struct manifest *manifest, const char *file, struct error *err)
 {
-    struct stat facts;
     struct buffer text;
     bool is_input = strcmp(file, "-") == 0;
     if (is_input && manifest->input != NULL)
         return error_set(err, STATUS_INVALID, "-f - is given twice");
-    if (!is_input && stat(file, &facts) == 0 && S_ISDIR(facts.st_mode))
-        return error_set(err, STATUS_INVALID, "%s is a folder; name its files: -f %s/*.yaml", file, file);
     manifest->input = is_input ? file : manifest->input;
     buffer_init(&text, YAML_FILE_SIZE_MAX);
     enum status status = is_input ? read_input(&text, err) : file_read(file, &text, err);
@@ -268,6 +268,23 @@ static enum status add_file(struct manifest *manifest, const char *file, struct 
         status = manifest_add(manifest, text.data, text.size, is_input ? "standard input" : file, err);
     buffer_deinit(&text);
     return status;
+}
+
+static enum status report_error(const struct manifest *manifest, const char *file, enum status status,
+                                const struct error *err)
+{
+    if (status == STATUS_OK || status == STATUS_NO_MEMORY || manifest->report == NULL)
+        return status;
+    manifest->report(manifest->arg, file, err);
+    return STATUS_OK;
+}
+
+static enum status add_path(struct manifest *manifest, const char *path, struct error *err)
+{
+    struct stat facts;
+    if (strcmp(path, "-") != 0 && stat(path, &facts) == 0 && S_ISDIR(facts.st_mode))
+        return report_error(manifest, path, folder_list(path, manifest->paths, err), err);
+    return cJSON_AddItemToArray(manifest->paths, cJSON_CreateString(path)) ? STATUS_OK : error_no_memory(err);
 }
 
 /* The mistyped member for the name or the list of jobs; NULL if none is similar. */
@@ -293,33 +310,51 @@ static enum status no_name(const struct manifest_item *item, struct error *err)
 }
 
 /* The server would refuse a second job with the same name only after the first was created. */
+static enum status index_name(struct manifest *manifest, struct manifest_item *item, struct error *err)
+{
+    struct map *names = &manifest->names[item->kind];
+    const char *name = json_get_string(item->json, "name");
+    if (name == NULL || *name == '\0')
+        return no_name(item, err);
+    const struct manifest_item *earlier = map_get(names, name, strlen(name));
+    if (earlier != NULL)
+        return error_set(err, STATUS_INVALID, "%s: the same name as %s", item->label, earlier->label);
+    return map_put(names, name, strlen(name), item, NULL) == STATUS_OK ? STATUS_OK : error_no_memory(err);
+}
+
 static enum status index_names(struct manifest *manifest, struct error *err)
 {
+    enum status status = STATUS_OK;
+    size_t kept = 0;
     for (int kind = 0; kind < KIND_IN_FILES; kind++)
         map_init(&manifest->names[kind]);
     for (size_t i = 0; i < manifest->count; i++) {
-        struct manifest_item *item = &manifest->items[i];
-        struct map *names = &manifest->names[item->kind];
-        const char *name = json_get_string(item->json, "name");
-        if (name == NULL || *name == '\0')
-            return no_name(item, err);
-        const struct manifest_item *earlier = map_get(names, name, strlen(name));
-        if (earlier != NULL)
-            return error_set(err, STATUS_INVALID, "%s: the same name as %s", item->label, earlier->label);
-        if (map_put(names, name, strlen(name), item, NULL) != STATUS_OK)
-            return error_no_memory(err);
+        struct manifest_item *item = &manifest->items[kept];
+        *item = manifest->items[i];
+        if (status == STATUS_OK && index_name(manifest, item, err) == STATUS_OK) {
+            kept++;
+            continue;
+        }
+        status = status != STATUS_OK ? status : report_error(manifest, item->file, err->code, err);
+        free(item->label);
     }
-    return manifest_sort(manifest, NULL, NULL, err);
+    manifest->count = kept;
+    return status == STATUS_OK ? manifest_sort(manifest, NULL, NULL, err) : status;
 }
 
-static enum status read_files(const struct arguments *arguments, struct manifest manifest, bool names,
-                              struct manifest *ret, struct error *err)
+enum status manifest_read_as(const struct arguments *arguments, struct manifest manifest, bool names,
+                             struct manifest *ret, struct error *err)
 {
     size_t cursor = 0;
-    const char *file;
-    enum status status = STATUS_OK;
-    while (status == STATUS_OK && (file = arguments_next(arguments, "file", &cursor)) != NULL)
-        status = add_file(&manifest, file, err);
+    const char *path;
+    const cJSON *file;
+    manifest.paths = cJSON_CreateArray();
+    enum status status = manifest.paths != NULL ? STATUS_OK : error_no_memory(err);
+    while (status == STATUS_OK && (path = arguments_next(arguments, "file", &cursor)) != NULL)
+        status = add_path(&manifest, path, err);
+    cJSON_ArrayForEach(file, manifest.paths)
+        if (status == STATUS_OK)
+            status = report_error(&manifest, file->valuestring, add_file(&manifest, file->valuestring, err), err);
     if (status == STATUS_OK && names)
         status = index_names(&manifest, err);
     if (status == STATUS_OK)
@@ -332,12 +367,12 @@ static enum status read_files(const struct arguments *arguments, struct manifest
 enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
                           struct error *err)
 {
-    return read_files(arguments, (struct manifest){.plain = plain}, names, ret, err);
+    return manifest_read_as(arguments, (struct manifest){.plain = plain}, names, ret, err);
 }
 
 enum status manifest_read_export(const struct arguments *arguments, struct manifest *ret, struct error *err)
 {
-    return read_files(arguments, (struct manifest){.plain = KIND_JOB, .may_be_empty = true}, true, ret, err);
+    return manifest_read_as(arguments, (struct manifest){.plain = KIND_JOB, .may_be_empty = true}, true, ret, err);
 }
 
 void manifest_deinit(struct manifest *manifest)
@@ -345,6 +380,7 @@ void manifest_deinit(struct manifest *manifest)
     for (int kind = 0; kind < KIND_IN_FILES; kind++)
         map_deinit(&manifest->names[kind]);
     cJSON_Delete(manifest->files);
+    cJSON_Delete(manifest->paths);
     while (manifest->arena != NULL)
         manifest->arena = json_arena_free(manifest->arena);
     for (size_t i = 0; i < manifest->count; i++) {

@@ -44,21 +44,34 @@ struct manifest {
     struct map names[KIND_IN_FILES]; /* name: item; filled by manifest_read with `names` */
     bool may_be_empty;               /* a file may have `jobs: []` alone */
     const char *input;               /* set if a file was named "-", because standard input can be read only once */
+    cJSON *paths;                    /* of the files, also of those in folders */
+    /* Gets each error of a file or a name, and reading continues without that part; NULL: the first error ends it. */
+    void (*report)(void *arg, const char *file, const struct error *err);
+    void *arg;
 };
 
-/* Reads all files of -f; "-" is standard input. Every problem is an error before anything is sent: MALFORMED,
- * NOT_FOUND, TOO_LARGE, ... with the file and, if known, line and column. `names`: each item must have a name that is
- * unique for its kind; then the items are in an order in which the server accepts them: each after those that it refers
- * to. */
+/* Reads all files and folders of -f; "-" is standard input. Every problem is an error before anything is sent:
+ * MALFORMED, NOT_FOUND, TOO_LARGE, ... with the file and, if known, line and column. `names`: each item must have a
+ * name that is unique for its kind; then the items are in an order in which the server accepts them: each after those
+ * that it refers to. */
 must_use enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
                                    struct error *err);
 /* The same for jobs with `names`, but the export of a cluster without jobs is no error. */
 must_use enum status manifest_read_export(const struct arguments *arguments, struct manifest *ret, struct error *err);
+/* The same with the settings of `empty`, such as `report`. */
+must_use enum status manifest_read_as(const struct arguments *arguments, struct manifest empty, bool names,
+                                      struct manifest *ret, struct error *err);
 void manifest_deinit(struct manifest *manifest); /* accepts a zeroed one */
 
 /* Appends the items of a text, as if it were one file with this name. */
 must_use enum status manifest_add(struct manifest *manifest, const char *text, size_t size, const char *label,
                                   struct error *err);
+
+/* --- lines.c --- */
+
+/* The line of the value that a JSON pointer of the node names, or of the nearest one around it; 0: unknown. Finds an
+ * option of "/config" also beside the fields of the job, and below its `shorthand` (may be NULL). */
+uint32_t manifest_line_of(const struct manifest_item *item, const char *shorthand, const char *pointer);
 
 /* --- order.c --- */
 

@@ -13,10 +13,10 @@
 
 enum { NUMBER_SIZE_MAX = 63 };
 
-/* cJSON uses valueint only for numbers, so for lists and objects it stores the line. */
+/* cJSON reads numbers from valuedouble, so valueint is free for the line. */
 void yaml_set_line(cJSON *value, uint32_t line)
 {
-    if (cJSON_IsObject(value) || cJSON_IsArray(value))
+    if (value != NULL)
         value->valueint = (int)line; /* a file has at most YAML_FILE_SIZE_MAX lines */
 }
 
@@ -65,6 +65,8 @@ static cJSON *json_of(struct tree *tree)
     yaml_set_line(json, tree->value_line);
     for (struct tree *child; json != NULL && (child = tree_take_first(tree)) != NULL; tree_free(child)) {
         cJSON *value = json_of(child); /* recursion at most YAML_DEPTH_MAX deep */
+        if (child->key != NULL || child->kind == TREE_SCALAR)
+            yaml_set_line(value, child->line);
         if (value != NULL &&
             (child->key != NULL ? cJSON_AddItemToObject(json, child->key, value) : cJSON_AddItemToArray(json, value)))
             continue;

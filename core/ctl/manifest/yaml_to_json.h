@@ -15,9 +15,10 @@
  * with cJSON_Delete. MALFORMED, TOO_LARGE or NO_MEMORY. */
 must_use enum status yaml_to_json(const char *text, size_t size, const char *label, cJSON **ret, struct error *err);
 
-/* The line where a list or object of such a tree begins; 0 for other values, and for JSON from elsewhere. */
+/* The line where a list or object of such a tree begins, or its key; 0 for other values, and for JSON from elsewhere.
+ */
 uint32_t yaml_line_of(const cJSON *value);
-/* For parsers of other formats. Does nothing for values that cannot store a line. */
+/* For parsers of other formats. Overwrites `valueint`, also of a number. */
 void yaml_set_line(cJSON *value, uint32_t line);
 
 #endif

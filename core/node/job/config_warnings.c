@@ -12,7 +12,7 @@
 #include "lib/options/secret_text.h"
 #include "node/job/document.h"
 #include "node/job/read_member.h"
-#include "node/runner/node_sandbox.h"
+#include "node/runner/questions.h"
 
 /* --- references to secrets --- */
 
@@ -145,7 +145,7 @@ void config_warn_sandbox(const struct runner *runner, const cJSON *config, struc
     struct buffer text;
     if (runner == NULL || !executor_runs_commands(job->executor))
         return;
-    const struct sandbox *sandbox = runner_find_obstacles(runner, &job->spec, config, &obstacles);
+    const struct sandbox *sandbox = runner_questions(runner)->find_obstacles(runner, &job->spec, config, &obstacles);
     buffer_init(&text, 12 * COMMAND_WORD_SIZE);
     for (int kind = 0; kind < OBSTACLE_KINDS; kind++) {
         if (!obstacles.of[kind].is_found)

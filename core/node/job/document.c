@@ -32,6 +32,7 @@
 #include "node/job/values.h"
 #include "node/job/variables.h"
 #include "lib/options/value_places.h"
+#include "node/runner/questions.h"
 #include "state/level.h"
 
 enum {
@@ -192,7 +193,7 @@ static bool is_offered(const struct job_defaults *defaults, const struct plugin_
 {
     char ignored[RUN_ERROR_MAX + 1];
     return defaults->runner == NULL || is_unit_component(component) ||
-           runner_health(defaults->runner, component->id, ignored) != NULL;
+           runner_questions(defaults->runner)->health(defaults->runner, component->id, ignored) != NULL;
 }
 
 static void list_executors(const struct job_defaults *defaults, char out[LISTED_MAX])
@@ -219,11 +220,17 @@ static cJSON *make_config(struct parsing *p)
 static void refuse_absent_executor(struct parsing *p, const char *key, const char *name)
 {
     char known[LISTED_MAX];
+    const int size = (int)utf8_cut(name, strlen(name), QUOTED_MAX);
     list_executors(p->defaults, known);
-    field_refuse(&p->fields, key,
-                 "this node does not have the executor \"%.*s\"; known: %s; add others to executors in chronos.yaml%s",
-                 (int)utf8_cut(name, strlen(name), QUOTED_MAX), name, known[0] != '\0' ? known : "none",
-                 job_has_hosts(p->input) ? " (a node checks and masks the config, also for hosts)" : "");
+    if (p->defaults->files != NULL)
+        field_refuse(&p->fields, key, "\"%.*s\" is no bundled executor; known: %s; name a plugin with --executor", size,
+                     name, known);
+    else
+        field_refuse(
+            &p->fields, key,
+            "this node does not have the executor \"%.*s\"; known: %s; add others to executors in chronos.yaml%s", size,
+            name, known[0] != '\0' ? known : "none",
+            job_has_hosts(p->input) ? " (a node checks and masks the config, also for hosts)" : "");
     p->code = STATUS_EXECUTOR_UNKNOWN;
 }
 
@@ -365,7 +372,7 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
     const bool fits = text_size(config) <= JOB_DOCUMENT_MAX;
     if (fits && p->stored != NULL)
         bind_references(p, component, config, false);
-    if (fits)
+    if (fits && p->defaults->files == NULL)
         status = plugin_schema_unmask(component->schema, config, stored_config(p, component), &err);
     if (fits && p->defaults->feature_level >= 3)
         bind_references(p, component, config, true);
@@ -630,7 +637,9 @@ static void warn_of_spread(struct parsing *p)
 static void check_detaching(struct parsing *p)
 {
     const struct plugin_component *executor = p->job->executor;
-    if (executor == NULL || p->defaults->runner == NULL || !runner_detaches(p->defaults->runner, executor->id))
+    const struct runner *runner = p->defaults->runner;
+    if (executor == NULL || !(runner != NULL ? runner_questions(runner)->detaches(runner, executor->id)
+                                             : strcmp(executor->id, "kubernetes") == 0))
         return;
     if (job_has_hosts(p->input))
         field_refuse(&p->fields, "executor", "\"%s\" does not run on hosts; remove placement.hosts", executor->id);

@@ -10,6 +10,7 @@
 #include "lib/base/json.h"
 #include "node/config/config.h"
 #include "node/job/field_errors.h"
+#include "node/job/files.h"
 #include "node/job/lookup.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/registry.h"
@@ -55,6 +56,7 @@ struct job_defaults {
     const struct scope *scope;         /* of the caller, for what the job depends on and names; NULL: all */
     bool is_trial;                     /* the config runs without a job, so it needs no tags */
     struct long_depends *long_depends; /* see links.h; NULL: every list is looked up at once */
+    const struct job_files *files;     /* in place of `state`; NULL on a node */
     bool is_dry_run;                   /* variables may still be missing */
     const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

@@ -1,7 +1,7 @@
 /* The fields of a job, one row each. A row supplies parsing and writing (values.h), `?fields=`, the flag of chronosctl,
  * the OpenAPI type, docs/reference/jobs.md and node/web/page/fields.js. CONTRIBUTING.md shows how to add one.
  *
- * chronosctl compiles fields.c too, so that file calls no other module. All functions work on any thread. */
+ * All functions work on any thread. */
 #ifndef CHRONOS_NODE_JOB_FIELDS_H
 #define CHRONOS_NODE_JOB_FIELDS_H
 

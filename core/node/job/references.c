@@ -82,6 +82,12 @@ static bool add_use(struct binding *b, const char *use)
     return true;
 }
 
+static bool files_may_declare(const struct binding *b, const char *job, const char *name)
+{
+    const struct job_files *files = b->job->defaults->files;
+    return files != NULL && files->may_declare(files->arg, job, name);
+}
+
 /* `job` NULL: a parameter. */
 static bool is_in_file(const struct binding *b, const char *job, const char *name)
 {
@@ -90,7 +96,7 @@ static bool is_in_file(const struct binding *b, const char *job, const char *nam
         (void)snprintf(text, sizeof text, "output:%s.%s", job, name);
     else
         (void)snprintf(text, sizeof text, "param:%s", name);
-    return b->trusts_file && references_is_changing(b->job->document, text);
+    return (b->trusts_file && references_is_changing(b->job->document, text)) || files_may_declare(b, job, name);
 }
 
 static void check_param(struct binding *b, const char *name)
@@ -154,7 +160,7 @@ static void bind_output(struct binding *b, const struct value_reference *referen
     }
     if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
         return;
-    if (!is_above && b->trusts_file) /* the dry run lacks the parents that are new */
+    if (!is_above && (b->trusts_file || b->job->defaults->files != NULL)) /* the state lacks the parents */
         report_reference(b, "no job \"%s\" before this one declares an output \"%s\"", job, name);
     else if (!is_above)
         report_reference(
@@ -233,7 +239,8 @@ static bool has_any(const cJSON *declared)
 static bool is_live(struct binding *b)
 {
     return b->known.size > 0 || b->trusts_file || has_any(member_of(b->job->document, "params")) ||
-           has_any(member_of(b->job->document, "outputs")) || lineage_declares(&b->above, NULL);
+           has_any(member_of(b->job->document, "outputs")) || lineage_declares(&b->above, NULL) ||
+           files_may_declare(b, NULL, NULL);
 }
 
 static void bind_config(struct binding *b, cJSON *config)
@@ -314,7 +321,7 @@ void references_warn_of_required(const struct job_defaults *defaults, const cJSO
     struct error ignored; /* then there is no warning */
     struct value value;
     if (rules->param_names.size == 0 || job->depends.size == 0 || member_of(input, "changing") != NULL ||
-        state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+        defaults->state == NULL || state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
     lineage_init(&above, &view, &parents_table);
     lineage_add_depends(&above, buffer_bytes(&job->depends));

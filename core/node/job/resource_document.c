@@ -6,8 +6,10 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
+#include "lib/base/secret_reference.h"
 #include "lib/schedule/calendar.h"
 #include "node/job/document.h"
+#include "node/job/resource_scope.h"
 #include "node/job/tags.h"
 #include "state/level.h"
 
@@ -25,6 +27,27 @@ void resource_check_name(const struct fields *fields, const char *name)
             "must have only letters, digits, \".\", \"_\" and \"-\", and begin with a letter, a digit or \"_\"");
     else if (strcmp(given, name) != 0)
         field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
+}
+
+void resource_check_tags(const struct fields *fields, bool is_notifier, uint32_t feature_level)
+{
+    cJSON *tag;
+    struct scope scope;
+    struct buffer unused;
+    cJSON_ArrayForEach(tag, json_get(fields->object, "tags"))
+        if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
+            field_errors_add(fields->errors, "", "out of memory");
+    buffer_init(&unused, JOB_DOCUMENT_MAX);
+    struct json_writer w = json_writer_on(&unused);
+    json_object_begin(&w);
+    tags_read(fields, &w);
+    buffer_deinit(&unused);
+    if (fields->errors->count > 0 || resource_tags(fields->object) == NULL || is_notifier)
+        return;
+    if (!scope_read(fields->object, &scope))
+        field_refuse(fields, "tags", "have more than %d bytes in all", SCOPE_TAGS_MAX);
+    else if (feature_level < LEVEL_ROUNDS)
+        field_refuse(fields, "tags", JOB_NEEDS_LEVEL_3);
 }
 
 static void check_known(const struct fields *fields, const char *const *known)
@@ -148,6 +171,43 @@ bool lock_document(cJSON *input, const char *name, struct buffer *out, struct fi
     json_member_int(&w, "capacity", (int64_t)number);
     json_object_end(&w);
     return is_written(out, errors);
+}
+
+/* --- variables --- */
+
+static void check_variable_name(const struct fields *fields, const char *name)
+{
+    const char *given = field_string(fields, "name", name);
+    if (!variable_name_is_valid(name))
+        field_refuse(fields, "name", "must have only letters, digits and \"_\", no digit first, and at most %d bytes",
+                     JOB_NAME_MAX);
+    else if (strcmp(given, name) != 0)
+        field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
+}
+
+void variable_document_read(cJSON *input, const char *name, bool was_secret, struct variable_wanted *ret,
+                            struct field_errors *errors)
+{
+    static const char *const known[] = {"value", "secret", "tags", NULL};
+    static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
+    const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
+    const struct fields fields = {.object = input, .prefix = "", .errors = errors};
+    cJSON *value = json_get(input, "value");
+    fields_check_names(&fields, &names);
+    check_variable_name(&fields, name);
+    if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
+        field_errors_add(errors, "", "out of memory");
+    if (field_get(&fields, "value") == NULL)
+        field_refuse(&fields, "value", "is required");
+    ret->value = field_string(&fields, "value", "");
+    ret->is_secret = field_bool(&fields, "secret", was_secret);
+    ret->keeps_value = strcmp(ret->value, PLUGIN_SECRET_MASK) == 0;
+    if (strlen(ret->value) > PLUGIN_SECRET_MAX)
+        field_refuse(&fields, "value", "is longer than %d KiB", PLUGIN_SECRET_MAX / 1024);
+    else if (ret->keeps_value && !was_secret)
+        field_refuse(&fields, "value", "stands for a stored secret, but there is none; send the value");
+    else if (ret->keeps_value && !ret->is_secret)
+        field_refuse(&fields, "secret", "can become false only with the value, which the server does not show");
 }
 
 /* --- pauses --- */

@@ -56,6 +56,8 @@ static void check_use(const struct reading *r, enum resource_kind kind, const ch
                           : kind == RESOURCE_NOTIFIER ? scheduler_has_notifier(scheduler, name)
                                                       : true;
     struct error err;
+    if (r->defaults->files != NULL)
+        return;
     if (kind == RESOURCE_LOCK)
         warn_of_shared_lock(r, &user, name);
     if (!is_known)
@@ -245,12 +247,25 @@ const char *rules_refuse(const struct rules_calendars *calendars, const struct z
     return (uint32_t)index < rules.exclude_count ? calendars->exclude_names[index] : calendars->only_names[0];
 }
 
+/* A calendar of `only` that no file has may allow any time. */
+static void find_in_files(const struct job_files *files, const struct job_rules *rules, struct rules_calendars *ret)
+{
+    for (const char *name = NULL; (name = texts_next(rules->exclude, name)) != NULL;)
+        ret->exclude_count += (ret->exclude[ret->exclude_count] = files->calendar(files->arg, name)) != NULL;
+    for (const char *name = NULL; (name = texts_next(rules->only, name)) != NULL;)
+        ret->only_count += (ret->only[ret->only_count] = files->calendar(files->arg, name)) != NULL;
+    if (ret->only_count < texts_count(rules->only))
+        ret->only_count = 0;
+}
+
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                            struct schedule *schedule, const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
     struct rules_calendars found;
     rules_find_calendars(defaults->scheduler, rules, &found);
+    if (defaults->files != NULL)
+        find_in_files(defaults->files, rules, &found);
     const struct calendar_rules calendars = calendar_rules_of(&found);
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;
     if (schedule_after_ms(schedule) > 0)

@@ -70,11 +70,6 @@ static char *read_jobs_user(void)
                                                                                               : NULL;
 }
 
-bool executor_runs_commands(const struct plugin_component *executor)
-{
-    return executor != NULL && executor->shorthand != NULL && strcmp(executor->shorthand, "command") == 0;
-}
-
 struct node_sandbox *node_sandbox_new(const struct runner_config *config)
 {
     uint32_t at = 0;

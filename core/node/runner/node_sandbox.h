@@ -2,13 +2,15 @@
 #ifndef CHRONOS_NODE_RUNNER_NODE_SANDBOX_H
 #define CHRONOS_NODE_RUNNER_NODE_SANDBOX_H
 
+#include <string.h>
+
 #include <cjson/cJSON.h>
 
+#include "lib/plugin/registry.h"
 #include "lib/sandbox/obstacles.h"
 #include "state/command.h"
 
 struct node_sandbox;
-struct plugin_component;
 struct runner;
 struct runner_config;
 
@@ -17,7 +19,10 @@ struct node_sandbox *node_sandbox_new(const struct runner_config *config);
 void node_sandbox_free(struct node_sandbox *node); /* accepts NULL */
 
 /* Whether the executor runs commands as children of this node. */
-bool executor_runs_commands(const struct plugin_component *executor);
+static inline bool executor_runs_commands(const struct plugin_component *executor)
+{
+    return executor != NULL && executor->shorthand != NULL && strcmp(executor->shorthand, "command") == 0;
+}
 
 /* Finds what blocks a job with this config of such an executor. Returns the sandbox, borrowed until the next call.
  * NULL: there is none, or the job's placement excludes this node. */

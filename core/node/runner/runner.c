@@ -249,6 +249,7 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
     struct runner *runner = calloc(1, sizeof *runner);
     if (runner == NULL)
         return error_no_memory(err);
+    runner->questions = (struct runner_questions){runner_health, runner_detaches, runner_find_obstacles};
     enum status status = copy_config(runner, config, err);
     if (status == STATUS_OK)
         status = make_handles(runner, err);

@@ -10,6 +10,7 @@
 #include "node/runner/job_cache.h"
 #include "node/runner/local_writer.h"
 #include "node/runner/reattach.h"
+#include "node/runner/questions.h"
 #include "node/runner/runner.h"
 #include "node/runner/strikes.h"
 #include "state/resources/team.h"
@@ -88,7 +89,8 @@ struct replay {
 enum runner_stage { RUNNER_OPEN, RUNNER_DRAINING, RUNNER_REPORTING, RUNNER_FLUSHING, RUNNER_CLOSING, RUNNER_DRAINED };
 
 struct runner {
-    struct runner_config config; /* the lists of executors are NULL */
+    struct runner_questions questions; /* must be the first member */
+    struct runner_config config;       /* the lists of executors are NULL */
     char node_id[NODE_TEXT_SIZE];
     char cluster_id[2 * sizeof(struct id) + 1]; /* "" until the first run starts */
     uint64_t session;

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -48,4 +49,31 @@ int support_teardown(void **state)
     plugin_registry_free(support->registry);
     free(support);
     return 0;
+}
+
+void support_note_refusal(const char *job, const struct field_errors *errors)
+{
+    const char *path = getenv("CHRONOS_TEST_REFUSED");
+    struct buffer line;
+    if (path == NULL)
+        return;
+    buffer_init(&line, 64 << 20);
+    struct json_writer w = json_writer_on(&line);
+    json_object_begin(&w);
+    json_member_string(&w, "request", "POST /api/v1/jobs");
+    json_member_string(&w, "body", job);
+    json_key(&w, "errors");
+    json_array_begin(&w);
+    for (uint32_t i = 0; i < errors->count && i < API_FIELD_ERRORS_MAX; i++) {
+        json_object_begin(&w);
+        json_member_string(&w, "field", errors->items[i].field);
+        json_member_string(&w, "message", errors->items[i].message);
+        json_object_end(&w);
+    }
+    json_array_end(&w);
+    json_object_end(&w);
+    FILE *file = fopen(path, "a");
+    assert_non_null(file);
+    assert_true(fprintf(file, "%s\n", line.data) > 0 && fclose(file) == 0);
+    buffer_deinit(&line);
 }

@@ -16,5 +16,7 @@ struct support {
 };
 int support_setup(void **state);
 int support_teardown(void **state);
+/* Appends the job to the file that CHRONOS_TEST_REFUSED names, for tests/openapi/wrong_documents.py. */
+void support_note_refusal(const char *job, const struct field_errors *errors);
 
 #endif

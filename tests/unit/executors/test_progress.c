@@ -16,7 +16,7 @@ static struct progress read_text(const char *text, size_t count)
     struct chronos_kv item = {{"progress", 8}, {text, strlen(text)}};
     struct chronos_run run = {.struct_size = sizeof run, .context = &item, .n_context = 1};
     struct progress progress;
-    progress_init(&progress, &run, count);
+    progress_of_run_init(&progress, &run, count);
     return progress;
 }
 

@@ -48,6 +48,8 @@ static bool parse(const struct support *support, const char *text, const char *s
 {
     cJSON *before = stored != NULL ? json_of(stored) : NULL;
     bool accepted = job_document_parse(input_of(text), before, &support->defaults, ret, ret_code, errors);
+    if (!accepted)
+        support_note_refusal(text, errors);
     cJSON_Delete(before);
     return accepted;
 }

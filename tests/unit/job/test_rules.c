@@ -26,6 +26,8 @@ static bool parse(const struct support *support, const char *text, const char *s
     input = cJSON_Parse(text);
     assert_non_null(input);
     bool accepted = job_document_parse(input, before, &support->defaults, ret, &code, errors);
+    if (!accepted)
+        support_note_refusal(text, errors);
     cJSON_Delete(before);
     return accepted;
 }

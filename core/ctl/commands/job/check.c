@@ -1,4 +1,5 @@
-/* job check: finds out whether the jobs of files could start, without storing or running them. */
+/* job check and validate --can-start: finds out whether the jobs of files could start, without storing or running them.
+ */
 #include <string.h>
 #include <unistd.h>
 
@@ -503,6 +504,7 @@ const struct command command_job_check = {
     .run = run_job_check,
     .summary = "Check that the jobs of files can start; store and run none",
     .details =
+        "The same as validate --can-start.\n"
         "Checks each job as job apply does, and that it is enabled and has a node. For a command, the node you ask also checks\n"
         "the user, working directory, programs, output files and its sandbox. It cannot see what a script does. The exit\n"
         "code is 1 if a job cannot start; -o name lists these jobs. For a job on hosts it checks only that they allow its\n"

@@ -73,7 +73,8 @@ static const char *identity_of(const cJSON *item, char number[DECIMAL_TEXT_SIZE]
 {
     if (!cJSON_IsNumber(item))
         return cJSON_IsString(item) ? item->valuestring : json_get_text(item, "job");
-    (void)decimal_format((uint64_t)item->valueint, number);
+    (void)decimal_format((uint64_t)(item->valuedouble >= 0 && item->valuedouble <= INT32_MAX ? item->valuedouble : 0),
+                         number);
     return number;
 }
 

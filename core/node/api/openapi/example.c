@@ -24,7 +24,7 @@ static void write_scalar(struct json_writer *w, const struct tree *value)
         json_string(w, value->text);
 }
 
-static void write_tree(struct json_writer *w, const struct tree *value)
+void openapi_tree(struct json_writer *w, const struct tree *value)
 {
     if (value->kind == TREE_SCALAR) {
         write_scalar(w, value);
@@ -38,7 +38,7 @@ static void write_tree(struct json_writer *w, const struct tree *value)
     for (const struct tree *member = value->first; member != NULL; member = member->next) {
         if (is_mapping)
             json_key(w, member->key);
-        write_tree(w, member);
+        openapi_tree(w, member);
     }
     if (is_mapping)
         json_object_end(w);
@@ -50,7 +50,7 @@ static void write_members(struct json_writer *w, const struct tree *mapping)
 {
     for (const struct tree *member = mapping->first; member != NULL; member = member->next) {
         json_key(w, member->key);
-        write_tree(w, member);
+        openapi_tree(w, member);
     }
 }
 
@@ -130,7 +130,7 @@ static void write_value(struct openapi *o, struct bytes type, const char *field,
     const char *bar = memchr(first.data, '|', first.size);
     rest = first;
     if (given != NULL)
-        write_tree(w, given);
+        openapi_tree(w, given);
     else if (type_take(&rest, "list"))
         write_list(o, rest, field, depth);
     else if (type_take(&rest, "map") || type_take(&rest, "any")) {

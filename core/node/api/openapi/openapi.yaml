@@ -9,7 +9,7 @@
 #   "200", "201" type of the answer; empty: it has no body; text with a "/": a media type
 #   sends       names from `headers`
 #   refuses     statuses besides those that status.c gives to every such route
-# Fields of a type: `name?` is absent in some answers or requests; `...` stands for further ones.
+# Fields of a type: `name?` is absent in some answers or requests. `...` says which further ones it has: `any`, `none`, or those of its `executor`.
 # A type is text, integer, number, boolean, time, duration, any, words with "|" between them, `only WORD`, `job field` (the
 # field of a job with this name), or a name from `types`; or `list of TYPE`, `map of TYPE`, `TYPE or TYPE`, `TYPE or null`.
 # Limits: `text 1..64`, `integer 0..PAGE_MAX`, `list 1..8 of text`. Behind " - " stands a description.
@@ -1290,9 +1290,7 @@ types:
     attention?: Attention or null - without next_run
   NewJob:
     table: request
-    command?: text or map of any - short for executor shell and its config
-    webhook?: text or map of any - short for executor http and its config
-    ...: any
+    ...: executor
   JobPatch:
     table: patch
     command?: text or map of any or null
@@ -1300,21 +1298,28 @@ types:
     ...: any
   RetryPolicy:
     table: /retry_policy
+    ...: none
   Ping:
     table: /ping
+    ...: none
   Placement:
     hosts?: text or list of text - names or patterns; the job runs on hosts instead of nodes
     tags?: map 0..NODE_TAGS_MAX of text - tags that the node or host must have
     all?: boolean - true runs the job on each of them
     for?: map of text - only hosts that are for this scope; default that of the token
+    ...: none
   Rollout:
     table: /rollout
+    ...: none
   ApprovalRule:
     table: /approval
+    ...: none
   CallLimits:
     table: /calls
+    ...: none
   Expectations:
     table: /expect
+    ...: none
   Param:
     type?: text|number|boolean|date|json - default text
     min?: number or text
@@ -1324,6 +1329,7 @@ types:
     default?: any
     description?: text
     distinct?: boolean - false if a success with any value covers work with another one, as for a version; default true
+    ...: none
   TakenParam:
     like: Param
     job?: text or null - the job that it is inherited from
@@ -1335,6 +1341,7 @@ types:
   ParentRule:
     job: text - name or id
     on?: success|failed|any|always|not_failed - the end that this job waits for
+    ...: none
   JobPage:
     jobs: list of Job
     counts?: JobCounts - only with overview=true, like tags
@@ -2071,9 +2078,11 @@ types:
     days?: text - such as MON-FRI; default every day
     from: text matching ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
     to: text matching ^([01][0-9]|2[0-4]):[0-5][0-9](:[0-5][0-9])?$ - if it is before from, on the next day
+    ...: none
   Period:
     from: time
     to: time - exclusive
+    ...: none
   CalendarPage:
     calendars: list of Calendar
     next_cursor: text or null
@@ -2125,16 +2134,14 @@ types:
     next_cursor: text or null
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list of NotifierEvent - default all but blocked
+    on?: list 1.. of NotifierEvent - default all but blocked
     tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs, or those of the token
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
-    command?: text or map of any - short for executor shell and its config
-    webhook?: text or map of any - short for executor http and its config
     repeat?: boolean - true notifies of each failure, not only the first in a row
     group_wait?: duration - events within this time form one notification; default 10s
     output?: boolean - true adds the last lines of output to failures
-    ...: any
+    ...: executor
   Notifier:
     name: text
     description: text
@@ -2642,10 +2649,10 @@ job_fields:
   every_run_counts?: boolean
   autonomous?: boolean
   cron_entry?: text 1..
-  deadline?: text 1..
+  deadline?: text matching ^(([01]?[0-9]|2[0-3]):[0-5][0-9]|([0-9]+(ms|[dhms]))+)$
   params?: map 0..JOB_PARAMS_MAX of Param
   each?: list 1..1000 of map of any
-  outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
+  outputs?: list 0..JOB_OUTPUTS_MAX of text or map 0..JOB_OUTPUTS_MAX of text
   skip_exit_codes?: list of integer 1..255
   guarded?: boolean
   approval?: boolean or ApprovalRule
@@ -2653,12 +2660,12 @@ job_fields:
   expect?: Expectations
   changing?: list of text
   others_only?: boolean
-  group_rate?: text
+  group_rate?: text matching ^[1-9][0-9]*/([0-9]*[dhms])+$
   dependents?: boolean
   output_contains?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
   output_lacks?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
-  at_once?: integer 1.. or text
-  stop_after?: integer 1.. or text
+  at_once?: integer 1..ROLLOUT_NUMBER_MAX or text matching ^(100|[1-9][0-9]?)%$
+  stop_after?: integer 1..ROLLOUT_NUMBER_MAX or text matching ^(100|[1-9][0-9]?)%$
   reboots?: boolean
 
 # Those that only answers have, or that have another form there.
@@ -2684,6 +2691,109 @@ job_answers:
   copies: CopyCounts
   handover: Handover
   warnings: list of text
+
+# JSON Schemas (draft 7) that a value of the type must match too. They repeat checks of node/job/ for editors and validators of requests;
+# tests/openapi/wrong_documents.py finds what they lack.
+rules:
+  NewJob:
+    - anyOf: [{required: [schedule]}, {required: [depends_on]}, {required: [ping], properties: {ping: {required: [every]}}}]
+    - properties:
+        schedule: &schedule_text
+          pattern: '^\s*(@[A-Za-z]+(\s.*)?|[Rr][0-9]*/\S+/[Pp]\S+|([0-9*?A-Za-z#(),/-]+\s+){4,5}[0-9*?A-Za-z#(),/-]+)\s*$'
+          not:
+            type: string
+            anyOf:
+              - pattern: '^\s*@(?!(yearly|annually|monthly|weekly|daily|midnight|hourly|manually)\s*$|(every|after|at)\s+\S|reboot(\s|$))[a-z]+'
+              - pattern: '^(?!\s*@)(.*[\s,(-])?0*([6-9][0-9]|[1-9][0-9]{2})\S*(\s+\S+){4,5}\s*$' # minute or second
+              - pattern: '^(?!\s*@).*[\s,(-]0*(2[4-9]|[3-9][0-9]|[1-9][0-9]{2})\S*(\s+\S+){3}\s*$' # hour
+              - pattern: '^(?!\s*@).*[\s,(-]0*(3[2-9]|[4-9][0-9]|[1-9][0-9]{2})\S*(\s+\S+){2}\s*$' # day
+              - pattern: '^(?!\s*@).*[\s,(-]0*(1[3-9]|[2-9][0-9]|[1-9][0-9]{2})\S*\s+\S+\s*$' # month
+              - pattern: '^(?!\s*@).*\s.*[\s,(-]0*([89]|[1-9][0-9])\S*\s*$' # day of week
+        timezone: &zone {pattern: '^[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+)*$'}
+        executor: {not: {const: smtp}}
+        tags: &tags {propertyNames: &tag_key {pattern: '^[A-Za-z0-9._/-]{1,63}$'}, additionalProperties: {maxLength: 255, pattern: '^[^\x00-\x1f\x7f]*$'}}
+        params: {propertyNames: &value_name {pattern: '^[A-Za-z_][A-Za-z0-9_]{0,63}$'}}
+        each: {items: {propertyNames: *value_name}}
+        outputs: {items: &output {pattern: '^[A-Za-z_][A-Za-z0-9_]{0,63}\??$'}, uniqueItems: true, propertyNames: *output, additionalProperties: {pattern: '^(/|$)'}}
+        exclude: &names {items: {pattern: '^[A-Za-z0-9._-]{1,128}$'}, uniqueItems: true}
+        only: *names
+        locks: *names
+        notify: *names
+        depends_on: {uniqueItems: true}
+        placement: {properties: {tags: *tags}}
+    - properties: {schedule: {items: *schedule_text}}
+    - if: {required: [schedule], properties: {schedule: &after {type: string, pattern: '^\s*@after\s'}}}
+      then: {not: {required: [ping]}, properties: {autonomous: {not: {const: true}}, missed_run_policy: {not: {const: execute_all}}}}
+    - properties: {schedule: {not: {type: array, minItems: 2, contains: *after}}}
+    - if: {required: [depends_match], properties: {depends_match: {const: any}}}
+      then: {properties: {depends_on: {items: {properties: {"on": {not: {const: always}}}}}}}
+    - &one_command
+      if: {anyOf: [{required: [command]}, {required: [executor], properties: {executor: {const: shell}}}]}
+      then:
+        oneOf:
+          - {required: [command], properties: {command: {required: [command]}}}
+          - {required: [command], properties: {command: {type: object, required: [argv]}}}
+          - {required: [config], properties: {config: {required: [command]}}}
+          - {required: [config], properties: {config: {required: [argv]}}}
+          - {required: [argv]}
+    - if: {required: [ping]}
+      then: {propertyNames: {not: {enum: [executor, config, placement, locks, retry_policy, each, approval]}}}
+    - if: {required: [ping], properties: {ping: {required: [every]}}}
+      then: {propertyNames: {not: {enum: [start_at, max_runs]}}, properties: {schedule: {type: string, pattern: '^\s*@[Ee]'}}}
+    - if: {required: [each]}
+      then: {properties: {depends_on: {type: array, maxItems: 0}}}
+    - if:
+        anyOf:
+          - {required: [rollout], properties: {rollout: {minProperties: 1}}}
+          - &autonomous {required: [autonomous], properties: {autonomous: {const: true}}}
+          - {required: [unit]}
+          - {required: [executor], properties: {executor: {const: systemd}}}
+      then: {required: [placement], properties: {placement: {type: object, required: [hosts]}}}
+    - if: {required: [rollout], properties: {rollout: {not: {propertyNames: {const: wait_for_absent}}}}}
+      then: {properties: {placement: {required: [all], properties: {all: {const: true}}}}}
+    - if: *autonomous
+      then:
+        propertyNames: {not: {enum: [ping, each, max_runs]}}
+        properties:
+          placement: {anyOf: [{required: [all]}, {properties: {hosts: {maxItems: 1, pattern: &one_host '^[^*?]*$', items: {pattern: *one_host}}}}]}
+          calls: &no_calls {properties: {dependents: {const: false}, group_max_concurrent: {maximum: 0}, group_rate: {not: {type: string}}}}
+          locks: &none {type: array, maxItems: 0}
+          depends_on: *none
+          outputs: *none
+          approval: {const: false}
+          every_run_counts: {const: false}
+          after_last: {const: disable}
+          rollout: {propertyNames: {not: {enum: [at_once, stop_after, first, wait_for_absent]}}, properties: {reboots: {const: false}}}
+      else: {properties: {schedule: {not: {type: string, pattern: '^\s*@reboot'}}}}
+    - if: {required: [placement], properties: {placement: {anyOf: [{const: all}, {type: object, required: [all], properties: {all: {const: true}}}]}}}
+      then: {properties: {outputs: {maxItems: 0, maxProperties: 0}, calls: *no_calls}}
+    - if: {required: [cron_entry]}
+      then: {allOf: [*autonomous], required: [placement], properties: {placement: {required: [all]}}}
+    - if: {anyOf: [{required: [kubernetes]}, {required: [executor], properties: {executor: {const: kubernetes}}}]}
+      then: {properties: {placement: {propertyNames: {not: {const: hosts}}}}}
+    - if: {anyOf: [{required: [webhook]}, {required: [executor], properties: {executor: {const: http}}}]}
+      then: {properties: {outputs: {type: [object, array], maxItems: 0}, skip_exit_codes: *none, guarded: {const: false}}}
+      else: {properties: {outputs: {maxProperties: 0}}}
+  Placement:
+    - properties:
+        hosts: {pattern: &host_pattern '^!?[A-Za-z0-9*?][A-Za-z0-9._*?-]*$', minItems: 1, items: {pattern: *host_pattern}}
+        tags: {propertyNames: *tag_key}
+        for: *tags
+    - {if: {required: [for]}, then: {required: [hosts]}}
+  Param:
+    - if: {anyOf: [{required: [min]}, {required: [max]}]}
+      then: {required: [type], properties: {type: {enum: [number, date]}}}
+  NewNotifier:
+    - properties: {tags: *tags}
+    - *one_command
+  NewCalendar:
+    - properties: {tags: *tags, timezone: *zone}
+  NewLock:
+    - properties: {tags: *tags}
+  NewVariable:
+    - properties: {tags: *tags}
+  NewTeam:
+    - properties: {tags: *tags, node_tags: {propertyNames: *tag_key}}
 
 # Values for the examples: of a type or field with this name. Other values follow from the type.
 examples:

@@ -53,6 +53,10 @@ static void write_value(struct json_writer *w, const char *type, const char *lim
         write_limits(w, limits, "minLength", "maxLength");
     else if (strcmp(type, "enum") == 0)
         write_words(w, limits);
+    else if (strcmp(type, "duration") == 0)
+        json_member_string(w, "pattern", "^(0|" OPENAPI_DURATION ")$");
+    else if (strcmp(type, "size") == 0)
+        json_member_string(w, "pattern", "^[0-9]+([kKMGT]?B|[KMGT]iB)?$");
 }
 
 /* JSON Schema has no limits for durations and sizes. */
@@ -118,16 +122,14 @@ static int depth_of(const char *prefix)
     return depth;
 }
 
-/* "tls.ca_file" is {"tls": {"ca_file": ...}}; `prefix` is "" or "tls.". */
+/* Writes members of a schema. "tls.ca_file" is {"tls": {"ca_file": ...}}; `prefix` is "" or "tls.". */
 static void write_group(struct json_writer *w, const cJSON *options, const char *prefix)
 {
     const cJSON *option;
-    json_object_begin(w);
     json_member_string(w, "type", "object");
-    if (depth_of(prefix) > GROUPS_MAX) {
-        json_object_end(w);
+    if (depth_of(prefix) > GROUPS_MAX)
         return;
-    }
+    json_member_bool(w, "additionalProperties", false);
     json_key(w, "properties");
     json_object_begin(w);
     cJSON_ArrayForEach(option, options) {
@@ -142,14 +144,14 @@ static void write_group(struct json_writer *w, const cJSON *options, const char 
             continue;
         }
         (void)snprintf(name, sizeof name, "%s%.*s.", prefix, (int)key.size, (const char *)key.data); /* fits */
+        json_object_begin(w);
         write_group(w, options, name);
+        json_object_end(w);
     }
-    json_object_end(w);
     json_object_end(w);
 }
 
-/* "shell" becomes "ShellConfig". */
-static void name_of(const char *id, char out[OPENAPI_NAME_SIZE])
+void openapi_config_name(const char *id, char out[OPENAPI_NAME_SIZE])
 {
     size_t used = 0;
     bool begins = true;
@@ -171,9 +173,12 @@ static void write_config(struct openapi *o, const struct plugin_component *compo
     struct json_writer w = json_writer_on(&text);
     plugin_schema_describe(component->schema, PLUGIN_SCOPE_JOB, &w);
     if (text.failed == STATUS_OK && json_parse(text.data, text.size, &description, &ignored) == STATUS_OK) {
-        name_of(component->id, name);
+        openapi_config_name(component->id, name);
         json_key(&o->w, name);
+        json_object_begin(&o->w);
+        json_member_string(&o->w, "x-executor", component->id);
         write_group(&o->w, json_get(description, "options"), "");
+        json_object_end(&o->w);
     }
     cJSON_Delete(description);
     buffer_deinit(&text);

@@ -6,8 +6,6 @@
 #include "lib/base/clock.h"
 #include "node/job/fields.h"
 
-#define DURATION "([0-9]+(ms|s|m|h|d))+"
-
 enum { HELP_SIZE = 1024 };
 
 static struct bytes bytes_of(const char *text)
@@ -123,7 +121,9 @@ static void write_list(struct openapi *o, struct bytes rest, const char *field, 
 static void write_duration(struct json_writer *w, bool is_unlimited, bool is_nullable)
 {
     write_kind(w, "string", is_nullable);
-    json_member_string(w, "pattern", is_unlimited ? "^(unlimited|" DURATION ")$" : "^(0|" DURATION ")$");
+    json_member_int(w, "minLength", 1);
+    json_member_string(w, "pattern",
+                       is_unlimited ? "^(unlimited|" OPENAPI_DURATION ")$" : "^(0|" OPENAPI_DURATION ")$");
 }
 
 static void write_text(struct openapi *o, struct bytes rest, bool is_nullable)
@@ -354,18 +354,49 @@ static bool is_body(const struct openapi *o, const char *type)
     return false;
 }
 
+/* Generators of clients take `allOf` for inheritance, but ignore what is below `then`. */
+static void write_rules(struct openapi *o, const struct tree *type, bool has_executor)
+{
+    struct json_writer *w = &o->w;
+    const struct tree *rules = openapi_find(o, "rules", bytes_of(type->key));
+    if (rules == NULL && !has_executor)
+        return;
+    json_key(w, "if");
+    json_object_begin(w);
+    json_member_string(w, "type", "object");
+    json_object_end(w);
+    json_key(w, "then");
+    json_object_begin(w);
+    json_key(w, "allOf");
+    json_array_begin(w);
+    if (has_executor)
+        openapi_executor_rules(o, tree_member(type, "table") != NULL);
+    for (const struct tree *rule = rules != NULL ? rules->first : NULL; rule != NULL; rule = rule->next)
+        openapi_tree(w, rule);
+    json_array_end(w);
+    json_object_end(w);
+}
+
 static void write_object(struct openapi *o, const struct tree *type)
 {
     struct json_writer *w = &o->w;
+    const struct tree *more = tree_member(type, "...");
+    const char *others = more != NULL ? type_text(o, more) : is_body(o, type->key) ? "none" : NULL;
+    const bool has_executor = others != NULL && strcmp(others, "executor") == 0;
     json_object_begin(w);
     json_member_string(w, "type", "object");
     json_key(w, "properties");
     json_object_begin(w);
     write_fields(o, type);
+    if (has_executor)
+        openapi_shorthands(o);
     json_object_end(w);
     write_required(o, type);
-    if (tree_member(type, "...") != NULL || is_body(o, type->key))
-        json_member_bool(w, "additionalProperties", tree_member(type, "...") != NULL);
+    if (has_executor)
+        openapi_other_members(o, tree_member(type, "table") != NULL);
+    if (others != NULL)
+        json_member_bool(w, "additionalProperties", strcmp(others, "any") == 0);
+    write_rules(o, type, has_executor);
     json_key(w, "examples");
     json_array_begin(w);
     openapi_example(o, bytes_of(type->key), type->key);

@@ -5,6 +5,8 @@
 #include "lib/yaml/tree.h"
 #include "node/api/openapi/openapi.h"
 
+#define OPENAPI_DURATION "([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?([0-9]+ms)?"
+
 struct openapi {
     struct json_writer w;
     const struct openapi_node *node;
@@ -45,10 +47,20 @@ void openapi_schema(struct openapi *o, const char *text, const char *field);
 void openapi_types(struct openapi *o);
 /* Writes the options of executors as members of that object (options.c). */
 void openapi_configs(struct openapi *o);
+/* The name of that type: "ShellConfig". */
+void openapi_config_name(const char *executor, char out[OPENAPI_NAME_SIZE]);
+/* Writes a value of openapi.yaml as it is (example.c). */
+void openapi_tree(struct json_writer *w, const struct tree *value);
 /* Writes a value of the type (example.c). */
 void openapi_example(struct openapi *o, struct bytes type, const char *field);
 /* False: `examples` has none for this type or name, and openapi_example would make one up. */
 bool openapi_has_example(const struct openapi *o, struct bytes type, const char *field);
+
+/* --- executors in a job or notifier (executors.c) --- */
+
+void openapi_shorthands(struct openapi *o);                  /* members of `properties` */
+void openapi_other_members(struct openapi *o, bool is_job);  /* the member `patternProperties` */
+void openapi_executor_rules(struct openapi *o, bool is_job); /* schemas, as elements of a list */
 
 /* --- tables of the code (words.c) --- */
 

@@ -119,6 +119,7 @@ static const struct {
               LIMIT(PASSWORD_MAX),
               LIMIT(PAUSE_JOBS_MAX),
               LIMIT(PAUSE_REASON_MAX),
+              LIMIT(ROLLOUT_NUMBER_MAX),
               LIMIT(SEARCH_MATCHES_MAX),
               LIMIT(SEARCH_TEXT_MAX),
               LIMIT(TOKEN_NAME_MAX),

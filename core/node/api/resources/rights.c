@@ -5,12 +5,11 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
-#include "lib/base/scalar.h"
 #include "node/api/request/context.h"
 #include "node/job/document.h"
 #include "node/job/field_errors.h"
+#include "node/job/resource_document.h"
 #include "node/job/resource_scope.h"
-#include "node/job/tags.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
@@ -76,42 +75,21 @@ static bool put_tags(cJSON *body, cJSON *tags)
 static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
 {
     const cJSON *before = resource_tags(stored);
-    cJSON *given = json_get(edit->change.json, "tags"), *tag;
-    if (given != NULL && !cJSON_IsNull(given)) {
-        cJSON_ArrayForEach(tag, given)
-            if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
-                return false;
+    if (json_get_given(edit->change.json, "tags") != NULL)
         return true;
-    }
     if (before != NULL && (is_scoped(edit) || edit->type->scoped_as != RESOURCE_NOTIFIER))
         return put_tags(edit->change.json, cJSON_Duplicate(before, true));
     return stored != NULL || !is_scoped(edit) ||
            put_tags(edit->change.json, tags_of_scope(&edit->change.caller->scope));
 }
 
-static void check_tags(const struct resource_edit *edit, struct field_errors *errors)
-{
-    const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
-    struct scope scope;
-    struct buffer unused;
-    buffer_init(&unused, JOB_DOCUMENT_MAX);
-    struct json_writer w = json_writer_on(&unused);
-    json_object_begin(&w);
-    tags_read(&fields, &w);
-    buffer_deinit(&unused);
-    if (errors->count > 0 || resource_tags(edit->change.json) == NULL || edit->type->scoped_as == RESOURCE_NOTIFIER)
-        return;
-    if (!scope_read(edit->change.json, &scope))
-        field_refuse(&fields, "tags", "have more than %d bytes in all", SCOPE_TAGS_MAX);
-    else if (!has_level_3(edit))
-        field_refuse(&fields, "tags", JOB_NEEDS_LEVEL_3);
-}
-
 static enum status check_body(struct resource_edit *edit, const cJSON *stored, struct error *err)
 {
     if (!choose_tags(edit, stored))
         return error_no_memory(err);
-    check_tags(edit, edit->change.body.errors);
+    resource_check_tags(&(struct fields){edit->change.json, "", edit->change.body.errors},
+                        edit->type->scoped_as == RESOURCE_NOTIFIER,
+                        cluster_feature_level_agreed(edit->change.api->config.cluster));
     if (edit->change.body.errors->count > 0)
         return resource_reject_body(edit);
     const cJSON *before = resource_tags(stored), *after = resource_tags(edit->change.json);

@@ -5,13 +5,12 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
-#include "lib/base/scalar.h"
 #include "lib/base/secret_reference.h"
 #include "node/api/request/context.h"
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
 #include "node/job/field_errors.h"
-#include "node/job/read_member.h"
+#include "node/job/resource_document.h"
 #include "node/job/resource_scope.h"
 #include "state/level.h"
 #include "state/runs/inputs.h"
@@ -22,47 +21,6 @@ static enum status get_variable(struct state_view *view, const char *name, struc
 }
 
 /* --- a new value --- */
-
-struct wanted {
-    const char *value;
-    bool is_secret, keeps_value;
-};
-
-static void check_name(const struct fields *fields, const char *name)
-{
-    const char *given = field_string(fields, "name", name);
-    if (!variable_name_is_valid(name))
-        field_refuse(fields, "name", "must have only letters, digits and \"_\", no digit first, and at most %d bytes",
-                     JOB_NAME_MAX);
-    else if (strcmp(given, name) != 0)
-        field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
-}
-
-/* A secret stays one if the request does not say otherwise. */
-static void read_wanted(const struct resource_edit *edit, const struct variable *before, struct wanted *ret,
-                        struct field_errors *errors)
-{
-    static const char *const known[] = {"value", "secret", "tags", NULL}, *const nothing[] = {NULL};
-    static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
-    const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
-    const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
-    cJSON *value = json_get(edit->change.json, "value");
-    fields_check_names(&fields, &names);
-    check_name(&fields, edit->name);
-    if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
-        field_errors_add(errors, "", "out of memory");
-    if (field_get(&fields, "value") == NULL)
-        field_refuse(&fields, "value", "is required");
-    ret->value = field_string(&fields, "value", "");
-    ret->is_secret = field_bool(&fields, "secret", before->is_secret);
-    ret->keeps_value = strcmp(ret->value, PLUGIN_SECRET_MASK) == 0;
-    if (strlen(ret->value) > PLUGIN_SECRET_MAX)
-        field_refuse(&fields, "value", "is longer than %d KiB", PLUGIN_SECRET_MAX / 1024);
-    else if (ret->keeps_value && !before->is_secret)
-        field_refuse(&fields, "value", "stands for a stored secret, but there is none; send the value");
-    else if (ret->keeps_value && !ret->is_secret)
-        field_refuse(&fields, "secret", "can become false only with the value, which the server does not show");
-}
 
 /* Then the stored document can stay as it is: each encryption of the same value gives another text. */
 static bool has_current_key(const struct resource_edit *edit, const struct variable *before)
@@ -92,8 +50,8 @@ static void keep_value_version(struct resource_edit *edit, const struct resource
                    (long long)variable_value_version(present->row.document, present->row.version));
 }
 
-static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
-                                struct error *err)
+static enum status write_wanted(struct resource_edit *edit, const struct resource *present,
+                                const struct variable_wanted *wanted, struct error *err)
 {
     const struct keyring *keys = edit->change.api->config.keys;
     struct variable before = {.is_secret = false};
@@ -136,11 +94,11 @@ static enum status write_variable(struct resource_edit *edit, const struct resou
 {
     struct field_errors *errors = edit->change.body.errors;
     struct variable before = {.is_secret = false};
-    struct wanted wanted;
+    struct variable_wanted wanted;
     enum status status = present != NULL ? variable_look(edit->name, present->row.document, &before, err) : STATUS_OK;
     if (status)
         return status;
-    read_wanted(edit, &before, &wanted, errors);
+    variable_document_read(edit->change.json, edit->name, before.is_secret, &wanted, errors);
     if (errors->count > 0)
         return STATUS_INVALID;
     status = write_wanted(edit, present, &wanted, err);

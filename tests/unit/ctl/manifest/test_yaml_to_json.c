@@ -105,7 +105,7 @@ static void test_lines(void **state)
     const cJSON *list = cJSON_GetArrayItem(documents, 0), *last = cJSON_GetArrayItem(documents, 1);
     assert_int_equal(yaml_line_of(list), 2);
     assert_int_equal(yaml_line_of(cJSON_GetArrayItem(list, 1)), 3);
-    assert_int_equal(yaml_line_of(cJSON_GetObjectItem(cJSON_GetArrayItem(list, 1), "tags")), 5);
+    assert_int_equal(yaml_line_of(cJSON_GetObjectItem(cJSON_GetArrayItem(list, 1), "tags")), 4);
     assert_int_equal(yaml_line_of(last), 7);
     assert_int_equal(yaml_line_of(cJSON_GetObjectItem(last, "name")), 0);
     assert_int_equal(yaml_line_of(NULL), 0);

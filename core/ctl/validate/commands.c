@@ -1,0 +1,152 @@
+/* validate and schema: check files without a server. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/commands/commands.h"
+#include "ctl/validate/documents.h"
+#include "ctl/validate/executors.h"
+#include "lib/base/json_get.h"
+
+extern const char files_schema[]; /* files.schema.json */
+extern const size_t files_schema_size;
+
+#define EXECUTOR_FLAG                                                                                                  \
+    {                                                                                                                  \
+        "executor", 0, FLAG_LIST, "NAME", "accept this plugin of the nodes, with any options; repeatable"              \
+    }
+
+/* --- validate --- */
+
+static void report_file(void *arg, const char *file, const struct error *err)
+{
+    findings_add_text(arg, FINDING_ERROR, file, err->message);
+}
+
+/* The reader complains of warnings. */
+static enum status read_files(const struct arguments *arguments, struct findings *findings, struct manifest *ret,
+                              struct error *err)
+{
+    const struct manifest empty = {.plain = KIND_JOB, .report = report_file, .arg = findings};
+    struct buffer warnings;
+    buffer_init(&warnings, OUT_BYTES_MAX);
+    complain_into(&warnings);
+    const enum status status = manifest_read_as(arguments, empty, true, ret, err);
+    complain_into(NULL);
+    for (char *rest = warnings.data, *line; (line = strsep(&rest, "\n")) != NULL && *line != '\0';)
+        findings_add_text(findings, FINDING_WARNING, NULL, line + strlen("chronosctl: "));
+    buffer_deinit(&warnings);
+    return status;
+}
+
+static int check_files(struct invocation *invocation, struct findings *findings)
+{
+    struct manifest manifest = {.files = NULL};
+    struct plugin_registry *registry = NULL;
+    struct error err;
+    size_t cursor = 0;
+    const char *name;
+    enum status status = bundled_registry_new(&registry, &err);
+    while (status == STATUS_OK && (name = arguments_next(&invocation->arguments, "executor", &cursor)) != NULL)
+        status = bundled_registry_add_other(registry, name, &err);
+    if (status == STATUS_OK)
+        status = read_files(&invocation->arguments, findings, &manifest, &err);
+    if (status == STATUS_OK)
+        status = documents_check(&manifest, registry, invocation->now_ms, findings, &err);
+    const int code =
+        status == STATUS_OK ? findings_show(findings, manifest.count, invocation) : complain_error(NULL, &err);
+    manifest_deinit(&manifest);
+    plugin_registry_free(registry);
+    return code;
+}
+
+static int run_validate(struct invocation *invocation)
+{
+    struct arguments *arguments = &invocation->arguments;
+    const char *fail_on = arguments_text(arguments, "fail-on");
+    const bool fails_on_warning = fail_on != NULL && strcmp(fail_on, "warning") == 0;
+    if (fail_on != NULL && !fails_on_warning && strcmp(fail_on, "error") != 0)
+        return complain_usage("--fail-on %s: it is error or warning", fail_on);
+    arguments_take_operands(arguments, "file");
+    if (!arguments_has(arguments, "file"))
+        return complain_usage("validate needs a file or folder (- for standard input)");
+    if (arguments_switch(arguments, "can-start", false))
+        return fails_on_warning ? complain_usage("--can-start cannot be combined with --fail-on warning")
+                                : command_job_check.run(invocation);
+    struct findings findings = {.count = 0};
+    const int code = check_files(invocation, &findings);
+    const bool has_failed =
+        findings.of_level[FINDING_ERROR] > 0 || (fails_on_warning && findings.of_level[FINDING_WARNING] > 0);
+    findings_deinit(&findings);
+    return code == EXIT_CODE_OK && has_failed ? EXIT_CODE_REFUSED : code;
+}
+
+static const struct flag validate_flags[] = {
+    JOB_FILES_FLAG,
+    {"fail-on", 0, FLAG_TEXT, "LEVEL", "error (default) or warning"},
+    EXECUTOR_FLAG,
+    {"can-start", 0, FLAG_SWITCH, NULL,
+     "let a node make the check, and find out whether the jobs can start, as job check does"},
+    END_OF_FLAGS,
+};
+
+const struct command command_validate = {
+    .name = "validate",
+    .operands = "FILE...",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = validate_flags,
+    .run = run_validate,
+    .summary = "Check files and folders of jobs, without a server",
+    .details =
+        "Checks each document as a node does, also the options of the bundled executors, and prints each error with its\n"
+        "file and line. The exit code is 1 if there is an error; -o name lists these files. A job, calendar, notifier or\n"
+        "variable that is named but in no file gives a warning.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl validate jobs/\n"
+        "  chronosctl validate --fail-on warning jobs.yaml calendars.yaml\n",
+};
+
+/* --- schema --- */
+
+/* The schema accepts each document that has one of the keys, or one of the executors, in its definition OtherExecutor.
+ * False: out of memory. */
+static bool add_other_executor(cJSON *schema, const char *name)
+{
+    cJSON *choices = json_get(json_get(json_get(schema, "definitions"), "OtherExecutor"), "anyOf");
+    cJSON *by_name = cJSON_CreateObject(), *by_key = cJSON_CreateObject();
+    const char *const executor = "executor";
+    const bool are_added = cJSON_AddItemToArray(choices, by_name) & cJSON_AddItemToArray(choices, by_key);
+    cJSON *value = cJSON_AddObjectToObject(cJSON_AddObjectToObject(by_name, "properties"), executor);
+    return are_added && cJSON_AddStringToObject(value, "const", name) != NULL &&
+           cJSON_AddItemToObject(by_name, "required", cJSON_CreateStringArray(&executor, 1)) &&
+           cJSON_AddItemToObject(by_key, "required", cJSON_CreateStringArray(&name, 1));
+}
+
+static int run_schema(struct invocation *invocation)
+{
+    cJSON *schema = cJSON_ParseWithLength(files_schema, files_schema_size);
+    bool done = schema != NULL;
+    size_t cursor = 0;
+    for (const char *name; done && (name = arguments_next(&invocation->arguments, "executor", &cursor)) != NULL;)
+        done = add_other_executor(schema, name);
+    if (invocation->format != FORMAT_YAML)
+        invocation->format = FORMAT_JSON;
+    const int code = done ? invocation_show(invocation, schema) : complain_no_memory();
+    cJSON_Delete(schema);
+    return code;
+}
+
+static const struct flag schema_flags[] = {EXECUTOR_FLAG, END_OF_FLAGS};
+
+const struct command command_schema = {
+    .name = "schema",
+    .operands = "",
+    .flags = schema_flags,
+    .run = run_schema,
+    .is_local = true,
+    .summary = "Print the JSON Schema of files of jobs, for editors",
+    .details = "With it, an editor completes fields and marks errors while you type.\n"
+               "\n"
+               "Example:\n"
+               "  chronosctl schema > chronos.schema.json\n",
+};

@@ -1,0 +1,287 @@
+#include "ctl/validate/documents.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/validate/executors.h"
+#include "ctl/validate/graph.h"
+#include "lib/base/json_get.h"
+#include "lib/base/zoneinfo.h"
+#include "node/job/fields.h"
+#include "node/job/notifier_document.h"
+#include "node/job/resource_document.h"
+#include "node/job/teams/document.h"
+#include "state/level.h"
+
+#define LONG_AGO_MS INT64_C(1000)
+
+struct checking {
+    struct job_defaults defaults;
+    struct graph graph;
+    struct findings *findings;
+    /* Of the current item: */
+    const struct manifest_item *item;
+    const char *name;
+    const struct plugin_component *executor; /* NULL: it names none that is known */
+    struct field_errors errors;
+};
+
+/* --- findings --- */
+
+static const char *shorthand_of(const struct checking *c)
+{
+    return c->executor != NULL ? c->executor->shorthand : NULL;
+}
+
+static void report(const struct checking *c, enum finding_level level, const char *pointer, const char *message)
+{
+    findings_add(c->findings, level, c->item, manifest_line_of(c->item, shorthand_of(c), pointer), pointer, message);
+}
+
+/* Warnings and the refusals of executors begin with their field: "config/url: ...". */
+static void report_text(const struct checking *c, enum finding_level level, const char *parent, const char *text)
+{
+    char pointer[ERROR_FIELD_SIZE];
+    const size_t size = strcspn(text, ": \"");
+    const bool has_field = size > 0 && strncmp(text + size, ": ", 2) == 0;
+    (void)snprintf(pointer, sizeof pointer, "%s%s%.*s", parent, has_field ? "/" : "", has_field ? (int)size : 0, text);
+    for (char *dot = pointer; parent[0] != '\0' && (dot = strchr(dot, '.')) != NULL;) /* an option of a group */
+        *dot = '/';
+    report(c, level, pointer, has_field ? text + size + 2 : text);
+}
+
+static void report_errors(const struct checking *c)
+{
+    for (uint32_t i = 0; i < c->errors.count && i < API_FIELD_ERRORS_MAX; i++)
+        report(c, FINDING_ERROR, c->errors.items[i].field, c->errors.items[i].message);
+    if (c->errors.count > API_FIELD_ERRORS_MAX)
+        report(c, FINDING_ERROR, "", "has more errors; correct these first");
+}
+
+static void report_warnings(const struct checking *c, const struct job_warnings *warnings)
+{
+    struct buffer text;
+    const cJSON *warning;
+    if (job_warnings_empty(warnings))
+        return;
+    buffer_init(&text, JOB_DOCUMENT_MAX);
+    buffer_appendf(&text, "[%s]", warnings->texts.data);
+    cJSON *list = cJSON_ParseWithLength(text.data, text.size);
+    c->findings->no_memory |= list == NULL;
+    cJSON_ArrayForEach(warning, list)
+        report_text(c, FINDING_WARNING, "", warning->valuestring);
+    cJSON_Delete(list);
+    buffer_deinit(&text);
+}
+
+static void warn_of_mask(const struct checking *c, const char *pointer)
+{
+    report(c, FINDING_WARNING, pointer, "has the mask " PLUGIN_SECRET_MASK ", so the cluster must have that secret");
+}
+
+/* --- jobs and notifiers --- */
+
+/* The options of another plugin are unknown, so they are left out. */
+static void drop_options(const struct checking *c, cJSON *json)
+{
+    static const char *const of_notifiers[] = {"on", "repeat", "group_wait", "output", NULL};
+    for (cJSON *member = json->child, *next; member != NULL; member = next) {
+        const char *const *known = job_field_names(JOB_NAMES_ALL), *const *more = of_notifiers;
+        next = member->next;
+        while (*known != NULL && strcmp(*known, member->string) != 0)
+            known++;
+        while (*more != NULL && (c->item->kind != KIND_NOTIFIER || strcmp(*more, member->string) != 0))
+            more++;
+        if ((*known == NULL && *more == NULL) || strcmp(member->string, "config") == 0)
+            cJSON_Delete(cJSON_DetachItemViaPointer(json, member));
+    }
+    if (json_get(json, "executor") == NULL)
+        c->findings->no_memory |= cJSON_AddStringToObject(json, "executor", c->executor->id) == NULL;
+}
+
+/* The parsers change their input. NULL: out of memory. */
+static cJSON *copy_item(const struct checking *c)
+{
+    cJSON *json = cJSON_Duplicate(c->item->json, true);
+    c->findings->no_memory |= json == NULL;
+    if (json != NULL && executor_is_other(c->executor))
+        drop_options(c, json);
+    return json;
+}
+
+static void ask_executor(const struct checking *c, const struct job_document *job)
+{
+    const struct chronos_run run = {.struct_size = sizeof run,
+                                    .params = job->params.items,
+                                    .n_params = job->params.count,
+                                    .job_name = job->spec.name,
+                                    .job_id = "",
+                                    .execution_id = "",
+                                    .node_id = "",
+                                    .trigger = "",
+                                    .traceparent = "",
+                                    .idempotency_key = ""};
+    struct chronos_error refusal = {.struct_size = sizeof refusal};
+    struct error err;
+    for (uint32_t i = 0; i < run.n_params; i++)
+        if (memmem(run.params[i].value.data, run.params[i].value.size, PLUGIN_SECRET_MASK,
+                   strlen(PLUGIN_SECRET_MASK)) != NULL) {
+            warn_of_mask(c, "/config");
+            return;
+        }
+    if (job->executor != NULL && job->executor->ops.executor.validate != NULL &&
+        plugin_status(job->executor->ops.executor.validate(NULL, &run, &refusal), &refusal, &err) != STATUS_OK)
+        report_text(c, FINDING_ERROR, "/config", err.message);
+}
+
+static void check_parsed(struct checking *c, const struct job_document *job)
+{
+    ask_executor(c, job);
+    report_warnings(c, &job->warnings);
+    graph_check_names(&c->graph, job->spec.rules.variables, shorthand_of(c), c->findings);
+    c->findings->no_memory |= c->item->kind == KIND_JOB && !graph_keep_job(&c->graph, &job->spec.rules);
+}
+
+/* A job that the cluster has may keep times that have passed. False: `errors` have other causes. */
+static bool accept_past_times(struct checking *c)
+{
+    char message[ERROR_MESSAGE_SIZE];
+    struct job_defaults earlier = c->defaults;
+    struct field_errors ignored;
+    struct job_document job;
+    enum status code;
+    cJSON *json = copy_item(c);
+    earlier.now_ms = LONG_AGO_MS;
+    const bool is_valid = json != NULL && job_document_parse(json, NULL, &earlier, &job, &code, &ignored);
+    for (uint32_t i = 0; is_valid && job.spec.enabled && i < c->errors.count && i < API_FIELD_ERRORS_MAX; i++) {
+        (void)snprintf(message, sizeof message, "%s; only a job that has these times already may keep them",
+                       c->errors.items[i].message);
+        report(c, FINDING_WARNING, c->errors.items[i].field, message);
+    }
+    if (is_valid) {
+        job_warnings_deinit(&job.warnings); /* they are about that time */
+        check_parsed(c, &job);
+        job_document_deinit(&job);
+    }
+    cJSON_Delete(json);
+    return is_valid;
+}
+
+static void check_job(struct checking *c, cJSON *json)
+{
+    struct job_document job;
+    enum status code;
+    if (job_document_parse(json, NULL, &c->defaults, &job, &code, &c->errors)) {
+        check_parsed(c, &job);
+        job_document_deinit(&job);
+    } else if (accept_past_times(c)) {
+        c->errors.count = 0;
+    } else {
+        graph_check_names(&c->graph, (struct bytes){NULL, 0}, NULL, c->findings);
+    }
+}
+
+static void check_notifier(struct checking *c, cJSON *json)
+{
+    struct notifier_document notifier;
+    enum status code;
+    if (!notifier_document_parse(json, c->name, NULL, &c->defaults, &notifier, &code, &c->errors))
+        return;
+    check_parsed(c, &notifier.job);
+    notifier_document_deinit(&notifier);
+}
+
+/* --- other documents --- */
+
+static void check_calendar(struct checking *c, cJSON *json, struct buffer *out)
+{
+    const char *zone_name = json_get_string(json, "timezone");
+    const struct zone *zone = NULL;
+    struct calendar *calendar;
+    struct error ignored; /* calendar_document has reported the same */
+    if (calendar_document(json, c->name, c->defaults.scheduler, FEATURE_LEVEL, out, &c->errors) &&
+        (zone_name == NULL || scheduler_zone(c->defaults.scheduler, zone_name, &zone, &ignored) == STATUS_OK) &&
+        calendar_parse(json, zone, &calendar, &ignored) == STATUS_OK)
+        graph_keep_calendar(&c->graph, calendar);
+}
+
+static void check_variable(struct checking *c, cJSON *json)
+{
+    struct variable_wanted wanted;
+    variable_document_read(json, c->name, true, &wanted, &c->errors);
+    if (c->errors.count == 0 && wanted.keeps_value)
+        warn_of_mask(c, "/value");
+}
+
+static void check_resource(struct checking *c, cJSON *json)
+{
+    const enum kind kind = c->item->kind;
+    struct buffer unused;
+    buffer_init(&unused, JOB_DOCUMENT_MAX);
+    if (kind == KIND_CALENDAR)
+        check_calendar(c, json, &unused);
+    else if (kind == KIND_LOCK)
+        (void)lock_document(json, c->name, &unused, &c->errors); /* it reports its errors */
+    else if (kind == KIND_VARIABLE)
+        check_variable(c, json);
+    else
+        team_document(json, c->name, &(struct teams){.count = 0}, FEATURE_LEVEL, &unused, &c->errors);
+    if (kind != KIND_TEAM)
+        resource_check_tags(&(struct fields){json, "", &c->errors}, false, FEATURE_LEVEL);
+    if (strlen(c->name) > JOB_NAME_MAX && kind != KIND_VARIABLE) /* the node finds that in the path */
+        field_errors_add(&c->errors, "/name", "has at most %d bytes", JOB_NAME_MAX);
+    buffer_deinit(&unused);
+}
+
+/* --- all --- */
+
+static void check_item(struct checking *c, const struct manifest_item *item)
+{
+    char executor[EXECUTOR_TEXT_SIZE] = "";
+    if (item->kind == KIND_JOB || item->kind == KIND_NOTIFIER)
+        job_document_executor(item->json, c->defaults.registry, executor);
+    c->graph.current = c->item = item;
+    c->name = json_get_string(item->json, "name");
+    c->executor = plugin_find(c->defaults.registry, CHRONOS_KIND_EXECUTOR, executor);
+    c->errors.count = 0;
+    cJSON *json = copy_item(c);
+    if (json == NULL)
+        return;
+    if (item->kind == KIND_JOB)
+        check_job(c, json);
+    else if (item->kind == KIND_NOTIFIER)
+        check_notifier(c, json);
+    else
+        check_resource(c, json);
+    report_errors(c);
+    cJSON_Delete(json);
+}
+
+static void ignore_problem(void *arg, const char *message)
+{
+    (void)arg;
+    (void)message; /* config_load also returns the first one */
+}
+
+enum status documents_check(const struct manifest *manifest, const struct plugin_registry *registry, int64_t now_ms,
+                            struct findings *findings, struct error *err)
+{
+    static const struct config_override unused_folder = {"cluster.data_dir", "/", "defaults"};
+    const struct config_sources sources = {.overrides = &unused_folder, .override_count = 1};
+    const struct scheduler_config zones = {.zones = {.load = zoneinfo_load, .nearest = zoneinfo_nearest}, .seed = 1};
+    struct config *config = NULL;
+    struct checking c = {
+        .defaults = {.registry = registry, .feature_level = FEATURE_LEVEL, .now_ms = now_ms, .files = &c.graph.files},
+        .findings = findings};
+    enum status status = graph_init(&c.graph, manifest) ? config_load(&sources, ignore_problem, NULL, &config, err)
+                                                        : error_no_memory(err);
+    if (status == STATUS_OK)
+        status = scheduler_new(&zones, &c.defaults.scheduler, err);
+    c.defaults.config = config;
+    for (size_t i = 0; status == STATUS_OK && i < manifest->count; i++)
+        check_item(&c, &manifest->items[i]);
+    graph_deinit(&c.graph);
+    scheduler_free(c.defaults.scheduler);
+    config_free(config);
+    return status;
+}

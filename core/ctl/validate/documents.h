@@ -1,0 +1,12 @@
+/* Checks the documents of files with the parsers of the node, as a node with the default settings does. */
+#ifndef CHRONOS_CTL_VALIDATE_DOCUMENTS_H
+#define CHRONOS_CTL_VALIDATE_DOCUMENTS_H
+
+#include "ctl/validate/findings.h"
+#include "lib/plugin/registry.h"
+
+/* Wrong documents are findings. An error means that the check could not be made. */
+must_use enum status documents_check(const struct manifest *manifest, const struct plugin_registry *registry,
+                                     int64_t now_ms, struct findings *findings, struct error *err);
+
+#endif

@@ -1,0 +1,26 @@
+/* The name and options of the executor, for the plugin and for ../offline/. */
+#ifndef EXECUTOR_SMTP_OPTIONS_H
+#define EXECUTOR_SMTP_OPTIONS_H
+
+#include "../bundled.h"
+
+static const struct chronos_option smtp_options[] = {
+    {"host", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..253", "Name of the mail server."},
+    {"port", CHRONOS_OPTION_INT, PER_JOB, NULL, "1..65535",
+     "Its port. Default: 587 with starttls, 465 with implicit, 25 with none."},
+    {"tls", CHRONOS_OPTION_ENUM, PER_JOB, "starttls", "starttls|implicit|none",
+     "How the connection is encrypted. Chronos sends nothing if the server can't do it."},
+    {"ca_file", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
+     "PEM file with the CA certificates to trust, an absolute path. Default: those of the system."},
+    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256", "User name. Default: the server asks for none."},
+    {"password", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, NULL, "Password of that user."},
+    {"helo_name", CHRONOS_OPTION_STRING, 0, NULL, "1..253",
+     "Name with which the node greets the server (EHLO). Default: its host name, with the domain from /etc/hosts."},
+    {"from", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..254", "Address of the sender."},
+    {"to", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_REQUIRED, NULL, "1..50",
+     "Addresses that get the e-mail."},
+};
+
+#define SMTP_DESCRIPTION .id = "smtp", .summary = "Sends notifications by e-mail", BUNDLED_OPTIONS(smtp_options)
+
+#endif

@@ -1,0 +1,77 @@
+"""Runs tests of the node, and collects each job, calendar, lock, variable and notifier that it refuses in them. `chronosctl validate` and
+the JSON Schema must refuse each one too, unless a list below has the reason. `wrong_documents.py FILE` takes an earlier collection."""
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+from documents import findings, schema_errors
+from harness import BUILD, ROOT
+
+TESTS = r"^(unit\.job_(document|rules)|world\.(?!laws|work_law|join_law).*|integration\.(api|bad_input|commands|resources|schedules|webhook|values|parameters|variables|notifications|expect|ping|placement|kubernetes_config)\.lmdb)$"
+# {reason: a pattern for "field: message"}
+ONLY_A_NODE = {
+    "the version of the nodes": r"feature level|all nodes are upgraded|upgrade all nodes",
+    "the executors and the configuration of the node": r"this node does not have the executor|chronos\.yaml|this node has no ",
+    "a stored secret": r"stored value",
+    "another document in the cluster": r"there is no (calendar|notifier|job|variable|lock)|^/(exclude|only): leaves no time",
+    "a time in the past, which a stored job may keep": r"is not after now|is in the past",
+}
+NO_SCHEMA = {
+    "the range of a duration or a time": r"must be from \d+\w* to \d+[a-z]|must be after 1970",
+    "two values must be compared": r"must be after start_at|must be at least initial_interval|is in \"exclude\", too|is given twice",
+    "dates must be computed": r"none of the months has|the schedule has no time|must be a time such as",
+    "the time zones of the machine": r"is not a known time zone",
+    "a size in bytes": r"is larger than \d+ KiB|is longer than \d+ bytes",
+    "the executor checks it in code": r"^/config: ",
+}
+
+
+def collect():
+    names = re.findall(r"Test +#\d+: (\S+)", subprocess.run(["ctest", "--test-dir", BUILD, "-N"], stdout=subprocess.PIPE, text=True, check=True).stdout)
+    chosen = "|".join(re.escape(name) for name in names if re.match(TESTS, name))
+    with tempfile.NamedTemporaryFile("r") as file:
+        subprocess.run(["ctest", "--test-dir", BUILD, "-j4", "--output-on-failure", "-R", f"^({chosen})$"], cwd=ROOT, check=True,
+                       env={**os.environ, "CHRONOS_TEST_REFUSED": file.name})
+        return file.read()
+
+
+def file_of(refusal):
+    """The request as the content of a file; None: it has no document."""
+    route = re.fullmatch(r"POST /api/v1/(jobs)(?:\?.*)?|PUT /api/v1/(jobs|calendars|locks|variables|notifiers|teams)/([^/?]+)(?:\?.*)?", refusal["request"])
+    if route is None or not refusal["errors"]:
+        return None
+    kind, value = route[1] or route[2], json.loads(refusal["body"])
+    return {kind: [{"name": route[3], **value} if kind != "jobs" and isinstance(value, dict) else value]}
+
+
+def judge(name, cases, are_refused, reasons):
+    """Prints the counts, and each case without a reason. Returns their number."""
+    counts = Counter()
+    for (text, errors), is_refused in zip(cases, are_refused):
+        found = [next((reason for reason, pattern in reasons.items() if re.search(pattern, error)), None) for error in errors]
+        counts["refused" if is_refused else found[0] if all(found) else "WITHOUT A REASON"] += 1
+        if not is_refused and not all(found):
+            print(f"{name} accepts {text:.300}\n  the node: {errors[found.index(None)]:.200}")
+    print(f"{name}, of {len(cases)} documents:", *(f"{count:5} {reason}" for reason, count in counts.most_common()), sep="\n")
+    return counts["WITHOUT A REASON"]
+
+
+def main():
+    refusals = map(json.loads, (Path(sys.argv[1]).read_text() if len(sys.argv) > 1 else collect()).splitlines())
+    cases = sorted({json.dumps(value): [f"{error['field']}: {error['message']}" for error in refusal["errors"]]
+                    for refusal in refusals if (value := file_of(refusal))}.items())
+    assert len(cases) > 100, "the tests have noted too few refusals"
+    with ThreadPoolExecutor(2) as pool:
+        by_validate = [any(one["level"] == "error" for one in found) for found in pool.map(findings, [text for text, _ in cases])]
+    by_schema = schema_errors([json.loads(text) for text, _ in cases])
+    return judge("validate", cases, by_validate, ONLY_A_NODE) + judge("the schema", cases, by_schema, {**ONLY_A_NODE, **NO_SCHEMA}) > 0
+
+
+sys.exit(main())
