@@ -108,7 +108,7 @@ static void new_key_path(const struct paths *paths, char out[FILE_PATH_SIZE])
 
 static enum status remove_copies(const struct paths *paths, struct error *err)
 {
-    static const char *const folders[] = {"copies/output", "copies"};
+    static const char *const folders[] = {"copies/output", "copies", "lines/output", "lines"};
     char path[FILE_PATH_SIZE];
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", paths->data, folders[i]);

@@ -301,15 +301,19 @@ static enum status read_document(const char *path, const struct tree *root, stru
 enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err)
 {
     struct reading reading = {.path = path, .err = err};
-    struct settings read = *settings;
+    struct settings *read = malloc(sizeof *read);
+    if (read == NULL)
+        return error_no_memory(err);
+    *read = *settings;
     struct tree *documents =
         yaml_read(text.size > 0 ? text.data : "", text.size, YAML_CONFIGURATION, on_fault, &reading);
     enum status status = reading.has_failed  ? STATUS_INVALID
                          : documents == NULL ? error_set(err, STATUS_INVALID, "%s: not YAML", path)
-                                             : read_document(path, documents->first, &read, err);
+                                             : read_document(path, documents->first, read, err);
     tree_free(documents);
     if (status == STATUS_OK)
-        *settings = read;
+        *settings = *read;
+    free(read);
     return status;
 }
 
@@ -346,9 +350,12 @@ static void keep_text(const char *path, const struct buffer *text)
 enum status settings_check_root(const struct paths *paths, const char *root, struct error *err)
 {
     struct stat folder;
-    struct settings before;
-    /* A root that is in use may be missing for a while, as a mount may. */
-    if (!settings_load_last_good(paths->good_settings, &before) || strcmp(before.cron_root, root) == 0)
+    struct settings *before = malloc(sizeof *before);
+    if (before == NULL)
+        return error_no_memory(err);
+    const bool is_new = settings_load_last_good(paths->good_settings, before) && strcmp(before->cron_root, root) != 0;
+    free(before);
+    if (!is_new) /* a root that is in use may be missing for a while, as a mount may */
         return STATUS_OK;
     if (root[0] != '\0' && (stat(root, &folder) != 0 || !S_ISDIR(folder.st_mode)))
         return error_set(err, STATUS_INVALID, "%s: cron_root: %.100s is not a folder", paths->settings, root);
@@ -360,14 +367,17 @@ enum status settings_check_root(const struct paths *paths, const char *root, str
 enum status settings_load_and_keep(const struct paths *paths, struct settings *ret, struct error *err)
 {
     struct buffer text;
-    struct settings settings;
-    enum status status = load(paths->settings, &text, &settings, err);
+    struct settings *settings = malloc(sizeof *settings);
+    if (settings == NULL)
+        return error_no_memory(err);
+    enum status status = load(paths->settings, &text, settings, err);
     if (status == STATUS_OK)
-        status = settings_check_root(paths, settings.cron_root, err);
+        status = settings_check_root(paths, settings->cron_root, err);
     if (status == STATUS_OK) {
-        *ret = settings;
+        *ret = *settings;
         keep_text(paths->good_settings, &text);
     }
+    free(settings);
     buffer_deinit(&text);
     return status;
 }
@@ -375,10 +385,13 @@ enum status settings_load_and_keep(const struct paths *paths, struct settings *r
 enum status settings_load(const char *path, struct settings *ret, struct error *err)
 {
     struct buffer text;
-    struct settings settings;
-    const enum status status = load(path, &text, &settings, err);
+    struct settings *settings = malloc(sizeof *settings);
+    if (settings == NULL)
+        return error_no_memory(err);
+    const enum status status = load(path, &text, settings, err);
     if (status == STATUS_OK)
-        *ret = settings;
+        *ret = *settings;
+    free(settings);
     buffer_deinit(&text);
     return status;
 }

@@ -27,6 +27,7 @@ bool allowed_has(const struct allowed *list, const char *name);
 must_use enum status allowed_add(struct allowed *list, const char *name, struct error *err);
 void allowed_write(const struct allowed *list, const char *separator, struct buffer *out);
 
+/* It is large, and a stack never shrinks. So code that the keeper runs has it on the heap. */
 struct settings {
     struct allowed users, executors;
     char cron_output[USERS_TEXT_SIZE];                                     /* users, with commas */

@@ -67,11 +67,25 @@ void copy_erase(struct copies *copies, struct copy *copy)
     remove_copy(copies, copy);
 }
 
+static const char no_text[] = "", lost_text[] = "out of memory";
+
+void copy_set_text(const char **member, const char *text)
+{
+    char *own = text[0] != '\0' ? malloc(PROTOCOL_TEXT_SIZE) : NULL;
+    if (own != NULL)
+        text_copy(own, PROTOCOL_TEXT_SIZE, text);
+    const char *next = own != NULL ? own : text[0] != '\0' ? lost_text : no_text;
+    if (*member != no_text && *member != lost_text)
+        free((void *)(uintptr_t)*member);
+    *member = next;
+}
+
 struct copy *copy_new(const struct id *id)
 {
     struct copy *copy = calloc(1, sizeof *copy);
     if (copy != NULL) {
         copy->kept.id = *id;
+        copy->kept.text = copy->problem = no_text;
         copy->next_ms = INT64_MAX;
         copy->index = UINT32_MAX;
     }
@@ -99,6 +113,8 @@ void copy_free(struct copy *copy)
     free(copy->runs);
     free(copy->results);
     free(copy->line);
+    copy_set_text(&copy->kept.text, "");
+    copy_set_text(&copy->problem, "");
     free(copy);
 }
 
@@ -161,7 +177,7 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
 {
     copy->kept.is_adopted = copy->job->cron_entry.size > 0;
     copy->kept.stage = copy->kept.is_adopted ? KEPT_TO_ADOPT : KEPT_ACTIVE;
-    copy->kept.text[0] = '\0';
+    copy_set_text(&copy->kept.text, "");
     copy->awaits_reboot_run = copy->awaits_runs = false;
     memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
     take_facts(copy);
@@ -260,10 +276,10 @@ enum status copies_put(struct copies *copies, const struct protocol_order *order
 void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text)
 {
     struct copy *copy = (struct copy *)kept;
-    if (kept->stage == stage && strncmp(kept->text, text, sizeof kept->text - 1) == 0)
+    if (kept->stage == stage && strncmp(kept->text, text, PROTOCOL_TEXT_SIZE - 1) == 0)
         return;
     kept->stage = stage;
-    TEXT_COPY(kept->text, text);
+    copy_set_text(&kept->text, text);
     copy->is_told = false;
     timetable_aim(copy);
     copy_changed(copies, copy);

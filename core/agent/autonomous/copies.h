@@ -70,8 +70,8 @@ struct kept_copy {
     struct id id; /* of the job */
     bool is_adopted;
     enum kept_stage stage;
-    enum kept_order order;         /* an adopted copy with an order continues until copy_drop */
-    char text[PROTOCOL_TEXT_SIZE]; /* about the stage, for people */
+    enum kept_order order; /* an adopted copy with an order continues until copy_drop */
+    const char *text;      /* about the stage, for people; shorter than PROTOCOL_TEXT_SIZE */
     /* Of an adopted copy; not stored: */
     bool has_left;              /* FAILED: its line is deleted, which is no failure */
     char zone[ZONE_TEXT_SIZE];  /* replaces that of the job; "": none */

@@ -110,8 +110,8 @@ struct copy {
     /* Its job: */
     struct job_copy *job;
     struct buffer encoded;
-    uint64_t stamp, refused_stamp;    /* `refused_stamp`: of a newer job that could not be stored; 0: none */
-    char problem[PROTOCOL_TEXT_SIZE]; /* of that, or why the job cannot run */
+    uint64_t stamp, refused_stamp; /* `refused_stamp`: of a newer job that could not be stored; 0: none */
+    const char *problem;           /* of that, or why the job cannot run */
     struct timetable_of_copy timetable;
     int64_t next_ms; /* the first due time after the mark; INT64_MAX: none */
     /* The link: */
@@ -170,6 +170,8 @@ static inline int64_t time_max(int64_t a_ms, int64_t b_ms)
 void copies_read_clocks(struct copies *copies);
 struct copy *copy_new(const struct id *id); /* NULL: out of memory */
 void copy_free(struct copy *copy);
+/* For `problem` and `kept.text`, which most copies lack. It keeps a copy of as much as a message takes. */
+void copy_set_text(const char **member, const char *text);
 void copy_erase(struct copies *copies, struct copy *copy); /* from the disk and the list; frees it */
 must_use bool copies_insert(struct copies *copies, struct copy *copy);
 /* The copy's job from these bytes, which it copies. After an error the old one stays. */

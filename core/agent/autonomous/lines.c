@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
-#include "agent/text.h"
 #include "lib/base/codec.h"
 #include "lib/crontab/fields.h"
 #include "lib/crontab/job.h"

@@ -197,7 +197,9 @@ enum status record_decode(struct bytes half, struct copy *copy, struct error *er
     copy->passed_ms = take_time(&r);
     copy->seen_ms = take_time(&r);
     take_string(&r, copy->name, sizeof copy->name);
-    take_string(&r, copy->kept.text, sizeof copy->kept.text);
+    char text[PROTOCOL_TEXT_SIZE] = "";
+    take_string(&r, text, sizeof text);
+    copy_set_text(&copy->kept.text, text);
     const enum status status = take_lists(&r, copy);
     return status == STATUS_OK ? status : error_set(err, status, "cannot read the record of an autonomous job");
 }

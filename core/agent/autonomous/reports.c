@@ -442,7 +442,7 @@ static struct kept_copy *take_job(struct copies *copies, const struct protocol_o
     LOG_ERROR("cannot take an autonomous job; the node sends it again", LOG_ERROR_FIELD(&err));
     if (copy != NULL) {
         copy->refused_stamp = order->stamp;
-        TEXT_COPY(copy->problem, err.message);
+        copy_set_text(&copy->problem, err.message);
         return NULL;
     }
     struct protocol_copy message = {.job = order->job, .stamp = order->stamp, .stage = PROTOCOL_COPY_FAILED};

@@ -13,7 +13,6 @@
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
-#include "agent/text.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 
@@ -217,7 +216,7 @@ static enum status load_record(struct copies *copies, uint32_t index, const char
         note_sync(copies, copy, true);
     } else if (load_job(copies, copy, err) != STATUS_OK) {
         LOG_ERROR("an autonomous job cannot run until a node sends it again", LOG_ERROR_FIELD(err));
-        TEXT_COPY(copy->problem, err->message);
+        copy_set_text(&copy->problem, err->message);
     }
     return STATUS_OK;
 }

@@ -1,6 +1,5 @@
 /* The compiled schedule and calendars of a copy, by the host's zone data. */
 #include "agent/autonomous/copies_internal.h"
-#include "agent/text.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 
@@ -83,11 +82,11 @@ void timetable_compile(struct copies *copies, struct copy *copy)
     const enum status status = copy->line != NULL ? compile_line(copies, copy, &err)
                                                   : compile(copies, copy->job, copy->kept.zone, &copy->timetable, &err);
     if (status == STATUS_OK) {
-        copy->problem[0] = '\0';
+        copy_set_text(&copy->problem, "");
         copy->is_told = false;
-    } else if (strncmp(copy->problem, err.message, sizeof copy->problem - 1) != 0) {
+    } else if (strncmp(copy->problem, err.message, PROTOCOL_TEXT_SIZE - 1) != 0) {
         LOG_WARN("an autonomous job cannot run", LOG_STRING("job", copy->name), LOG_ERROR_FIELD(&err));
-        TEXT_COPY(copy->problem, err.message);
+        copy_set_text(&copy->problem, err.message);
         copy->is_told = false;
     }
     if (copy->timetable.schedule == NULL)

@@ -1,6 +1,7 @@
 #include "agent/takeover/errands.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -160,6 +161,9 @@ static void end_errand(struct takeover *takeover, const struct survey *survey, b
         LOG_WARN("the handover of cron has failed", LOG_STRING("cause", survey->cause.text));
     }
     stop_child(errands);
+#ifdef __GLIBC__
+    (void)malloc_trim(0); /* it would keep the memory of the former lines */
+#endif
 }
 
 static void fail(struct takeover *takeover, const char *reason)
