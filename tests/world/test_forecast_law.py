@@ -22,6 +22,7 @@ class Story:
     def __init__(self, seed):
         self.random, self.change = random.Random(seed), CHANGES[seed % 2]
         self.begin, self.end = self.change - 70 * MINUTE, self.change + 80 * MINUTE
+        self.fires = 6 * (seed // 2 % JOBS) + 3  # two jobs would both be due at the end of the gap
         self.jobs = {f"job-{i}": self.job(second=6 * i + 3) for i in range(JOBS)}
         for i in range(STEPS):
             self.jobs[f"step-{i}"] = self.step()
@@ -50,7 +51,7 @@ class Story:
                            f"{second} */{every} * * * *", f"@every {every}m", f"@after {every * 5}m"))
         concurrency = choice(("forbid", "forbid", "forbid", "allow", "queue", "queue_all", "replace"))
         start = {"start_at": rfc3339(self.begin - 10 * MINUTE + second)} if schedule[0] == "@" else self.maybe(start_at=(0.1, self.moment()))
-        return {"schedule": schedule, "timezone": choice(ZONES), "dst_gap": choice(("fire", "skip")), "dst_overlap": choice(("first", "second", "both")),
+        return {"schedule": schedule, "timezone": choice(ZONES), "dst_gap": "fire" if second == self.fires else "skip", "dst_overlap": choice(("first", "second", "both")),
                 "concurrency": concurrency, **({"max_concurrent": 2} if concurrency == "allow" else {}), **start, **self.common(),
                 **self.maybe(jitter=(0.15, "4m"), max_runs=(0.1, 3))}
 

@@ -228,12 +228,14 @@ struct forecast_job {
     /* Of the simulation: */
     struct forecast_run *first_run, *last_run; /* the open ones */
     uint32_t open, turns, waiting, running;
-    struct forecast_arrivals *arrivals; /* of a join within rounds */
-    uint32_t collected;                 /* parents with a result, of another join */
-    bool has_waited;                    /* for a nearer result of a parent */
-    bool is_frequent, is_counted;       /* is_counted: count.c has taken it over */
-    struct forecast_job *source;        /* that began the round of its newest run */
-    uint64_t rounds, offered, dropped;  /* from the beginning: due times; runs; skipped runs */
+    struct forecast_arrivals *arrivals;      /* of a join within rounds */
+    const struct forecast_job *reached_from; /* a round of this job gets to ... */
+    uint32_t reached;                        /* ... so many of its parents */
+    uint32_t collected;                      /* parents with a result, of another join */
+    bool has_waited;                         /* for a nearer result of a parent */
+    bool is_frequent, is_counted;            /* is_counted: count.c has taken it over */
+    struct forecast_job *source;             /* that began the round of its newest run */
+    uint64_t rounds, offered, dropped;       /* from the beginning: due times; runs; skipped runs */
     struct forecast_job *next_counted;
     double due_rest, runs_rest; /* fractions that count.c carries to the next hour */
     struct forecast_outcome outcome;

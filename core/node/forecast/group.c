@@ -255,6 +255,17 @@ static enum status take_collection(struct forecast_group *g, struct forecast_job
     return status;
 }
 
+/* The oldest job learns of a result first, and so gets a lock first. */
+static void reverse_children(struct forecast_job *job)
+{
+    struct forecast_link *rest = job->children;
+    job->children = NULL;
+    for (struct forecast_link *link; (link = rest) != NULL; job->children = link) {
+        rest = link->next_child;
+        link->next_child = job->children;
+    }
+}
+
 static enum status link_jobs(struct forecast_group *g)
 {
     size_t total = 0;
@@ -277,6 +288,8 @@ static enum status link_jobs(struct forecast_group *g)
         }
         status = take_collection(g, job);
     }
+    for (struct forecast_job *job = g->jobs; job < g->jobs + g->count; job++)
+        reverse_children(job);
     return status;
 }
 

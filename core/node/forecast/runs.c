@@ -7,10 +7,12 @@
 #include "state/policy/policy.h"
 #include "state/scheduler/deadlines.h"
 
-/* A run starts a little after its due time. So if it ends at another due time, it still overlaps that one. */
 void forecast_set_event(struct forecast_simulation *s, struct forecast_event *event, int64_t at_ms)
 {
-    s->lacks_memory |= heap_set(&s->events, &event->node, 2 * at_ms + (event != &event->job->due)) != STATUS_OK;
+    const enum event_rank rank = event == &event->job->due                             ? RANK_DUE_TIME
+                                 : ((struct forecast_run *)event)->stage == STAGE_OVER ? RANK_RESULT
+                                                                                       : RANK_RUN;
+    s->lacks_memory |= heap_set(&s->events, &event->node, at_ms * EVENT_RANKS + rank) != STATUS_OK;
 }
 
 /* --- locks --- */
@@ -107,7 +109,7 @@ void forecast_run_open(struct forecast_run *run)
     run->previous = job->last_run;
     *(job->last_run != NULL ? &job->last_run->next : &job->first_run) = run;
     job->last_run = run;
-    run->is_waiting = job->open++ >= job->places;
+    run->is_waiting |= job->open++ >= job->places;
     job->waiting += run->is_waiting;
 }
 
@@ -142,26 +144,22 @@ void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run,
                        later(s->now_ms, start_ms + forecast_job_takes_ms(job, run->round.due_ms, run->round.sets)));
 }
 
-/* True: jitter or a pause holds the run. */
-static bool delay_run(struct forecast_simulation *s, struct forecast_run *run)
-{
-    int64_t until_ms = run->not_before_ms;
-    if (until_ms <= s->now_ms && !forecast_job_is_paused(run->event.job, s->now_ms, &until_ms))
-        return false;
-    run->stage = STAGE_DELAYED;
-    if (until_ms != NEVER)
-        forecast_set_event(s, &run->event, until_ms);
-    return true;
-}
-
+/* A run does not wait for locks during jitter or a pause, so its event is the next end or beginning of these. */
 void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run)
 {
-    if (delay_run(s, run))
-        return;
-    if (run->event.job->lock_count > 0)
-        claim_locks(s, run);
-    else
+    struct forecast_job *job = run->event.job;
+    int64_t until_ms = run->not_before_ms;
+    const bool is_held = until_ms > s->now_ms || forecast_job_is_paused(job, s->now_ms, &until_ms);
+    if (!is_held && job->lock_count == 0) {
         forecast_run_start(s, run, s->now_ms);
+        return;
+    }
+    release_locks(s, run);
+    run->stage = STAGE_DELAYED;
+    if (!is_held)
+        claim_locks(s, run);
+    if (until_ms != NEVER)
+        forecast_set_event(s, &run->event, until_ms);
 }
 
 void forecast_give_turns(struct forecast_simulation *s, struct forecast_job *job)
@@ -187,8 +185,7 @@ void forecast_grant_locks(struct forecast_simulation *s)
             continue;
         release_locks(s, run);
         forecast_note_wait(s, run);
-        if (!delay_run(s, run))
-            forecast_run_start(s, run, s->now_ms);
+        forecast_run_start(s, run, s->now_ms);
     }
 }
 
@@ -225,10 +222,8 @@ void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, e
 /* --- new runs --- */
 
 /* False: the policy skips the new run. */
-static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bool is_step,
-                     struct forecast_run **ret_superseded)
+static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bool is_step)
 {
-    struct forecast_run *last = job->last_run;
     const struct crowd crowd = {.waiting = job->waiting, .overlap = job->running > 0 ? REASON_OVERLAP : REASON_NONE};
     const bool forbids = job->concurrency == CONCURRENCY_FORBID;
     const bool lacks_stand_in = (is_step || job->counts_each_run) && job->running == 0;
@@ -237,36 +232,45 @@ static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bo
         return false;
     while (policy_replaces(job->concurrency, keeps_turn) && job->first_run != NULL)
         forecast_run_end(s, job->first_run, END_BLOCKED);
-    if (forbids && is_step && last->is_step && last->is_waiting && !job->counts_each_run) {
-        forecast_note_skip(s, job, &last->round);
-        forecast_run_close(s, last);
-        *ret_superseded = last;
-    }
     return true;
+}
+
+/* A step that will wait under `forbid` does the work of an older one that waits. Returns that one, or NULL. */
+static struct forecast_run *supersede(struct forecast_simulation *s, struct forecast_job *job,
+                                      const struct forecast_round *round)
+{
+    struct forecast_run *older = job->concurrency == CONCURRENCY_FORBID && !job->counts_each_run ? job->last_run : NULL;
+    for (; older != NULL && (!older->is_step || !older->is_waiting || older->round.due_ms > round->due_ms);
+         s->model->work++)
+        older = older->previous;
+    if (older != NULL) {
+        forecast_note_skip(s, job, &older->round);
+        forecast_run_close(s, older);
+    }
+    return older;
 }
 
 void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
                     bool is_step)
 {
-    struct forecast_run *superseded = NULL;
+    int64_t ignored;
     forecast_note_offer(s, job, round, is_step);
     if (round->source != NULL && round->source->is_frequent) {
         job->is_frequent |=
             job->origin == round->source || job->is_any_join || job->offered > (uint64_t)SAMPLE_ROUNDS * round->sets;
         s->events_left--;
     }
-    if (job->open >= job->places && !make_way(s, job, is_step, &superseded)) {
+    if (job->open >= job->places && !make_way(s, job, is_step)) {
         forecast_note_skip(s, job, round);
         forecast_pass(s, job, round, END_BLOCKED);
         return;
     }
     struct forecast_run *run = forecast_run_new(s, job, round);
-    if (run == NULL) {
-        forecast_run_free(superseded);
+    if (run == NULL)
         return;
-    }
     run->is_step = is_step;
-    run->superseded = superseded;
+    run->superseded = is_step ? supersede(s, job, round) : NULL;
+    run->is_waiting = run->superseded != NULL || (is_step && forecast_job_is_paused(job, s->now_ms, &ignored));
     if (!is_step && job->jitter_ms > 0)
         run->not_before_ms =
             round->due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round->due_ms, round->next_ms);

@@ -73,13 +73,15 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
     job->rounds += refusal == REASON_NONE;
     if (refusal == REASON_NONE)
         forecast_offer(s, job, &round, false);
-    else if (refusal == REASON_PAUSED)
-        forecast_pass(s, job, &round, END_BLOCKED);
+    else
+        forecast_pass(s, job, &round, refusal == REASON_PAUSED ? END_BLOCKED : END_NOT_PLANNED);
+    s->events_left -= refusal != REASON_NONE;
+    const bool tells_joins = job->children != NULL && s->events_left > 0; /* they collect each due time */
     if (counts_from_end(job) && job->open > 0)
         await_due_time(s, job, NEVER);
     else if (counts_from_end(job)) /* it counts from the last due time that is dropped */
         await_after(s, job, refusal == REASON_PAUSED ? last_paused(s, job, until_ms) : s->now_ms);
-    else if (refusal != REASON_NONE && until_ms > round.next_ms)
+    else if (refusal != REASON_NONE && until_ms > round.next_ms && !tells_joins)
         await_due_time(s, job, until_ms < s->span->until_ms ? forecast_job_next(job, until_ms - 1) : NEVER);
     else
         await_due_time(s, job, round.next_ms);
@@ -124,7 +126,9 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
     struct forecast_run *run = open->phase != PHASE_APPROVAL ? forecast_run_new(s, job, &round) : NULL;
     if (run == NULL)
         return;
-    run->age = (earlier(open->created_ms, s->now_ms) - s->now_ms - 1) * AGES_PER_MS + run->age % AGES_PER_MS;
+    const int64_t created_ms = (int64_t)(load_be64(open->execution.bytes) >> 16); /* its id decides the order */
+    run->is_waiting = open->phase == PHASE_WAITING;
+    run->age = (earlier(created_ms, s->now_ms) - s->now_ms - 1) * AGES_PER_MS + run->age % AGES_PER_MS;
     run->is_step = open->trigger == TRIGGER_DEPENDENCY;
     run->is_alone = open->extras.no_dependents || open->trigger == TRIGGER_CALL;
     if (open->phase == PHASE_BACKOFF)
@@ -156,11 +160,27 @@ static enum status take_open_runs(struct forecast_simulation *s, struct forecast
 
 /* --- the simulation --- */
 
+/* To the rounds of the run and of those that it has superseded, the oldest first. Frees them all. */
+static void tell_result(struct forecast_simulation *s, struct forecast_run *run)
+{
+    struct forecast_run *oldest = NULL;
+    for (struct forecast_run *each = run, *older; each != NULL; oldest = each, each = older) {
+        older = each->superseded;
+        each->superseded = oldest;
+    }
+    for (struct forecast_run *each = oldest; each != NULL; each = each->superseded) {
+        each->round.has_started |= run->round.has_started;
+        if (each->superseded == NULL || each->superseded->round.number != each->round.number)
+            forecast_tell_children(s, run->event.job, &each->round, run->end);
+    }
+    forecast_run_free(oldest);
+}
+
 static void take_run_event(struct forecast_simulation *s, struct forecast_run *run)
 {
     struct forecast_job *job = run->event.job;
     heap_remove(&s->events, &run->event.node);
-    if (run->stage == STAGE_DELAYED) {
+    if (run->stage < STAGE_RUNNING) {
         forecast_run_advance(s, run);
     } else if (run->stage == STAGE_RUNNING) {
         forecast_run_end(s, run, END_SUCCEEDED);
@@ -168,12 +188,17 @@ static void take_run_event(struct forecast_simulation *s, struct forecast_run *r
         if (counts_from_end(job) && job->open == 0 && !job->is_counted)
             await_after(s, job, s->now_ms);
     } else {
-        for (struct forecast_run *each = run; each != NULL; each = each->superseded) {
-            each->round.has_started |= run->round.has_started;
-            forecast_tell_children(s, job, &each->round, run->end);
-        }
-        forecast_run_free(run);
+        tell_result(s, run);
     }
+}
+
+/* The steps after a run queue up before another run gets its locks. NULL: there is no further event. */
+static struct forecast_event *next_event(struct forecast_simulation *s)
+{
+    const struct heap_node *top = heap_peek(&s->events);
+    if (top == NULL || top->key % EVENT_RANKS != RANK_RESULT)
+        forecast_grant_locks(s);
+    return (struct forecast_event *)heap_peek(&s->events);
 }
 
 static void clean_up(struct forecast_simulation *s)
@@ -209,9 +234,8 @@ enum status forecast_simulate(struct forecast_group *group, const struct forecas
         forecast_give_turns(&s, &group->jobs[i]);
         await_first(&s, &group->jobs[i]);
     }
-    for (struct heap_node *top; !status && (forecast_grant_locks(&s), top = heap_peek(&s.events)) != NULL;) {
-        struct forecast_event *event = (struct forecast_event *)top;
-        s.now_ms = top->key / 2;
+    for (struct forecast_event *event; !status && (event = next_event(&s)) != NULL;) {
+        s.now_ms = event->node.key / EVENT_RANKS;
         if (event == &event->job->due)
             take_due_time(&s, event->job);
         else

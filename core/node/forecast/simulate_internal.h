@@ -23,6 +23,9 @@ struct forecast_round {
 /* No run fails in a forecast. BLOCKED: skipped, paused or replaced. */
 enum forecast_end { END_SUCCEEDED, END_NOT_PLANNED, END_BLOCKED };
 
+/* The order of events at one time. A run starts a little late, so it overlaps a due time at which it ends. */
+enum event_rank { RANK_RESULT, RANK_DUE_TIME, RANK_RUN, EVENT_RANKS };
+
 enum run_stage { STAGE_QUEUED, STAGE_DELAYED, STAGE_LOCKED_OUT, STAGE_RUNNING, STAGE_OVER };
 
 struct forecast_run {

@@ -3,12 +3,18 @@
 
 #include "node/forecast/simulate_internal.h"
 
+enum {
+    LINKS_MAX = 100,       /* that one search follows upwards */
+    OPEN_ROUNDS_MAX = 256, /* of one join */
+};
+
 /* The parents of a join that have ended in one round. */
 struct forecast_arrivals {
     struct forecast_arrivals *next;
     struct forecast_round round;
     uint32_t awaited;
     enum forecast_end end; /* the worst */
+    bool has_begun;
 };
 
 void forecast_forget_arrivals(struct forecast_job *job)
@@ -27,13 +33,21 @@ static enum forecast_end judge(enum link_on on, enum forecast_end end, const str
     return end == END_SUCCEEDED && !link_follows(on, true) ? END_NOT_PLANNED : end;
 }
 
+/* Of a job that is paused now. As for the leader, a pause that has ended does not count. */
+static int64_t paused_since(const struct forecast_simulation *s, const struct forecast_job *job)
+{
+    struct pause_sweep sweep; /* borrows the label, so it is not ended */
+    pause_sweep_begin(&sweep, s->model->pauses, &job->pauses->job);
+    return pause_sweep_to(&sweep, s->now_ms) ? sweep.from_ms : NEVER;
+}
+
 static void begin_step(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
                        enum forecast_end end)
 {
     int64_t ignored;
     if (end == END_SUCCEEDED && forecast_job_leaves_out(job, round->due_ms, &ignored))
         end = END_NOT_PLANNED;
-    const bool was_paused = forecast_job_is_paused(job, s->now_ms, &ignored) && job->pauses->from_ms <= round->due_ms;
+    const bool was_paused = forecast_job_is_paused(job, s->now_ms, &ignored) && paused_since(s, job) <= round->due_ms;
     if (end == END_SUCCEEDED && (!job->is_enabled || (was_paused && !job->counts_each_run))) {
         end = END_BLOCKED;
         if (round->deadline_of != NULL)
@@ -47,14 +61,46 @@ static void begin_step(struct forecast_simulation *s, struct forecast_job *job, 
 
 /* --- a join whose parents are in one round --- */
 
-static uint32_t count_awaited(const struct forecast_job *join, const struct forecast_round *round)
+/* Whether a round of the source gets to the job, as far as so many links show. */
+static bool reaches(const struct forecast_job *source, const struct forecast_job *job, uint32_t *links_left)
 {
-    uint32_t count = 0;
-    if ((round->number & ROUND_OF_STATE) == 0)
-        return join->parent_count;
-    for (uint32_t i = 0; i < join->parent_count; i++)
-        count += join->parents[i].parent->has_open_above;
-    return count;
+    if (job->origin != NULL || job == source)
+        return job == source || job->origin == source;
+    for (uint32_t i = 0; i<job->parent_count && * links_left> 0; i++) {
+        --*links_left;
+        if (reaches(source, job->parents[i].parent, links_left))
+            return true;
+    }
+    return false;
+}
+
+/* The parents of the join that a round of the source gets to. */
+static uint32_t count_reached(struct forecast_simulation *s, struct forecast_job *join,
+                              const struct forecast_job *source)
+{
+    if (join->origin != NULL || source == NULL)
+        return join->origin != NULL ? join->parent_count : 1;
+    if (join->reached_from == source)
+        return join->reached;
+    join->reached_from = source;
+    join->reached = 0;
+    for (uint32_t i = 0; i < join->parent_count; i++) {
+        uint32_t links_left = LINKS_MAX;
+        join->reached += reaches(source, join->parents[i].parent, &links_left);
+        s->model->work += 1 + LINKS_MAX - links_left;
+    }
+    return join->reached;
+}
+
+/* In a round that is open already, some parents have ended. */
+static uint32_t count_awaited(struct forecast_simulation *s, struct forecast_job *join,
+                              const struct forecast_round *round)
+{
+    const uint32_t reached = count_reached(s, join, round->source);
+    uint32_t open = 0;
+    for (uint32_t i = 0; (round->number & ROUND_OF_STATE) != 0 && i < join->parent_count; i++)
+        open += join->parents[i].parent->has_open_above;
+    return (uint32_t)later(1, open > 0 ? earlier(open, reached) : reached);
 }
 
 static void merge(struct forecast_round *sum, const struct forecast_round *round)
@@ -67,25 +113,48 @@ static void merge(struct forecast_round *sum, const struct forecast_round *round
     sum->deadline_ms = round->deadline_ms;
 }
 
+/* NULL: out of memory. A job with `any` above the join can end twice in a round, which leaves arrivals that never
+ * become complete. So the oldest ones are dropped. */
+static struct forecast_arrivals **find_arrivals(struct forecast_simulation *s, struct forecast_job *join,
+                                                const struct forecast_round *round)
+{
+    struct forecast_arrivals **at = &join->arrivals, *oldest = join->arrivals;
+    uint32_t count = 0;
+    for (; *at != NULL && (*at)->round.number != round->number; at = &(*at)->next)
+        count++;
+    s->model->work += count / 8;
+    if (*at != NULL)
+        return at;
+    s->lacks_memory |= (*at = malloc(sizeof **at)) == NULL;
+    if (*at == NULL)
+        return NULL;
+    **at = (struct forecast_arrivals){.round = *round, .awaited = count_awaited(s, join, round)};
+    if (count == OPEN_ROUNDS_MAX) {
+        join->arrivals = oldest->next;
+        free(oldest);
+    }
+    return at;
+}
+
+/* With `any`, each result that is as asked starts the job, and it is skipped only if there was none. */
 static void arrive(struct forecast_simulation *s, struct forecast_job *join, const struct forecast_round *round,
                    enum forecast_end end)
 {
-    struct forecast_arrivals **at = &join->arrivals;
-    for (; *at != NULL && (*at)->round.number != round->number; at = &(*at)->next)
-        s->model->work++;
-    if (*at == NULL && (*at = malloc(sizeof **at)) != NULL)
-        **at = (struct forecast_arrivals){.round = *round, .awaited = count_awaited(join, round)};
-    struct forecast_arrivals *arrivals = *at;
-    if (arrivals == NULL) {
-        s->lacks_memory = true;
+    struct forecast_arrivals **at = find_arrivals(s, join, round);
+    if (at == NULL)
         return;
-    }
+    struct forecast_arrivals *arrivals = *at;
     merge(&arrivals->round, round);
     arrivals->end = end > arrivals->end ? end : arrivals->end;
+    if (join->is_any_join && end == END_SUCCEEDED) {
+        arrivals->has_begun = true;
+        begin_step(s, join, round, end);
+    }
     if (--arrivals->awaited > 0)
         return;
     *at = arrivals->next;
-    begin_step(s, join, &arrivals->round, arrivals->end);
+    if (!arrivals->has_begun)
+        begin_step(s, join, &arrivals->round, arrivals->end);
     free(arrivals);
 }
 
@@ -111,7 +180,8 @@ static bool is_worth_waiting(const struct forecast_link *link, const struct fore
     const int64_t distance_ms = llabs(other->due_ms - own->due_ms);
     if (other->round == own->round || link->parent->is_counted)
         return false;
-    if (own->source != NULL && (other->source == own->source || link->parent->origin == own->source))
+    if (own->source != NULL &&
+        (other->source == own->source || reaches(own->source, link->parent, &(uint32_t){LINKS_MAX})))
         return true;
     const int64_t period_ms = period_of(other);
     if (period_ms > 0 && (own_period_ms == 0 || period_ms < own_period_ms - own_period_ms / 5))
@@ -170,11 +240,11 @@ void forecast_tell_children(struct forecast_simulation *s, const struct forecast
         struct forecast_job *child = link->child;
         const enum forecast_end judged = judge(link->on, end, round);
         s->model->work++;
-        if (!child->is_ordered || (child->is_any_join && child->parent_count > 1 && judged != END_SUCCEEDED))
+        if (!child->is_ordered)
             continue;
-        if (child->parent_count == 1 || child->is_any_join)
+        if (child->parent_count == 1)
             begin_step(s, child, round, judged);
-        else if (child->origin != NULL)
+        else if (child->is_any_join || count_reached(s, child, round->source) == child->parent_count)
             arrive(s, child, round, judged);
         else
             collect(s, link, round, judged);
