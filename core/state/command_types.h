@@ -68,7 +68,8 @@
     X(DEADLINE,        53, apply_deadline,        3,  0, LEADER,   INTERNAL) \
     X(DISMISS,         54, apply_dismiss,         4,  0, ANY_NODE, SETTINGS) \
     X(HOST_DIFFERENCES, 55, apply_host_differences, 4, 0, ANY_NODE, INTERNAL) \
-    X(HOST_STRAY,      56, apply_host_stray,      4,  0, ANY_NODE, INTERNAL)
+    X(HOST_STRAY,      56, apply_host_stray,      4,  0, ANY_NODE, INTERNAL) \
+    X(HOST_LINES,      57, apply_host_lines,      4,  0, ANY_NODE, INTERNAL)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

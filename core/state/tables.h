@@ -67,6 +67,7 @@
     X(failed_calls_table) X(failed_call_runs_table) X(repeated_calls_table) X(started_calls_table) \
     /* differences/rows.c */ \
     X(differences_table) X(differing_hosts_table) \
+    X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) \
     /* problems/rows.c */ \
     X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */

@@ -1,11 +1,13 @@
 #include "swarm.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/system_clock.h"
 #include "stepped.h"
 
@@ -26,7 +28,8 @@ static const char usage[] =
     "  --key, --machine, --boot, --journal TEXT   these derive from the text and the name\n"
     "  --claim NAME      the name in HELLO\n"
     "  --level N         the feature level in HELLO\n"
-    "Lines on standard input, for all hosts:\n"
+    "  --orders FIFO     in the place of standard input\n"
+    "Lines on standard input, for all hosts, or after `on NAME ` for one:\n"
     "  finish | hold on|off | drop | forget | deaf | garbage | report RUN ATTEMPT\n"
     "  flood beats|reports|facts|copies|ranges|inventories|off\n"
     "  away | back                  end the link and stay away; call again\n"
@@ -35,7 +38,14 @@ static const char usage[] =
     "  invent N                     list N jobs that the cluster does not know\n"
     "  claim JOB                    list this job\n"
     "  give back                    answer each further JOB with a drop\n"
-    "  inventory N good|damaged\n";
+    "  inventory N good|damaged\n"
+    "The hosts replace cron. A schedule is `* * * * *` or `MINUTE * * * *`; %h in a command is the name of the host:\n"
+    "  line new|old|changed;USER;SCHEDULE;COMMAND   old: from the takeover; changed: in the place of the newest line\n"
+    "  gone deleted|replaced;COMMAND\n"
+    "  result EXIT_CODE;OUTPUT;COMMAND   an output that begins with ~ lies in the middle of a long one\n"
+    "  output sent|kept\n"
+    "  cron agent|real|silent            who has the due times; silent: they are not reported\n"
+    "  cause [WORD]                      why the agent does not replace cron\n";
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
 
@@ -43,6 +53,8 @@ static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .level = 
 static struct swarm_host *hosts;
 static uint32_t host_count = 1;
 static const char *prefix = "swarm-", *key_text = "";
+static const char *orders_path;
+static int orders_fd = STDIN_FILENO;
 static bool has_token, have_joined;
 
 int64_t swarm_now_ms(void)
@@ -65,6 +77,7 @@ static void parse_options(int argc, char **argv)
     } table[] = {
         {"--socket", .text = &swarm.socket},
         {"--address", .text = &swarm.address},
+        {"--orders", .text = &orders_path},
         {"--prefix", .text = &prefix},
         {"--key", .text = &key_text},
         {"--machine", .text = &swarm.machine},
@@ -117,6 +130,7 @@ static void host_init(struct swarm_host *host, uint32_t index)
     buffer_init(&host->wire, PROTOCOL_NODE_FRAME_MAX);
     buffer_init(&host->attempts, PROTOCOL_NODE_FRAME_MAX);
     buffer_init(&host->copies, PROTOCOL_NODE_FRAME_MAX);
+    buffer_init(&host->lines, PROTOCOL_NODE_FRAME_MAX);
     if (protocol_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
         (index == 0 ? protocol_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
                     : protocol_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
@@ -134,6 +148,7 @@ static void host_deinit(struct swarm_host *host)
     buffer_deinit(&host->wire);
     buffer_deinit(&host->attempts);
     buffer_deinit(&host->copies);
+    buffer_deinit(&host->lines);
 }
 
 static enum protocol_type flood_type(const char *word)
@@ -166,12 +181,12 @@ static void obey(struct swarm_host *host, const char *line)
     else if (strncmp(line, "flood ", 6) == 0)
         swarm.flood = flood_type(line + 6);
     else if (strcmp(line, "away") == 0 || strcmp(line, "back") == 0) {
-        swarm.is_away = line[0] == 'a';
+        host->is_away = line[0] == 'a';
         swarm_host_close(&swarm, host);
     } else if (sscanf(line, "report %39s %u", id, &held.attempt.number) == 2 &&
                id_parse("exec_", id, strlen(id), &held.attempt.run) && host->is_up)
         swarm_host_report(&swarm, host, &held);
-    else if (!swarm_copies_obey(&swarm, host, line))
+    else if (!swarm_lines_obey(&swarm, host, line) && !swarm_copies_obey(&swarm, host, line))
         fail("chronos-swarm: an unknown order, or the host is not up");
     swarm_host_flush(&swarm, host);
 }
@@ -179,14 +194,16 @@ static void obey(struct swarm_host *host, const char *line)
 /* False: the input has ended. */
 static bool read_order(void)
 {
-    char line[128];
+    char line[256], only[64] = "";
     size_t size = 0;
     ssize_t got;
-    while ((got = read(STDIN_FILENO, &line[size], 1)) == 1 && line[size] != '\n' && size < sizeof line - 1)
+    while ((got = read(orders_fd, &line[size], 1)) == 1 && line[size] != '\n' && size < sizeof line - 1)
         size++;
     line[size] = '\0';
+    const char *order = sscanf(line, "on %63s", only) == 1 ? line + strlen("on  ") + strlen(only) : line;
     for (uint32_t i = 0; i < host_count && got == 1; i++)
-        obey(&hosts[i], line);
+        if (only[0] == '\0' || strcmp(only, hosts[i].name) == 0)
+            obey(&hosts[i], order);
     return got == 1;
 }
 
@@ -220,12 +237,27 @@ static int64_t run_due(struct heap *heap, uint32_t max)
     return next != NULL ? next->key - swarm_now_ms() : PROTOCOL_BEAT_MS;
 }
 
+/* Returns the time until the next minute. */
+static int64_t run_lines(void)
+{
+    static int64_t minute;
+    const int64_t now_ms = clock_system.wall_ms(NULL);
+    for (uint32_t i = 0; i < host_count && minute != now_ms / 60000; i++) {
+        swarm_lines_run(&hosts[i]);
+        swarm_host_flush(&swarm, &hosts[i]);
+    }
+    minute = now_ms / 60000;
+    return (minute + 1) * 60000 - clock_system.wall_ms(NULL);
+}
+
 static bool turn(void)
 {
     struct epoll_event events[1024];
     (void)run_due(&swarm.timers, host_count);
     int64_t call_ms = run_due(&swarm.calls, CALLS_AT_ONCE), timer_ms = run_due(&swarm.timers, 0);
     int64_t wait_ms = call_ms < timer_ms ? call_ms : timer_ms;
+    const int64_t minute_ms = swarm.has_lines ? run_lines() : wait_ms;
+    wait_ms = minute_ms < wait_ms ? minute_ms : wait_ms;
     if (print_counts() && wait_ms > PRINT_EVERY_MS)
         wait_ms = PRINT_EVERY_MS;
     if (wait_ms > STEPPED_LOOK_MS && getenv("STEPPED_CLOCK") != NULL)
@@ -250,8 +282,10 @@ int main(int argc, char **argv)
     heap_init(&swarm.timers);
     heap_init(&swarm.calls);
     swarm.epoll_fd = epoll_create1(0);
+    if (orders_path != NULL && (orders_fd = open(orders_path, O_RDWR | O_CLOEXEC)) < 0)
+        fail("chronos-swarm: cannot open the FIFO");
     /* Fails for a file such as /dev/null; then only a signal ends the program. */
-    (void)epoll_ctl(swarm.epoll_fd, EPOLL_CTL_ADD, STDIN_FILENO, &(struct epoll_event){.events = EPOLLIN});
+    (void)epoll_ctl(swarm.epoll_fd, EPOLL_CTL_ADD, orders_fd, &(struct epoll_event){.events = EPOLLIN});
     if ((hosts = calloc(host_count, sizeof *hosts)) == NULL)
         fail("out of memory");
     for (uint32_t i = 0; i < host_count; i++)

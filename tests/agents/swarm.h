@@ -19,13 +19,16 @@ struct swarm_host {
     struct protocol_context *context;
     struct protocol_session *session, *earlier;
     struct buffer input, plain, wire;
-    struct buffer attempts;      /* struct held_attempt */
-    struct buffer copies;        /* swarm_copies.c */
+    struct buffer attempts; /* struct held_attempt */
+    struct buffer copies;   /* swarm_copies.c */
+    struct buffer lines;    /* swarm_lines.c, as the next two */
+    enum { CRON_IS_AGENT, CRON_IS_REAL, CRON_IS_SILENT } cron;
+    bool sends_output;
     uint32_t unanswered, ranges; /* results of autonomous jobs without an ACK; the number of the last range */
     int fd;                      /* -1: none */
     uint32_t calls, failures;
     int64_t heard_ms;
-    bool has_joined, has_greeted, is_up, is_writing;
+    bool has_joined, has_greeted, is_up, is_writing, is_away;
 };
 
 struct swarm {
@@ -33,7 +36,7 @@ struct swarm {
     const char *socket, *address, *claimed_name, *machine, *boot, *journal;
     uint32_t level, exit_code, started_ms;
     uint32_t entries, edition; /* of each inventory */
-    bool holds, is_verbose, calls_once, is_deaf, is_away, gives_back, is_inventory_damaged;
+    bool holds, is_verbose, calls_once, is_deaf, gives_back, is_inventory_damaged, has_lines;
     enum protocol_type flood; /* PROTOCOL_UNKNOWN: none */
     int epoll_fd;
     struct heap timers; /* of hosts with a connection; they come first, so that a burst of calls delays no beat */
@@ -57,5 +60,13 @@ void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const
 void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct protocol_message *message);
 void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t number); /* one message */
 bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char *line); /* false: not such an order */
+void swarm_offer_inventory(const struct swarm *swarm, struct swarm_host *host);
+
+struct cron_inventory_writer;
+void swarm_lines_list(struct swarm_host *host);
+void swarm_lines_run(struct swarm_host *host); /* reports the due times up to now */
+void swarm_lines_add_to_inventory(const struct swarm_host *host, struct cron_inventory_writer *writer);
+void swarm_lines_receive(struct swarm_host *host, const struct protocol_message *message);
+bool swarm_lines_obey(struct swarm *swarm, struct swarm_host *host, const char *order); /* as above */
 
 #endif

@@ -127,6 +127,7 @@ static void make_inventory(const struct swarm *swarm, const struct swarm_host *h
                            &(struct cron_place){"/etc/cron.d/tasks", i + 1, .file_digest = {1}});
     }
     buffer_deinit(&entry);
+    swarm_lines_add_to_inventory(host, &writer);
     if (!cron_inventory_finish(&writer, out))
         abort();
     if (swarm->is_inventory_damaged)
@@ -136,7 +137,7 @@ static void make_inventory(const struct swarm *swarm, const struct swarm_host *h
         protocol_digest(out->data, out->size, ret->digest);
 }
 
-static void offer_inventory(const struct swarm *swarm, struct swarm_host *host)
+void swarm_offer_inventory(const struct swarm *swarm, struct swarm_host *host)
 {
     struct buffer whole;
     struct protocol_piece piece;
@@ -218,12 +219,15 @@ void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const st
 {
     size_t count;
     const struct swarm_copy *copies = copies_of(host, &count);
+    swarm_lines_receive(host, m);
     if (m->type == PROTOCOL_WELCOME) {
+        swarm_lines_list(host);
         for (size_t i = 0; i < count; i++)
             protocol_encode(PROTOCOL_COPY, &copies[i].said, &host->plain);
         protocol_encode(PROTOCOL_LISTED, NULL, &host->plain);
-        offer_inventory(swarm, host);
+        swarm_offer_inventory(swarm, host);
         host->unanswered = 0;
+        swarm_lines_run(host);
         send_backlog(swarm, host);
     } else if (m->type == PROTOCOL_JOB) {
         on_job(swarm, host, &m->order);
@@ -270,7 +274,7 @@ void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t n
         host->copies.size > 0 ? copies_of(host, &count)->said : (struct protocol_copy){.stage = 1};
     if (swarm->flood == PROTOCOL_INVENTORY) {
         swarm->edition++;
-        offer_inventory(swarm, host);
+        swarm_offer_inventory(swarm, host);
     } else if (swarm->flood == PROTOCOL_RANGE) {
         host->unanswered++;
         protocol_encode(PROTOCOL_RANGE,
@@ -311,7 +315,7 @@ bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char 
         invent(host, count);
     } else if (sscanf(line, "inventory %u %7s", &swarm->entries, word) == 2) {
         swarm->is_inventory_damaged = strcmp(word, "damaged") == 0;
-        offer_inventory(swarm, host);
+        swarm_offer_inventory(swarm, host);
     } else {
         return false;
     }

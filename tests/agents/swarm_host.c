@@ -58,7 +58,7 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
     buffer_clear(&host->plain);
     buffer_clear(&host->wire);
     uint64_t span_ms = (uint64_t)RETRY_MS << (host->failures < RETRY_DOUBLINGS ? host->failures++ : RETRY_DOUBLINGS);
-    if (!swarm->calls_once && !swarm->is_away)
+    if (!swarm->calls_once && !host->is_away)
         wake_in(swarm, host, (int64_t)random_below(&swarm->random, span_ms));
 }
 

@@ -19,12 +19,13 @@ os.environ.setdefault("CHRONOS_BUILD", str(HERE.parents[1] / "build"))
 import hosts_autonomous  # noqa: E402
 import hosts_real  # noqa: E402
 import hosts_swarm  # noqa: E402
+import hosts_watched  # noqa: E402
 import machine  # noqa: E402
 
 # In this order: `kill` leaves two nodes, and `command` leaves the machine's network.
 OF_SWARM = {"idle": hosts_swarm.idle, "state": hosts_swarm.state, "round": hosts_swarm.rounds, "dead": hosts_swarm.dead,
             "inventory": hosts_autonomous.inventory, "copies": hosts_autonomous.copies, "kill": hosts_swarm.kill}
-OF_OWN_SITE = {"loss": hosts_swarm.loss, "backlog": hosts_autonomous.backlog}
+OF_OWN_SITE = {"loss": hosts_swarm.loss, "backlog": hosts_autonomous.backlog, "watched": hosts_watched.watched}
 OF_AGENTS = {"agent": hosts_real.agent_memory, "start": hosts_real.start, "command": hosts_real.command}
 
 
@@ -36,7 +37,8 @@ def parse():
     parser.add_argument("--trials", type=int, default=3, help="of `round` and `command`")
     parser.add_argument("--jobs", type=int, default=2, help="of `state` and `backlog`")
     parser.add_argument("--rounds", type=int, default=12, help="of each job of `state`; at least 6")
-    parser.add_argument("--entries", type=int, default=30, help="of each host, in `inventory` and `copies`")
+    parser.add_argument("--entries", type=int, default=30, help="of each host, in `inventory`, `copies` and `watched`")
+    parser.add_argument("--minutes", type=int, default=3, help="that `watched` measures")
     parser.add_argument("--returning", type=int, default=1000, help="hosts of `backlog`")
     parser.add_argument("--agents", type=int, default=30, help="of `command`")
     parser.add_argument("--nomad", default="nomad", help="the program, for `command`")

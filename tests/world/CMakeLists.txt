@@ -21,7 +21,9 @@ target_compile_definitions(world_agent PRIVATE WORLD_PLUGINS="${plugins}")
 target_link_libraries(world_agent PRIVATE chronos_flags chronos_invariants chronos_agent)
 target_link_options(world_agent PRIVATE -Wl,--wrap=uplink_dial -Wl,--wrap=supervisor_start -Wl,--wrap=setup_make
   -Wl,--wrap=keeper_main -Wl,--wrap=boot_id_read -Wl,--wrap=clock_wall_ms)
-add_executable(chronos-world main.c ../replay/tap.c ${node_main})
+set_source_files_properties(../agents/swarm.c PROPERTIES COMPILE_OPTIONS "-Dmain=swarm_main;-Wno-missing-prototypes")
+add_executable(chronos-world main.c ../replay/tap.c ${node_main}
+  ../agents/swarm.c ../agents/swarm_copies.c ../agents/swarm_host.c ../agents/swarm_lines.c)
 target_link_libraries(chronos-world PRIVATE chronos_flags chronos_invariants world_threads world_agent chronos_daemon)
 target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap=clock_watch_take -Wl,--wrap=state_apply)
 set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}/bin)

@@ -8,6 +8,7 @@
  *   run MS                       lets so much time pass, or less if WAKE_FD becomes readable
  *   wall NS                      sets the wall clock
  *   start node|agent WORD...     runs the main function of that program; the result is its number
+ *   start swarm WORD...          likewise chronos-swarm, at most once
  *   stop NUMBER                  sends it SIGTERM
  *   code NUMBER                  the result is its exit code; -1: it runs */
 #include <fcntl.h>
@@ -27,6 +28,7 @@ enum { PROGRAMS_MAX = 4096, WORDS_MAX = 32 };
 
 int node_main(int argc, char **argv);
 int agent_main(int argc, char **argv);
+int swarm_main(int argc, char **argv);
 
 static struct program {
     pthread_t thread;
@@ -61,7 +63,10 @@ static bool is_node(const struct program *program)
 static void *run_program(void *arg)
 {
     struct program *program = arg;
-    program->exit_code = (is_node(program) ? node_main : agent_main)(program->word_count, program->words);
+    const bool is_swarm = strcmp(program->words[0], "swarm") == 0;
+    program->exit_code = (is_node(program) ? node_main
+                          : is_swarm       ? swarm_main
+                                           : agent_main)(program->word_count, program->words);
     return NULL;
 }
 

@@ -2,6 +2,7 @@
 import hashlib
 import http.server
 import json
+import os
 import struct
 import sys
 import tempfile
@@ -242,6 +243,22 @@ class Agent:
 class Fleet(fleet.Fleet):
     def new_agent(self, name):
         return Agent(name, self.node)
+
+
+class Swarm:
+    """chronos-swarm (tests/agents): the hosts web-1, web-2 and so on, which run nothing. A node can have one."""
+
+    def __init__(self, node, count):
+        self.node, self.fifo = node, node.work / "orders"
+        os.mkfifo(self.fifo)
+        node.run("swarm", "--token", agents.token(node, uses=count), "--hosts", count, "--prefix", "web-", "--orders", self.fifo)
+        wait_for(lambda: len(node.get("/api/v1/hosts?status=up&limit=1000").json["hosts"]) == count, "the hosts to be up")
+
+    def order(self, line, on=None):
+        """For all hosts, or for the one that `on` names."""
+        with open(self.fifo, "w") as fifo:
+            print(f"on {on} {line}" if on else line, file=fifo)
+        self.node.clock.step(0.3)
 
 
 class CtlCase(ctl.CtlCase):

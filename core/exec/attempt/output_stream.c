@@ -55,23 +55,34 @@ static bool begin_record(struct output_stream_reader *reader, uint64_t text_max)
            reader->header[STREAM_AT] <= STREAM_MAX;
 }
 
+bool output_stream_take(struct output_stream_reader *reader, struct bytes *data, uint64_t text_max,
+                        struct output_stream_text *ret)
+{
+    const uint8_t *bytes = data->data;
+    size_t at = 0;
+    while (reader->left == 0 && at < data->size) {
+        reader->header[reader->header_size++] = bytes[at++];
+        if (reader->header_size == OUTPUT_STREAM_HEADER_SIZE && !begin_record(reader, text_max))
+            return false;
+    }
+    const size_t size = data->size - at < reader->left ? data->size - at : reader->left;
+    *ret = (struct output_stream_text){
+        {bytes + at, size}, (int64_t)load_le64(reader->header + TIME_AT), reader->header[STREAM_AT]};
+    reader->left -= (uint32_t)size;
+    *data = (struct bytes){bytes + at + size, data->size - at - size};
+    return true;
+}
+
 enum status output_stream_read(struct output_stream_reader *reader, struct bytes data, uint64_t text_max,
                                struct capture *capture, struct error *err)
 {
-    const uint8_t *bytes = data.data;
-    for (size_t at = 0; at < data.size;) {
-        if (reader->left == 0) {
-            reader->header[reader->header_size++] = bytes[at++];
-            if (reader->header_size == OUTPUT_STREAM_HEADER_SIZE && !begin_record(reader, text_max))
-                return error_set(err, STATUS_INVALID, "the output of a run is damaged or too long");
-            continue;
-        }
-        const size_t size = data.size - at < reader->left ? data.size - at : reader->left;
-        const enum status status = capture_append(capture, (int64_t)load_le64(reader->header + TIME_AT),
-                                                  reader->header[STREAM_AT], bytes + at, size);
+    for (struct output_stream_text one; data.size > 0;) {
+        if (!output_stream_take(reader, &data, text_max, &one))
+            return error_set(err, STATUS_INVALID, "the output of a run is damaged or too long");
+        const enum status status = one.text.size > 0
+                                       ? capture_append(capture, one.at_ms, one.stream, one.text.data, one.text.size)
+                                       : STATUS_OK;
         (void)status; /* the text says what is left out */
-        reader->left -= (uint32_t)size;
-        at += size;
     }
     return STATUS_OK;
 }

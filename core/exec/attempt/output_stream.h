@@ -21,6 +21,14 @@ struct output_stream_reader {
     uint32_t left;      /* bytes of text that the current record still has */
     uint8_t header[OUTPUT_STREAM_HEADER_SIZE], header_size;
 };
+struct output_stream_text {
+    struct bytes text; /* borrowed; empty: the bytes ended in a header */
+    int64_t at_ms;
+    uint8_t stream;
+};
+/* Takes the next text off the front of untrusted bytes. False: as INVALID below. */
+must_use bool output_stream_take(struct output_stream_reader *reader, struct bytes *data, uint64_t text_max,
+                                 struct output_stream_text *ret);
 /* Adds the next untrusted bytes of a stream to a capture. INVALID: they are damaged, or the text is longer than
  * `text_max`. Do not use the reader after that. */
 must_use enum status output_stream_read(struct output_stream_reader *reader, struct bytes data, uint64_t text_max,

@@ -109,7 +109,10 @@ enum {
     COPY_TEXT_MAX = 255,    /* bytes of an agent's reason why a copy has failed or stands down */
     COPY_PATH_MAX = 511,    /* bytes of the path of a crontab that is adopted from */
     COPY_DROPPED_KEPT_DAYS = 30, /* a host may report on a copy at least so long after its drop */
+    HOST_LINES_MAX = 4096,       /* lines of watched jobs on one host, with those that are deleted */
     /* Owner: cluster. */
+    WATCHED_JOBS_MAX = 100000,   /* further lines run without a history, as beyond the next limit */
+    WATCHED_LINES_MAX = 2000000, /* of all hosts */
     HOST_TOMBSTONES_MAX = 50000, /* keys of removed hosts; beyond it the oldest one is forgotten */
 
     /* Log entries (docs/internals/formats.md, "Log"). Owner: cluster. */

@@ -10,10 +10,15 @@ bool scope_is_all(const struct scope *scope)
     return scope->name_prefix[0] == '\0' && scope->tags_size == 0;
 }
 
+bool scope_sees_all(const struct scope *scope)
+{
+    return scope_is_all(scope) && !scope->hides_watched;
+}
+
 bool scope_equals(const struct scope *a, const struct scope *b)
 {
-    return strcmp(a->name_prefix, b->name_prefix) == 0 && a->tags_size == b->tags_size &&
-           memcmp(a->tags, b->tags, a->tags_size) == 0;
+    return a->hides_watched == b->hides_watched && strcmp(a->name_prefix, b->name_prefix) == 0 &&
+           a->tags_size == b->tags_size && memcmp(a->tags, b->tags, a->tags_size) == 0;
 }
 
 bool scope_add_tag(struct scope *scope, const char *key, const char *value)

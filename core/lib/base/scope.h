@@ -14,8 +14,10 @@ struct scope {
     char name_prefix[JOB_NAME_MAX + 1]; /* "": any name */
     uint32_t tags_size;
     char tags[SCOPE_TAGS_MAX]; /* "key=value", NUL and so on; a job has all of them */
+    bool hides_watched;        /* of a caller: it lacks the watched jobs without tags, which only administrators see */
 };
-bool scope_is_all(const struct scope *scope);
+bool scope_is_all(const struct scope *scope);                    /* it has neither tags nor a prefix */
+bool scope_sees_all(const struct scope *scope);                  /* and hides no job */
 bool scope_equals(const struct scope *a, const struct scope *b); /* as they are written: the order of tags counts */
 /* Writes "name prefix etl-, tags team=data, env=prod", and returns `out`. */
 enum { SCOPE_TEXT_SIZE = JOB_NAME_MAX + 2 * SCOPE_TAGS_MAX + 32 };

@@ -54,6 +54,7 @@ static struct agent *agent_new(struct agent_server *server, int64_t number)
         random_bytes_secure(&agent->number, sizeof agent->number);
     agent->heard_ms = server->now_ms;
     map_init(&agent->copies.by_job);
+    map_init(&agent->lines.by_job);
     if (map_put(&server->by_number, &agent->number, sizeof agent->number, agent, NULL) != STATUS_OK) {
         free(agent);
         return NULL;
@@ -87,6 +88,7 @@ static void detach(struct agent_server *server, struct agent *agent)
     while (agent->attempts.first != NULL)
         assigned_free(server, OWNER_OF(agent->attempts.first, assigned, of_agent));
     copies_forget(server, agent);
+    lines_forget(agent);
     transfers_forget(server, agent);
     clocks_forget(server, agent);
     server_queue_leave(&agent->differences.place);
@@ -200,7 +202,7 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
     } else if (message->type == PROTOCOL_RANGE) {
         decided_take_range(server, agent, &message->range);
     } else if (message->type == PROTOCOL_COPY) {
-        copies_take(server, agent, &message->copy);
+        (message->copy.entry.size > 0 ? lines_take : copies_take)(server, agent, &message->copy);
     } else if (message->type == PROTOCOL_RECALLED && !agent->copies.is_listed) {
         (void)attempts_take_list(server, agent, message->recalled.open); /* the others get only an ACK */
     } else if (message->type == PROTOCOL_LISTED && !agent->copies.is_listed) {
@@ -337,6 +339,7 @@ void agent_work(struct agent_server *server, struct agent *agent)
     } else if (agent->stage == AGENT_SERVED) {
         attempts_work(server, agent);
         copies_work(server, agent);
+        lines_work(server, agent);
         transfers_look(server, agent);
         restore_work(server, agent);
         propose_facts(server, agent);

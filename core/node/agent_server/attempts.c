@@ -68,6 +68,7 @@ void assigned_free(struct agent_server *server, struct assigned *assigned)
     server_queue_leave(&assigned->place);
     free(assigned->texts);
     free(assigned->stray);
+    line_verdict_free(assigned->verdict);
     free(assigned);
 }
 

@@ -252,7 +252,8 @@ void copies_take(struct agent_server *server, struct agent *agent, const struct 
 bool copies_is_unconfirmed(const struct agent *agent, const struct id *job)
 {
     const struct known_copy *copy = map_get(&agent->copies.by_job, job, sizeof *job);
-    return copy != NULL && copy->is_listed && copy->is_unconfirmed;
+    return (copy != NULL && copy->is_listed && copy->is_unconfirmed) ||
+           map_get(&agent->lines.by_job, job, sizeof *job) != NULL;
 }
 
 bool copies_is_unknown(const struct agent *agent, const struct id *job)
@@ -516,12 +517,16 @@ static void let_go(struct agent_server *server, struct known_copy *copy)
     copy_free(server, copy);
 }
 
+bool copies_may_confirm(const struct agent_server *server, struct agent *agent)
+{
+    return agent_server_may_spend(server, &agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
+}
+
 static bool may_confirm(const struct agent_server *server, const struct known_copy *copy)
 {
     if (copy->is_declined)
         return agent_may_change(server, copy->agent);
-    return copy->is_answer ||
-           agent_server_may_spend(server, &copy->agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
+    return copy->is_answer || copies_may_confirm(server, copy->agent);
 }
 
 /* The line was adopted again while the host was away. The agent's old stage would replace that order. */
@@ -552,7 +557,7 @@ static bool compare(struct agent_server *server, struct known_copy *copy)
     }
     if (copy->is_unconfirmed)
         note_confirmed(copy);
-    if (row != NULL && row->stage != COPY_DROPPED)
+    if (row != NULL && row->stage != COPY_DROPPED && !row->is_line)
         return obey(server, copy, row);
     let_go(server, copy);
     return true;
@@ -571,7 +576,9 @@ static bool walk(struct agent_server *server, struct agent *agent)
         if (status != STATUS_OK)
             return !copies->needs_walk;
         copies->walked = row.job;
-        if (row.stage != COPY_DROPPED)
+        if (row.stage != COPY_DROPPED && row.is_line)
+            lines_note_stored(server, agent, &row.job);
+        else if (row.stage != COPY_DROPPED)
             (void)copy_need(server, agent, &row.job);
     }
     agent_wake(server, agent);

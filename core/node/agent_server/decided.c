@@ -21,7 +21,9 @@ enum verdict {
     VERDICT_REJECT, /* spares the log what apply would ignore */
 };
 
-static enum verdict judge(const struct agent_server *server, const struct agent *agent, const struct id *job)
+/* `proposed`: the report, if it is about to be proposed; or NULL. */
+static enum verdict judge(const struct agent_server *server, const struct agent *agent, const struct id *job,
+                          struct assigned *proposed)
 {
     struct state_view view;
     struct copy_row row;
@@ -29,6 +31,8 @@ static enum verdict judge(const struct agent_server *server, const struct agent 
     if (state_view_begin(cluster_state(server->config.cluster), &view, &ignored) != STATUS_OK)
         return VERDICT_WAIT;
     enum status status = state_get_copy(&view, job, agent->serial, &row, &ignored);
+    if (status == STATUS_OK && row.is_line && proposed != NULL && !line_verdict_give(&view, proposed))
+        status = STATUS_NOT_READY;
     state_view_end(&view);
     if (status == STATUS_OK && row.stage == COPY_UNKNOWN)
         return VERDICT_RETURN;
@@ -73,7 +77,7 @@ static void reject(struct agent_server *server, struct agent *agent, const struc
 static bool admit(struct agent_server *server, struct agent *agent, const struct id *job,
                   const struct protocol_attempt *id, bool is_result)
 {
-    const enum verdict verdict = judge(server, agent, job);
+    const enum verdict verdict = judge(server, agent, job, NULL);
     if (verdict == VERDICT_RETURN)
         give_back(server, agent, job);
     else if (verdict == VERDICT_REJECT)
@@ -100,6 +104,17 @@ static struct assigned *find_attempt(struct agent_server *server, struct agent *
     return assigned != NULL && assigned->is_decided ? assigned : hold(server, agent, assigned, &id, &message->job);
 }
 
+/* Each view of the output then says where it is. */
+static void note_kept_output(struct protocol_report *message)
+{
+    static const char note[] =
+        "[chronos: the output stays on the host, because its agent.yaml does not name the user]\n";
+    struct run_report *report = &message->report;
+    report->output_head = (struct bytes){note, report->output_bytes > 0 ? sizeof note - 1 : 0};
+    report->output_tail.size = message->stream_bytes = 0;
+    report->output_truncated = false;
+}
+
 void decided_take_report(struct agent_server *server, struct agent *agent, const struct protocol_report *message)
 {
     struct protocol_report taken = *message;
@@ -113,7 +128,10 @@ void decided_take_report(struct agent_server *server, struct agent *agent, const
                                           .retry_at_ms = message->retry_at_ms,
                                           .is_catchup = message->is_catchup,
                                           .is_backlog = message->is_backlog,
-                                          .has_more = message->has_more};
+                                          .has_more = message->has_more,
+                                          .keeps_output = message->keeps_output};
+    if (message->keeps_output)
+        note_kept_output(&taken);
     /* Retention would never delete the output of a due time in the far future. */
     assigned->is_granted = message->due_ms < cluster_wall_ms(server->config.cluster) + REPORT_AHEAD_MAX_MS;
     if (!assigned->is_granted)
@@ -175,7 +193,7 @@ static bool try_propose(struct agent_server *server, struct assigned *assigned)
     const struct assigned *before = assigned->stage != ASSIGNED_OPEN ? result_before(assigned) : NULL;
     if (before != NULL && before->place.queue == NULL)
         return false;
-    const enum verdict verdict = judge(server, assigned->agent, &assigned->due.job);
+    const enum verdict verdict = judge(server, assigned->agent, &assigned->due.job, assigned);
     if (verdict == VERDICT_WAIT || verdict == VERDICT_RETURN)
         return false;
     assigned->due.is_backlog |=
@@ -199,7 +217,7 @@ bool decided_give_back(struct agent_server *server, struct assigned *assigned)
 {
     if (!assigned->is_decided || !(assigned->is_deferred || assigned->stage == ASSIGNED_FETCHING) ||
         !copies_is_unknown(assigned->agent, &assigned->due.job) ||
-        judge(server, assigned->agent, &assigned->due.job) != VERDICT_RETURN)
+        judge(server, assigned->agent, &assigned->due.job, NULL) != VERDICT_RETURN)
         return false;
     give_back(server, assigned->agent, &assigned->due.job);
     assigned_free(server, assigned);

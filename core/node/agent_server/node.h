@@ -6,6 +6,7 @@
 
 #include "lib/secrets/keyring.h"
 #include "node/agent_server/server.h"
+#include "node/job/document.h"
 #include "node/runner/runner.h"
 
 /* Everything is borrowed until agent_server_free. */
@@ -15,6 +16,7 @@ struct agent_server_config {
     struct cluster *cluster;
     struct runner *runner;
     const struct keyring *keys;
+    struct job_defaults lines;    /* for the jobs of watched lines: config, registry and scheduler */
     const char *address, *socket; /* NULL: not used */
     const char *install_directory;
     const char *const *public_addresses;

@@ -139,6 +139,7 @@ static const struct {
     [OUTBOX_BACKLOG] = {PROPOSE_DECISION, decided_encode, decided_settle},
     [OUTBOX_DIFFERENCES] = {PROPOSE_REPORT, differences_encode_batch, differences_settle},
     [OUTBOX_STRAY] = {PROPOSE_REPORT, strays_encode, strays_settle},
+    [OUTBOX_LINES] = {PROPOSE_REPORT, lines_encode, lines_settle},
 };
 
 static void on_outcome(void *arg, uint64_t kind, const struct outcome *outcome)

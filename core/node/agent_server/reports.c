@@ -53,6 +53,8 @@ void reports_take_output(struct agent_server *server, struct agent *agent, const
     assigned->has_output = true;
     assigned->is_output_broken = runner_host_output_append(server->config.runner, &id, assigned->id.number,
                                                            output->offset, output->data, &ignored) != STATUS_OK;
+    if (assigned->is_decided)
+        line_verdict_read(server, assigned, output->data);
     assigned->output_size += output->data.size;
     assigned->progress_ms = server->now_ms;
     if (assigned->stage == ASSIGNED_FETCHING)

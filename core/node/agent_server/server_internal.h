@@ -40,6 +40,12 @@ struct agent_copies {
     bool is_listed, is_compared, needs_walk, is_drained;
 };
 
+/* The lines that the state may have in another way. */
+struct agent_lines {
+    struct map by_job;         /* struct listed_line */
+    struct server_queue stale; /* those that are not in the outbox */
+};
+
 struct agent_transfers {
     struct server_place place; /* among the wishes */
     struct transfer *current;
@@ -94,6 +100,7 @@ struct agent {
     struct server_queue attempts;
     uint32_t decided; /* of `attempts`: those with is_decided */
     struct agent_copies copies;
+    struct agent_lines lines;
     struct agent_transfers transfers;
     struct agent_differences differences;
     struct agent_clock clock;
@@ -131,7 +138,7 @@ struct assigned_due {
     uint32_t job_version;
     int64_t due_ms, after_ms, retry_at_ms;
     int64_t last_ms, count, failed, skipped; /* count 0: it is no range */
-    bool is_catchup, is_backlog, has_more;
+    bool is_catchup, is_backlog, has_more, keeps_output;
 };
 
 /* An attempt that the agent has, or is to get; or a range that it reports. */
@@ -156,7 +163,9 @@ struct assigned {
     int64_t assigned_stamp_ms; /* as cluster_now_ms; 0: not known */
     int64_t progress_ms;       /* while FETCHING */
     struct run_report report;
-    char *texts; /* of `report` */
+    char *texts;                  /* of `report` */
+    struct line_verdict *verdict; /* of a line, if it needs one; owned */
+    bool is_judged;
 };
 
 /* Work that goes to the leader in batches, one at a time: the busier the cluster, the larger the batch. */
@@ -171,6 +180,7 @@ enum outbox_kind {
     OUTBOX_BACKLOG,
     OUTBOX_DIFFERENCES,
     OUTBOX_STRAY,
+    OUTBOX_LINES,
     OUTBOX_COUNT
 };
 struct outbox {
@@ -242,7 +252,7 @@ struct agent_server {
     uint32_t welcome_version;
 
     struct agent_server_stats stats;
-    int64_t refusal_logged_ms, inventory_logged_ms; /* see agent_server_may_log */
+    int64_t refusal_logged_ms, inventory_logged_ms, line_logged_ms; /* see agent_server_may_log */
 };
 
 /* agent server.c */
@@ -325,6 +335,27 @@ void copies_work(struct agent_server *server, struct agent *agent);
 void copies_forget(struct agent_server *server, struct agent *agent); /* its link has ended */
 void confirmations_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void confirmations_settle(struct agent_server *server, struct server_place *place, bool has_failed);
+bool copies_may_confirm(const struct agent_server *server, struct agent *agent); /* counts the change */
+
+/* lines.c */
+void lines_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said);
+void lines_note_stored(struct agent_server *server, struct agent *agent, const struct id *job); /* the state has it */
+void lines_work(struct agent_server *server, struct agent *agent);
+void lines_forget(struct agent *agent); /* its link has ended */
+void lines_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void lines_settle(struct agent_server *server, struct server_place *place, bool has_failed);
+
+/* line_job.c */
+/* Encodes the watched job of an entry. INVALID, NO_MEMORY. */
+must_use enum status line_job_make(const struct agent_server *server, struct bytes entry, struct buffer *spec,
+                                   struct buffer *document, struct error *err);
+
+/* line_verdict.c */
+/* Gives a piece of output to the text rules of `expect`, if the attempt is of a line that has some. */
+void line_verdict_read(const struct agent_server *server, struct assigned *assigned, struct bytes piece);
+/* Judges the result of a line by the settings of its job. False: not now. */
+bool line_verdict_give(struct state_view *view, struct assigned *assigned);
+void line_verdict_free(struct line_verdict *verdict); /* accepts NULL */
 
 /* transfers.c */
 void transfers_take_inventory(struct agent_server *server, struct agent *agent, const struct protocol_piece *inventory);
@@ -366,6 +397,7 @@ void outboxes_send(struct agent_server *server);
 bool outboxes_are_idle(const struct agent_server *server);
 
 /* setup.c */
+bool setup_is_stale(const struct agent_server *server);
 void setup_read(struct agent_server *server);
 void setup_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void setup_settle(struct agent_server *server, struct server_place *place, bool has_failed);

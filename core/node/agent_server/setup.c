@@ -3,6 +3,7 @@
 
 #include "lib/base/logging.h"
 #include "node/agent_server/server_internal.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -202,9 +203,20 @@ static enum status read_removed(struct state_view *view, char out[PROTOCOL_REMOV
 
 /* --- following the state --- */
 
+static bool watches_cron(const struct agent_server *server)
+{
+    return cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
+}
+
+bool setup_is_stale(const struct agent_server *server)
+{
+    return server->is_setup_stale || server->welcome.watches_cron != watches_cron(server);
+}
+
 void setup_read(struct agent_server *server)
 {
-    struct protocol_welcome welcome = {.level = PROTOCOL_LEVEL}, *old = &server->welcome;
+    struct protocol_welcome welcome = {.level = PROTOCOL_LEVEL, .watches_cron = watches_cron(server)},
+                            *old = &server->welcome;
     struct cluster_key_row row;
     struct error ignored; /* the next tick tries again */
     if (read_addresses(&server->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
@@ -220,7 +232,7 @@ void setup_read(struct agent_server *server)
     (void)snprintf(welcome.node, sizeof welcome.node, "%s", cluster_node_id(server->config.cluster));
     server->welcome_version += memcmp(welcome.pin, old->pin, sizeof old->pin) != 0 ||
                                strcmp(welcome.addresses, old->addresses) != 0 ||
-                               strcmp(welcome.removed, old->removed) != 0;
+                               strcmp(welcome.removed, old->removed) != 0 || welcome.watches_cron != old->watches_cron;
     server->is_published |= status == STATUS_OK && has_all(welcome.addresses, server->own_addresses);
     *old = welcome;
     server->is_setup_stale = false;

@@ -21,6 +21,7 @@
 #include "node/api/request/query.h"
 #include "node/api/request/refusals.h"
 #include "node/api/request/route.h"
+#include "node/api/request/watched.h"
 #include "node/api/routes.h"
 #include "node/api/runs/output.h"
 #include "node/api/search/search.h"
@@ -184,6 +185,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
         return false;
     }
     api->caller.is_old_chronosctl = is_old_chronosctl(request);
+    api->caller.scope.hides_watched = watched_are_hidden(api, api->caller.role);
     if (api->is_confirmed)
         limiter_forgive(api->wrong_tokens, &key, api_monotonic_ns(api));
     if (api->caller.is_issued)

@@ -82,7 +82,8 @@ static bool wants_job(void *arg, const struct job_spec *spec)
 {
     struct making *making = arg;
     struct state_view *view = making->model.view;
-    return (making->job == 0 || making->job == spec->serial) &&
+    const bool wants_any = making->job == 0 && !spec->rules.watched; /* its line is in the inventory */
+    return (wants_any || making->job == spec->serial) &&
            (making->query->hosts.size == 0 || runs_on_hosts(making, spec)) &&
            scope_has_job(view, spec->serial, making->model.asker->scope) &&
            scope_has_job(view, spec->serial, &making->tagged) &&

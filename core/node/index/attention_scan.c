@@ -81,7 +81,7 @@ bool attention_scan_begin(struct attention_scan *scan, struct indexes *indexes, 
     *scan = (struct attention_scan){.caller = *caller, .is_of_list = is_of_list};
     bool is_good = attention_reader_init(&scan->reader, indexes->registry, indexes->scheduler,
                                          cluster_wall_ms(indexes->cluster), &scan->caller);
-    if (!scope_is_all(&scan->caller.scope))
+    if (!scope_sees_all(&scan->caller.scope))
         return is_good && copy_entries(scan, indexes);
     scan->counts.jobs = indexes->jobs.shown;
     scan->counts.enabled = indexes->jobs.enabled;

@@ -230,7 +230,7 @@ bool event_selects(const struct event_ring *ring, const struct event *event, str
     struct job_row row;
     struct id id;
     struct error ignored; /* a damaged row is reported by whoever needs it */
-    if (job[0] == '\0' && tags.size == 0 && scope_is_all(scope))
+    if (job[0] == '\0' && tags.size == 0 && scope_sees_all(scope))
         return true;
     if (state_get_spec(view, event->serial, &spec, &ignored) != STATUS_OK)
         return find_deleted(ring, event->serial, &id, &row) && selects_deleted(&id, &row, job, tags, scope);

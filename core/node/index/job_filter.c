@@ -9,6 +9,7 @@
 #include "node/views/run_member.h"
 #include "node/job/json_slice.h"
 #include "node/job/masks.h"
+#include "state/jobs/selection.h"
 
 static bool equals(struct bytes a, const char *b)
 {
@@ -67,8 +68,8 @@ bool job_filter_has_prefix(const struct job_filter *filter, struct bytes name)
 
 bool job_filter_reads_jobs(const struct job_filter *filter)
 {
-    return filter->has_enabled || filter->prefix[0] != '\0' || filter->executor[0] != '\0' ||
-           filter->words[0] != '\0' || filter->tag_count > 0 || !scope_is_all(&filter->scope);
+    return filter->has_enabled || filter->has_watched || filter->prefix[0] != '\0' || filter->executor[0] != '\0' ||
+           filter->words[0] != '\0' || filter->tag_count > 0 || !scope_sees_all(&filter->scope);
 }
 
 /* A normalised document has such a text without escapes. */
@@ -98,7 +99,7 @@ static bool may_match(const struct job_filter *filter, struct bytes document, bo
 /* Only what the filters read: a page can look at SCAN_ROWS_MAX jobs. */
 static enum status parse_filtered(struct bytes document, cJSON **ret, struct error *err)
 {
-    static const char *const filtered[] = {"name", "tags", "description", NULL};
+    static const char *const filtered[] = {"name", "watched", "tags", "description", NULL};
     struct buffer text;
     buffer_init(&text, JOB_TEXT_MAX);
     buffer_append_char(&text, '{');
@@ -118,10 +119,11 @@ enum status job_filter_matches(const struct job_filter *filter, const struct job
     cJSON *document = NULL;
     *ret = false;
     if (job_is_hidden(row->document) || (filter->has_enabled && filter->enabled != row->enabled) ||
+        (filter->has_watched && filter->watched != document_is_watched(row->document)) ||
         !job_filter_has_prefix(filter, name) ||
         (filter->executor[0] != '\0' && !equals(document_executor(row->document), filter->executor)))
         return STATUS_OK;
-    if (named && filter->tag_count == 0 && scope_is_all(&filter->scope)) {
+    if (named && filter->tag_count == 0 && scope_sees_all(&filter->scope)) {
         *ret = true;
         return STATUS_OK;
     }

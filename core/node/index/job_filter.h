@@ -9,6 +9,7 @@ enum { TAG_FILTERS_MAX = 8, FILTER_TEXT_SIZE = 256 };
 
 struct job_filter {
     bool has_enabled, enabled;
+    bool has_watched, watched;
     char prefix[JOB_NAME_TEXT_SIZE]; /* of the name */
     char executor[EXECUTOR_TEXT_SIZE];
     char words[FILTER_TEXT_SIZE]; /* parameter q: part of the name or description */

@@ -176,7 +176,7 @@ enum status job_metrics_load(struct job_metrics *metrics, struct state_view *vie
 
 static bool is_hidden(const struct job_spec *spec)
 {
-    return strncmp(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0;
+    return strncmp(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || spec->rules.watched;
 }
 
 /* False: all jobs that are shown have the tag. */

@@ -54,6 +54,11 @@ static bool is_part_of_file(struct adding *a, const struct problem *problem)
     return exists;
 }
 
+static bool is_part_of_failing_lines(const struct adding *a, const struct problem *problem)
+{
+    return problem->is_of_takeover && problem->troubles == TROUBLE_FAILED && scope_sees_all(a->reader->scope);
+}
+
 static bool is_of_other_scopes(struct adding *a, const struct problem *of_hosts)
 {
     struct problem seen = *of_hosts;
@@ -69,7 +74,7 @@ static bool add_problem(void *arg, const struct problem *problem)
     bool is_effect = false;
     if (!problem_serial_is_job(problem->key.serial) && is_of_other_scopes(a, problem))
         return true;
-    if (!a->has_effects && is_part_of_file(a, problem))
+    if (!a->has_effects && (is_part_of_file(a, problem) || is_part_of_failing_lines(a, problem)))
         return true;
     if (!a->has_effects && a->status == STATUS_OK)
         a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);

@@ -69,7 +69,8 @@ static enum status count_job(struct team_census *census, struct state_view *view
     struct job_row row;
     struct error ignored; /* lists report a damaged row */
     struct job_label label;
-    if (state_get_job(view, job, &row, &ignored) != STATUS_OK || job_is_hidden(row.document))
+    if (state_get_job(view, job, &row, &ignored) != STATUS_OK || job_is_hidden(row.document) ||
+        document_is_watched(row.document))
         return set_member(census, job, NULL);
     job_label_of_document(row.document, &label);
     const struct team *team = teams_find(&census->indexes->teams, label.name, label.tags);

@@ -223,7 +223,7 @@ struct reading {
 static bool may_name(const struct reading *r, uint64_t serial)
 {
     struct error ignored; /* then the job counts as missing */
-    if (r->scope == NULL || scope_is_all(r->scope))
+    if (r->scope == NULL || scope_sees_all(r->scope))
         return true;
     if (r->own != 0 &&
         row_find(r->view, KEY(&parents_table, r->own, serial), &ignored) == STATUS_OK) /* the cheaper one */
@@ -289,7 +289,9 @@ static void read_item(struct reading *r, const cJSON *item, int index)
         return;
     }
     parent.serial = row.serial;
-    if (parent.on != 0)
+    if (state_get_job(r->view, &parent.id, &row, &err) == STATUS_OK && document_is_watched(row.document))
+        refuse_item(r, index, "", "the cluster only watches \"%.128s\", so no job can follow it; adopt the line", text);
+    else if (parent.on != 0)
         r->parents[r->count++] = parent;
 }
 

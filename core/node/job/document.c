@@ -31,6 +31,7 @@
 #include "node/job/tags.h"
 #include "node/job/values.h"
 #include "node/job/variables.h"
+#include "node/job/watched/fields.h"
 #include "lib/options/value_places.h"
 #include "node/runner/questions.h"
 #include "state/level.h"
@@ -134,6 +135,7 @@ static void read_identity(struct parsing *p)
         field_refuse(&p->fields, "description", "is longer than %d bytes", JOB_DESCRIPTION_MAX);
     p->job->spec.enabled = field_bool(&p->fields, "enabled", true);
     json_member_string(&p->out, "name", name != NULL ? name : "");
+    watched_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     json_member_string(&p->out, "description", description);
 }
 
@@ -727,6 +729,8 @@ static void parse(struct parsing *p)
         hosts_drop_machine_options(p->job->executor, &p->job->params);
     if (p->fields.errors->count == 0 && !p->no_memory)
         check_text(p);
+    if (p->fields.errors->count == 0 && !p->no_memory && p->job->spec.rules.watched)
+        p->no_memory = !watched_finish(&p->fields, p->stored, p->job);
 }
 
 void job_document_executor(const cJSON *input, const struct plugin_registry *registry, char out[EXECUTOR_TEXT_SIZE])

@@ -57,6 +57,7 @@ struct job_defaults {
     bool is_trial;                     /* the config runs without a job, so it needs no tags */
     struct long_depends *long_depends; /* see links.h; NULL: every list is looked up at once */
     const struct job_files *files;     /* in place of `state`; NULL on a node */
+    bool is_of_line;                   /* a node makes a new watched job */
     bool is_dry_run;                   /* variables may still be missing */
     const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

@@ -37,6 +37,9 @@ const struct job_field job_fields[] = {
      FLAG("name", "NAME", "unique name; job update renames the job"), .flag.letter = 'n',
      .help = "Unique name: 1 to 128 letters, digits, `.`, `_` and `-`. It must not begin with `.`, `-`, `job_` or "
              "`exec_`."},
+    {.name = "watched", OWN("true or false"), .level = 4, .standard = "false",
+     .help = "`true`: the job is a line on hosts whose agent replaces cron, and the cluster [only watches it](watched.md). "
+             "No request sets it."},
     {.name = "description", OWN("text"),
      FLAG("description", "TEXT", "free text that describes the job"),
      .help = "Free text, at most 4,096 bytes."},
@@ -299,8 +302,8 @@ const struct job_field job_fields[] = {
     {.name = "id", ANSWER, .help = "Begins with `job_`. It never changes, and no other job gets it."},
     {.name = "version", ANSWER, .help = "Starts at 1 and grows by 1 with each change."},
     {.name = "disabled_reason", ANSWER,
-     .help = "Why the job is disabled: `user`, `ended` (after its last due time), `max_runs`, `failures` or "
-             "`quarantined`."},
+     .help = "Why the job is disabled: `user`, `ended` (after its last due time), `max_runs`, `failures`, "
+             "`quarantined`, or `retired` (no host has the watched line)."},
     {.name = "quarantined", ANSWER,
      .help = "If its runs crashed their executor twice within 24 hours: since when, and what crashed. Enabling the job "
              "ends the quarantine."},
@@ -328,6 +331,8 @@ const struct job_field job_fields[] = {
              "it waits for."},
     {.name = "copies", ANSWER,
      .help = "For an autonomous job: how many hosts have a copy, by stage, and how many lag. Not in lists."},
+    {.name = "former_job", ANSWER, .help = "For a watched job: the job of its line before a change. Not in lists."},
+    {.name = "next_job", ANSWER, .help = "Likewise the job of its line after a change."},
     {.name = "handover", ANSWER,
      .help = "While the job waits for hosts to give up their copies: which hosts these are. Not in lists."},
     {.name = "warnings", ANSWER, .is_transient = true,

@@ -466,7 +466,8 @@ static void say_who(struct verdict *verdict, const struct explain_context *e, co
         [DISABLED_ENDED] = "The schedule has no later time",
         [DISABLED_MAX_RUNS] = "The job has had as many runs as max_runs allows",
         [DISABLED_FAILURES] = "Too many runs in a row failed (disable_on_failure)",
-        [DISABLED_QUARANTINED] = "Runs of the job crashed its executor"};
+        [DISABLED_QUARANTINED] = "Runs of the job crashed its executor",
+        [DISABLED_RETIRED] = "No host had the watched line"};
     char text[VERDICT_WHEN_SIZE];
     if (era->disabled_reason == DISABLED_QUARANTINED) {
         verdict_say(verdict, "%s; it was quarantined at %s.", causes[era->disabled_reason],

@@ -295,8 +295,8 @@ static void write_help(const struct writing *p)
     struct error ignored; /* problem_owner_read has read this row */
     const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
     const bool is_hidden = has_hidden_cause(p), is_unpaired = p->part->reason == REASON_VALUES_DIFFER;
-    const bool can_retry = is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden &&
-                           !is_unpaired && !needs_backfill;
+    const bool can_retry = is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !spec.rules.watched &&
+                           !is_hidden && !is_unpaired && !needs_backfill;
     const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + HOST_NAME_TEXT_SIZE], round[ID_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE];
@@ -312,7 +312,7 @@ static void write_help(const struct writing *p)
     } else if (kind == PROBLEM_STOPPED) {
         words = "job enable";
     } else if (kind == PROBLEM_SILENT) {
-        words = "job trigger";
+        words = spec.rules.watched ? "job get" : "job trigger";
     } else if (problem_is_difference(kind)) {
         words = "host get";
         operand = host;
@@ -326,7 +326,7 @@ static void write_help(const struct writing *p)
         operand = "list";
     } else if (is_unpaired) {
         words = "job get";
-    } else if (!id_is_zero(&p->part->round) && !is_hidden) {
+    } else if (!id_is_zero(&p->part->round) && !is_hidden && !spec.rules.watched) {
         words = "round get";
         operand = round;
     } else if (!id_is_zero(&p->part->execution)) {

@@ -122,7 +122,7 @@ bool job_may_be_autonomous(const struct job_spec *spec)
     const struct job_rules *rules = &spec->rules;
     if (job_runs_once(rules))
         return job_runs_on_hosts(rules) && !rules->on_all_hosts && job_named_host(rules) == NULL;
-    if (rules->cron_entry.size > 0 && !rules->on_all_hosts)
+    if (rules->cron_entry.size > 0 ? !rules->on_all_hosts : rules->watched)
         return false;
     if (!rules->is_autonomous)
         return true;

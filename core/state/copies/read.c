@@ -106,8 +106,8 @@ static enum status may_send(struct state_view *view, const struct copy_row *copy
     enum status status = row_load(view, KEY(&hosts_table, copy->host), &kept, &host, err);
     if (!status)
         status = state_get_spec(view, (uint64_t)all->serial, &spec, err);
-    *ret = !status && (spec.rules.is_autonomous || job_runs_once(&spec.rules)) && host_matches(&host, &spec) &&
-           !must_wait(copy, all, &spec);
+    *ret = !status && (spec.rules.is_autonomous || job_runs_once(&spec.rules)) && !spec.rules.watched &&
+           host_matches(&host, &spec) && !must_wait(copy, all, &spec);
     buffer_deinit(&kept);
     return or_absent(status);
 }

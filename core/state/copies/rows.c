@@ -36,6 +36,8 @@ static const struct member_field copy_fields[] = {
     INT(24, copy_row, was_unknown),
     INT(50, copy_row, has_left),
     STRING(51, copy_row, zone),
+    INT(70, copy_row, is_line),
+    INT(71, copy_row, is_untried),
 };
 #define COUNTS(type)                                                                                                   \
     INT(1, type, counts[0]), INT(2, type, counts[1]), INT(3, type, counts[2]), INT(4, type, counts[3]),                \
@@ -61,6 +63,10 @@ static const struct member_field job_fields[] = {
     INT(51, job_copies, rewound_ms),
     INT(60, job_copies, in_own_zone),
     INT(61, job_copies, left),
+    ID(70, job_copies, former),
+    ID(71, job_copies, successor),
+    INT(72, job_copies, deleted_lines),
+    INT(73, job_copies, tidied_ms),
 };
 static const struct member_field census_fields[] = {
     COUNTS(copy_census),
@@ -69,6 +75,8 @@ static const struct member_field census_fields[] = {
     INT(22, copy_census, newest_tombstone),
     INT(23, copy_census, epoch),
     INT(24, copy_census, left),
+    INT(70, copy_census, watched_jobs),
+    INT(71, copy_census, lines),
 };
 static const struct member_field document_fields[] = {
     INT(1, copy_document, anchor_ms),

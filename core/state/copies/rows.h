@@ -57,6 +57,9 @@ struct copy_row {
     /* Level 4, of an adopted job: */
     int64_t has_left;          /* STOOD_DOWN: 1: the line or its user is deleted, so runs leave the host out */
     char zone[ZONE_TEXT_SIZE]; /* ACTIVE: the host's new time zone, which its due times follow; "": the job's */
+    /* Level 4, of a watched job. Such a copy is ACTIVE or DROPPED, and has only its two times and `has_left`: */
+    int64_t is_line;
+    int64_t is_untried; /* 1: the host had the line when its agent replaced cron, and it has not succeeded since */
     /* For apply: */
     int64_t earlier_after_ms, earlier_last_ms; /* the due times of earlier copies on this host lie in between */
     int64_t was_unknown;                       /* 1: it was UNKNOWN, and no import has followed */
@@ -104,6 +107,10 @@ struct job_copies {
     /* Level 4, during the handover from cron to a job that runs once: */
     int64_t last_host;       /* it keeps its line until all others are marked; 0: not named yet */
     int64_t is_last_ordered; /* 1: they are */
+    /* Level 4, of a watched job: */
+    struct id former, successor; /* the job of its line before and after a change; zero: none */
+    int64_t deleted_lines;       /* copies with `has_left` */
+    int64_t tidied_ms;           /* when retention last looked for old copies */
 };
 
 /* The host that an autonomous job names; "": it has `all`. NULL, also for NULL: its copies do not follow from a
@@ -117,7 +124,8 @@ struct copy_census {
     int64_t counts[COPY_STAGE_COUNT];
     int64_t handovers, left;
     int64_t tombstones, newest_tombstone;
-    int64_t epoch; /* the newest */
+    int64_t epoch;               /* the newest */
+    int64_t watched_jobs, lines; /* level 4; `counts` lacks the lines */
 };
 
 #endif

@@ -90,12 +90,49 @@ struct bytes document_member_text(struct bytes document, const char *key)
     return value.size >= 2 && at[0] == '"' ? (struct bytes){at + 1, value.size - 2} : (struct bytes){"", 0};
 }
 
+bool document_is_watched(struct bytes document)
+{
+    const struct bytes rest = document.size > 0 ? document_behind_name(document) : document;
+    return rest.size >= strlen(WATCHED_MEMBER) && memcmp(rest.data, WATCHED_MEMBER, strlen(WATCHED_MEMBER)) == 0;
+}
+
+static bool is_named_in(struct bytes member, const char *const *names)
+{
+    const char *key = (const char *)member.data + 1;
+    for (; *names != NULL; names++)
+        if (member.size > strlen(*names) + 2 && strncmp(key, *names, strlen(*names)) == 0 && key[strlen(*names)] == '"')
+            return true;
+    return false;
+}
+
+/* Each with a comma before it. */
+static void append_members(struct bytes document, const char *const *names, bool are_named, struct buffer *out)
+{
+    const char *end = (const char *)document.data + document.size;
+    for (const char *at = document.data, *next; at < end && (*at == '{' || *at == ','); at = next) {
+        next = skip_member(++at, end);
+        if (is_named_in((struct bytes){at, (size_t)(next - at)}, names) == are_named)
+            buffer_appendf(out, ",%.*s", (int)(next - at), at);
+    }
+}
+
+void document_take_members(struct bytes own, struct bytes source, const char *const *names, struct buffer *out)
+{
+    const size_t begin = out->size;
+    append_members(own, names, false, out);
+    append_members(source, names, true, out);
+    if (out->size > begin)
+        out->data[begin] = '{';
+    buffer_append_char(out, '}');
+}
+
 /* --- labels --- */
 
 static void take_name(struct bytes document, struct job_label *ret)
 {
     const struct bytes name = document_member_text(document, "name");
     (void)snprintf(ret->name, sizeof ret->name, "%.*s", (int)name.size, (const char *)name.data); /* a name fits */
+    ret->is_watched = document_is_watched(document);
 }
 
 void job_label_of_document(struct bytes document, struct job_label *ret)
@@ -124,6 +161,7 @@ enum status state_read_label(struct state_view *view, uint64_t serial, struct jo
     if (status)
         return status;
     memcpy(ret->name, spec.name, sizeof ret->name);
+    ret->is_watched = spec.rules.watched != 0;
     status = state_get_job(view, &spec.id, &job, err);
     return status ? status : read_tags(job.document, ret, err);
 }

@@ -18,12 +18,19 @@ must_use enum status document_parse_members(struct bytes document, const char *c
 struct bytes document_member_text(struct bytes document, const char *key);
 /* A stored job without its name, with which it begins. */
 struct bytes document_behind_name(struct bytes document);
+/* Such a job has WATCHED_MEMBER right behind its name. */
+#define WATCHED_MEMBER ",\"watched\":true"
+bool document_is_watched(struct bytes document);
+/* Appends `own` with the members of `source` that have one of these names, instead of its own. The list ends with NULL.
+ */
+void document_take_members(struct bytes own, struct bytes source, const char *const *names, struct buffer *out);
 bool spec_has_schedule(const struct job_spec *spec);    /* other than @manually */
 bool spec_counts_from_end(const struct job_spec *spec); /* its schedule is @after */
 
 struct job_label {
     char name[JOB_NAME_TEXT_SIZE]; /* "": there is no such job */
     cJSON *tags;                   /* NULL: none */
+    bool is_watched;               /* no pause and no team has it */
 };
 void job_label_of_document(struct bytes document, struct job_label *ret);
 /* A deleted job keeps its last name and tags for as long as it has runs (feature level 3). */

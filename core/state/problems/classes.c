@@ -30,6 +30,8 @@ enum reason_class reason_class(enum reason reason)
     case REASON_STOOD_DOWN:
     case REASON_NO_LINE:
     case REASON_WITH_CRON:
+    /* The problem of the host stands for all its watched lines. */
+    case REASON_HOST_SILENT:
     /* The early result has a run of its own, or the time is still to come. */
     case REASON_CLOCK_AHEAD:
         return CLASS_NOT_WANTED;

@@ -50,13 +50,15 @@ enum {
     X(STOPPED, "stopped") /* the job has disabled itself */                                                            \
     X(DEADLINE, "deadline")                                                                                            \
     X(HOSTS_LOST, "hosts_lost") /* `variant`: when it began. It has the hosts lost from `since_ms` to `last_ms` */     \
-    /* The rest: state/differences/differences.h. `values` has the file, and `failed.error` the first host's text. */  \
+    /* The next six: state/differences/differences.h. `values` has the file, and `failed.error` the first host's text. \
+     */                                                                                                                \
     X(ORDER, "order")                                                                                                  \
     X(CLOCK, "clock")                                                                                                  \
     X(CLONE, "clone")                                                                                                  \
     X(CRON_LINES, "cron_lines")                                                                                        \
     X(SETTINGS, "agent_settings")                                                                                      \
-    X(CRON_DAEMON, "cron_daemon")
+    X(CRON_DAEMON, "cron_daemon")                                                                                      \
+    X(FAILING_LINES, "failing_lines") /* of HOSTS_SERIAL: it stands for all problems with `is_of_takeover` */
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X
@@ -108,6 +110,7 @@ struct problem {
     int64_t is_stranded;  /* 1: `blocked` has no cause among the problems, so it has the trouble `missed`, too */
     int64_t is_dismissed; /* 1: of a condition, which stays until it ends; it has no troubles */
     char remedy[PROBLEM_REMEDY_SIZE]; /* of a difference */
+    int64_t is_of_takeover; /* WORK: 1: a watched line fails only where it has not succeeded since the takeover */
 };
 /* The part that says best what is wrong, and its event. */
 const struct problem_part *problem_shown_part(const struct problem *problem, enum job_event *ret_event);

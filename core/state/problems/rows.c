@@ -153,6 +153,7 @@ static const struct member_field problem_fields[] = {
     INT(18, problem, is_dismissed),
     INT(30, problem, is_stranded),
     STRING(35, problem, remedy),
+    INT(36, problem, is_of_takeover),
     PART_FIELDS(40, problem, failed),
     PART_FIELDS(60, problem, missed),
     PART_FIELDS(80, problem, blocked),

@@ -196,7 +196,7 @@ const struct team *teams_of_job(const struct teams *teams, struct state_view *vi
     struct job_spec spec;
     struct job_row row;
     struct error ignored; /* whoever needs the rows reports their damage */
-    if (teams->count == 0 || state_get_spec(view, serial, &spec, &ignored) != STATUS_OK ||
+    if (teams->count == 0 || state_get_spec(view, serial, &spec, &ignored) != STATUS_OK || spec.rules.watched ||
         state_get_job(view, &spec.id, &row, &ignored) != STATUS_OK)
         return NULL;
     cJSON *tags = document_member_parse(row.document, "tags");

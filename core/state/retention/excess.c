@@ -52,7 +52,7 @@ enum status history_owner_find(struct state_view *view, const struct teams *team
     if (status)
         return status;
     memset(ret, 0, sizeof *ret);
-    ret->team = teams_find(teams, job.name, job.tags);
+    ret->team = job.is_watched ? NULL : teams_find(teams, job.name, job.tags);
     if (ret->team != NULL) /* its jobs cannot divide it with tags */
         scope = ret->team->scope;
     else

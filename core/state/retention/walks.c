@@ -4,6 +4,7 @@
 #include "state/retention/apply_internal.h"
 #include "state/retention/history.h"
 #include "state/unusual/apply_internal.h"
+#include "state/watched/apply/watched_internal.h"
 
 enum { WALK_ROWS_MAX = 1024, WALK_REST_MS = 60 * 60 * 1000 };
 
@@ -23,6 +24,7 @@ static const struct walk {
     {&problems_table, problem_expire_texts, true},
     {&problem_times_table, problem_time_expire_text, true},
     {&usual_histories_table, usual_expire, false},
+    {&watched_jobs_table, watched_expire, false},
 };
 
 bool sweep_has_table(const struct row_table *table)

@@ -109,7 +109,10 @@ enum {
       "No host has the adopted line for this time: it is deleted, or its hosts have other time zones.")                \
     X(CLOCK_AHEAD, "clock_ahead",                                                                                      \
       "A clock was ahead, so this due time was decided too early. A later result of the host replaces this one.")      \
-    X(WITH_CRON, "with_cron", "Cron had this due time, because the host had not marked the line yet.")
+    X(WITH_CRON, "with_cron",                                                                                          \
+      "This due time was left to cron: the line was not marked yet, or the agent did not replace cron.")               \
+    X(HOST_SILENT, "host_silent",                                                                                      \
+      "The host has reported no result of the watched line. A later result replaces this one.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

@@ -67,6 +67,7 @@ static const struct member_field rule_fields[] = {
     INT(90, job_rules, set_count),
     BYTES(91, job_rules, sets),
     TEXTS(92, job_rules, set_names),
+    INT(110, job_rules, watched),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

@@ -45,6 +45,7 @@ struct job_rules {
     int64_t reboots, wait_between_ms; /* level 4 */
     int64_t is_autonomous;            /* 1: the agents decide its due times (state/copies/rows.h) */
     struct bytes cron_entry;          /* one text: the id of the entry that it has adopted; empty: none */
+    int64_t watched; /* level 4, of a watched job (state/watched/watched.h): a hash of user and command, never 0 */
     /* Level 3, of pipelines and calls. The declarations of parameters are in the document. */
     struct bytes params;        /* values (values.h): the defaults */
     struct bytes param_names;   /* texts: all parameters that it declares, also those without a default */
@@ -80,7 +81,8 @@ int64_t notifier_events(const struct job_rules *rules);
 #define DISABLED_TABLE(X)                                                                                              \
     X(NONE, "")                                                                                                        \
     X(USER, "user")                                                                                                    \
-    X(ENDED, "ended") X(MAX_RUNS, "max_runs") X(FAILURES, "failures") X(QUARANTINED, "quarantined")
+    X(ENDED, "ended")                                                                                                  \
+    X(MAX_RUNS, "max_runs") X(FAILURES, "failures") X(QUARANTINED, "quarantined") X(RETIRED, "retired")
 #define X(symbol, text) DISABLED_##symbol,
 enum disabled_reason { DISABLED_TABLE(X) DISABLED_COUNT };
 #undef X

@@ -133,7 +133,7 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
     }
     if (has_stuck_run(s, job, why))
         return true;
-    if (rules != NULL && rules->ping_grace_ms > 0)
+    if (rules != NULL && (rules->ping_grace_ms > 0 || rules->watched))
         return true; /* it runs elsewhere */
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
         s->config.lacks_key(s->config.key_arg, rules->variables, why))

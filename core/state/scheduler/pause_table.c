@@ -329,6 +329,8 @@ bool pause_table_chooses(const struct pause_table *table, int64_t from_ms)
 
 void pause_sweep_begin(struct pause_sweep *sweep, const struct pause_table *table, const struct job_label *job)
 {
+    if (job->is_watched)
+        table = NULL;
     const struct paused_name *name = table != NULL ? map_get(&table->names, job->name, strlen(job->name)) : NULL;
     *sweep = (struct pause_sweep){
         .from_ms = INT64_MIN,

@@ -39,6 +39,8 @@ enum status paused_name_changed(struct scheduler *s, struct bytes change)
 void job_sweep_begin(struct scheduler *s, uint64_t serial, int64_t from_ms, struct pause_sweep *ret)
 {
     struct job_label job = {.tags = NULL};
+    const struct job *known = scheduler_job(s, serial);
+    job.is_watched = known != NULL && known->rules != NULL && known->rules->given.watched;
     if (s->config.read_label != NULL && pause_table_chooses(s->pauses, from_ms))
         s->config.read_label(s->config.arg, serial, &job);
     pause_sweep_begin(ret, s->pauses, &job);

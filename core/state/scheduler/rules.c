@@ -84,6 +84,7 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
         rules_free(s, job);
         return STATUS_OK;
     }
+    s->has_watched_jobs |= spec->rules.watched != 0;
     struct rules *rules = job->rules != NULL ? job->rules : calloc(1, sizeof *rules);
     if (rules == NULL || copy_rules(rules, spec) != STATUS_OK) {
         if (job->rules == NULL)

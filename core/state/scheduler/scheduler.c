@@ -846,6 +846,11 @@ bool scheduler_job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms
     return job_is_paused(s, serial, at_ms, ret_until_ms);
 }
 
+bool scheduler_has_watched_jobs(const struct scheduler *s)
+{
+    return s->has_watched_jobs;
+}
+
 /* Walks the part of the heap that is due by then. */
 bool scheduler_is_crowded(struct scheduler *s, int64_t due_time_ms)
 {

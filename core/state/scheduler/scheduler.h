@@ -155,6 +155,8 @@ bool scheduler_job_is_paused(struct scheduler *scheduler, uint64_t serial, int64
 /* Whether this is the next due time of SCHEDULER_CROWD jobs or more. A large cluster looks only at a part of them. */
 enum { SCHEDULER_CROWD = 100 };
 bool scheduler_is_crowded(struct scheduler *scheduler, int64_t due_time_ms);
+/* Whether this node has seen a watched job since its start. */
+bool scheduler_has_watched_jobs(const struct scheduler *scheduler);
 /* Compiles the schedule of a stored job. */
 must_use enum status scheduler_compile(const struct scheduler *scheduler, const struct job_spec *spec,
                                        struct schedule **ret, struct error *err);

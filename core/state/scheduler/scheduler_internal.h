@@ -330,7 +330,7 @@ struct scheduler {
     struct map team_shares, job_shares;   /* by name, by serial */
     uint32_t team_changes, teams_version; /* the latter is 0 while there is no team */
     bool runs_lack_teams;                 /* some open runs may count for the wrong team, so none gets a node */
-    bool is_loading;
+    bool is_loading, has_watched_jobs;
     uint64_t nodes_version; /* increases when other nodes may fit a demand */
     struct node nodes[COMMAND_NODES_MAX];
     uint32_t node_count;

@@ -6,6 +6,7 @@
 #include "state/policy/old_rules.h"
 #include "state/health/rows.h"
 #include "state/tables.h"
+#include "state/watched/watched.h"
 
 #define assert_stage(w, job, host, expected) assert_int_equal(copy_of(w, &(job).id, host).stage, expected)
 
@@ -528,6 +529,45 @@ static void set_census(struct world *w, const struct copy_census *census)
     w->is_too_large_to_check = true; /* the counts are made up */
 }
 
+/* Host 1 lists the line of a new watched job. Returns whether the cluster has taken it. */
+static bool list_line(struct world *w, const char *name)
+{
+    struct job_spec spec = adopted_job(name);
+    struct buffer row = command_buffer(), document = command_buffer(), command = command_buffer();
+    struct line_report item = {.job = fixture_id(w->f), .host = 1, .link = 1};
+    spec.rules.watched = 7;
+    job_spec_encode(&spec, &row);
+    buffer_appendf(&document, "{\"name\":\"%s\",\"watched\":true}", name);
+    item.spec = buffer_bytes(&row);
+    item.document = buffer_bytes(&document);
+    host_lines_encode(&item, 1, &command);
+    (void)apply_and_pass(w, &command);
+    buffer_deinit(&row);
+    buffer_deinit(&document);
+    return copy_of(w, &item.job, 1).stage == COPY_ACTIVE;
+}
+
+static void watched_jobs_and_their_lines_have_limits(void **state)
+{
+    struct world *w = *state;
+    raise_to_policy(w);
+    set_census(w, &(struct copy_census){.watched_jobs = WATCHED_JOBS_MAX - 1});
+    assert_true(list_line(w, "a"));
+    assert_false(list_line(w, "b"));
+    set_census(w, &(struct copy_census){.lines = WATCHED_LINES_MAX - 1});
+    assert_true(list_line(w, "c"));
+    assert_false(list_line(w, "d"));
+
+    const struct row_key *key = KEY(&host_lines_table, 1);
+    struct buffer row = command_buffer();
+    row_encode(&host_lines_table, &(uint32_t){HOST_LINES_MAX - 1}, &row);
+    put_raw(w->f, "copies", key->bytes, key->size, row.data, row.size);
+    buffer_deinit(&row);
+    set_census(w, &(struct copy_census){.lines = 0});
+    assert_true(list_line(w, "e"));
+    assert_false(list_line(w, "f"));
+}
+
 static void all_copies_and_tombstones_have_limits(void **state)
 {
     struct world *w = *state;
@@ -571,6 +611,7 @@ int main(void)
         CASE(an_old_dropped_copy_goes_with_the_next_edit),
         cmocka_unit_test(many_hosts_get_their_copies_in_steps),
         CASE(all_copies_and_tombstones_have_limits),
+        CASE(watched_jobs_and_their_lines_have_limits),
     };
     return cmocka_run_group_tests_name("copies", tests, NULL, NULL);
 }

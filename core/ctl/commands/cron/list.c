@@ -9,13 +9,27 @@
 #include "ctl/commands/job/jobs.h"
 #include "lib/base/json_get.h"
 
-enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
+enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40, FAILURES_SHOWN_MAX = 10 };
 
 /* --- list --- */
 
-/* For a blocked, edited or unknown group, the reason says more than the status. */
+static const char *result_of(const cJSON *group)
+{
+    return json_get_string(json_get(group, "last_result"), "status");
+}
+
+static enum cell_style style_of(const cJSON *group)
+{
+    if (result_of(group) != NULL)
+        return strcmp(result_of(group), "success") == 0 ? CELL_GOOD : CELL_BAD;
+    return cron_status_style(json_get_text(group, "status"));
+}
+
+/* The result of a watched group, and the reason of a blocked, edited or unknown one, say more than the status. */
 static const char *word_of(const cJSON *group)
 {
+    if (result_of(group) != NULL)
+        return result_of(group);
     const bool has_reason = json_has_string(group, "status", "blocked") ||
                             json_has_string(group, "reason", "unknown") || cron_group_is_edited(group);
     return json_get_text(group, has_reason ? "reason" : "status");
@@ -36,8 +50,7 @@ static void cell_entry_status(struct cell *cell)
     cJSON_ArrayForEach(group, groups) {
         const char *word = word_of(group);
         const int64_t count = count_word(group, NULL, word);
-        const enum cell_style own =
-            json_has_string(group, "reason", "edited") ? CELL_BAD : cron_status_style(json_get_text(group, "status"));
+        const enum cell_style own = json_has_string(group, "reason", "edited") ? CELL_BAD : style_of(group);
         if (count_word(groups->child, group, word) > 0)
             continue;
         if (cell->text->size == 0 || own == CELL_BAD)
@@ -61,6 +74,50 @@ static void cell_entry(struct cell *cell)
     buffer_append_string(cell->text, cron_short_id(json_get_text(cell->object, "id"), id));
     if (cJSON_HasObjectItem(cell->object, "differs"))
         cell_put(cell, CELL_BUSY, "*");
+}
+
+static const char *job_of(const cJSON *entry)
+{
+    const char *adopted = json_get_string(json_get(entry, "job"), "name");
+    return adopted != NULL ? adopted : json_get_string(entry, "watched_job");
+}
+
+static void cell_job(struct cell *cell)
+{
+    buffer_append_string(cell->text, job_of(cell->object) != NULL ? job_of(cell->object) : "");
+}
+
+/* Appends the command that shows the output of the group's first host. False: it has not failed, or has no run. */
+static bool append_output_command(const cJSON *group, struct buffer *out)
+{
+    const char *run = json_get_string(json_get(group, "last_result"), "execution");
+    const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(group, "hosts"), 0));
+    if (run == NULL || host == NULL || style_of(group) != CELL_BAD)
+        return false;
+    buffer_appendf(out, "chronosctl run output %s --host %s", run, host);
+    return out->failed == STATUS_OK;
+}
+
+static void say_failures(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *entry, *group;
+    char id[CRON_SHORT_ID_SIZE];
+    struct buffer command;
+    int count = 0;
+    buffer_init(&command, OUT_BYTES_MAX);
+    cJSON_ArrayForEach(entry, entries)
+        FOR_EACH_IN(group, entry, "groups") {
+            buffer_clear(&command);
+            if (!append_output_command(group, &command))
+                continue;
+            if (count++ == 0)
+                buffer_append_char(&invocation->out, '\n');
+            if (count <= FAILURES_SHOWN_MAX)
+                cron_say(invocation, CELL_BAD, "%s: %s", cron_short_id(json_get_text(entry, "id"), id), command.data);
+        }
+    if (count > FAILURES_SHOWN_MAX)
+        cron_say(invocation, CELL_BAD, "chronosctl cron get ENTRY leads to the output of the others");
+    buffer_deinit(&command);
 }
 
 static void cell_first_place(struct cell *cell)
@@ -116,7 +173,7 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
         {"SCHEDULE", .member = "schedule"},
         {"NEXT", .member = "next", .write = cell_first_time},
         {"STATUS", .write = cell_entry_status},
-        {"JOB", .within = "job", .member = "name", .shown = SHOWN_IF_WANTED},
+        {"JOB", .write = cell_job, .shown = SHOWN_IF_WANTED},
         {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WIDE},
         {"FILE", .member = "groups", .write = cell_first_place, .shown = SHOWN_IF_WIDE},
         {"COMMAND", .write = cell_cron_command},
@@ -125,9 +182,10 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
     struct layout layout = {.columns = columns, .cell_width_max = CRON_CELL_WIDTH_MAX};
     const cJSON *entry;
     cJSON_ArrayForEach(entry, entries)
-        layout.wants_optional |= cJSON_IsObject(json_get(entry, "job"));
+        layout.wants_optional |= job_of(entry) != NULL;
     int code = listing_show(invocation, layout, entries);
     say_twins(invocation, entries);
+    say_failures(invocation, entries);
     cron_say_edits(invocation, entries);
     cron_say_unknown(invocation, entries);
     cron_say_replaced(invocation, entries);
@@ -153,6 +211,8 @@ static int run_cron_list(struct invocation *invocation)
             query_append(&path, filters[i], arguments_text(arguments, filters[i]));
     if (arguments_has(arguments, "adoptable"))
         query_append(&path, "adoptable", arguments_switch(arguments, "adoptable", true) ? "true" : "false");
+    if (arguments_switch(arguments, "failing", false))
+        query_append(&path, "failing", "true");
     if (code == EXIT_CODE_OK)
         code = path.failed != STATUS_OK
                    ? complain_usage("the filters are too long")
@@ -210,7 +270,15 @@ static void say_group(struct invocation *invocation, const cJSON *group)
     if (json_get_int(group, "line", 0) > 0)
         buffer_appendf(&text, ":%" PRId64, json_get_int(group, "line", 0));
     buffer_append_char(&invocation->out, '\n');
-    cron_say(invocation, cron_status_style(status), "%s on %s", status, text.size > 0 ? text.data : "");
+    cron_say(invocation, style_of(group), "%s on %s", status, text.size > 0 ? text.data : "");
+    buffer_clear(&text);
+    if (result_of(group) != NULL) {
+        append_exact_time(invocation, json_get_string(json_get(group, "last_result"), "scheduled_time"), &text);
+        cron_say(invocation, CELL_PLAIN, "  result: %s, due %s", result_of(group), text.size > 0 ? text.data : "");
+    }
+    buffer_clear(&text);
+    if (append_output_command(group, &text))
+        cron_say(invocation, CELL_PLAIN, "  output: %s", text.data);
     if (json_get_string(group, "detail") != NULL)
         cron_say(invocation, CELL_PLAIN, "  reason: %s", json_get_string(group, "detail"));
     if (json_get_string(group, "remedy") != NULL)
@@ -233,7 +301,7 @@ static void say_entry(struct invocation *invocation, const cJSON *entry)
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
         say_member(invocation, members[i][0], json_get_string(entry, members[i][1]));
     say_lists(invocation, entry);
-    say_member(invocation, "job:", json_get_string(json_get(entry, "job"), "name"));
+    say_member(invocation, "job:", job_of(entry));
     FOR_EACH_IN(group, entry, "groups")
         say_group(invocation, group);
 }
@@ -258,6 +326,7 @@ static const struct flag cron_list_flags[] = {
     CRON_FILTER_FLAGS,
     {"kind", 0, FLAG_TEXT, "KIND", "only entries of this kind: crontab, timer, anacron or script"},
     {"adoptable", 0, FLAG_SWITCH, NULL, "only entries that some host can adopt"},
+    {"failing", 0, FLAG_SWITCH, NULL, "only watched lines whose last result on some host is no success"},
     {"reason", 0, FLAG_TEXT, "REASONS", "only entries with one of these reasons on some host, such as edited,comment"},
     {"notes", 0, FLAG_SWITCH, NULL, "list the files that were not read, and the hosts without an inventory"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N entries (default: all)"},
@@ -273,6 +342,7 @@ const struct command command_cron_list = {
     .run = run_cron_list,
     .summary = "List the crontab lines and timers of all hosts",
     .details = "Equal entries of many hosts are one row. A * marks an entry that differs from what more hosts have.\n"
+               "Where an agent replaces cron, the status is the last result of the line.\n"
                "Secrets stay on the hosts; ${cron:...} stands for them.\n"
                "\n"
                "Examples:\n"

@@ -74,7 +74,7 @@ static void warn_of_hosts(const cJSON *copies, const char *job)
 void copies_warn_of_lines(const cJSON *job, bool is_deleted)
 {
     const int64_t hosts = json_get_int(json_get(job, "copies"), "all", 0);
-    if (json_get_string(job, "cron_entry") == NULL || hosts == 0)
+    if (json_get_string(job, "cron_entry") == NULL || json_has_true(job, "watched") || hosts == 0)
         return;
     complain(json_get_string(job, "name"),
              "warning: its line %s back to cron on %" PRId64 " %s, and cron runs it again; %s",

@@ -71,6 +71,16 @@ static bool prepare_jobs(const struct invocation *invocation, cJSON *jobs)
     return sort_jobs(jobs);
 }
 
+/* No import could create them. An older server would refuse the filter `watched`. */
+static void leave_out_watched(cJSON *jobs)
+{
+    for (cJSON *job = cJSON_GetArrayItem(jobs, 0), *next; job != NULL; job = next) {
+        next = job->next;
+        if (json_has_true(job, "watched"))
+            cJSON_Delete(cJSON_DetachItemViaPointer(jobs, job));
+    }
+}
+
 /* Ordered by age, so that a job that is renamed meanwhile does not move to another page. Each page contains everything
  * that was committed before its request, whichever node answers. */
 static int get_jobs(struct invocation *invocation, cJSON **ret)
@@ -87,6 +97,7 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
     cJSON *rest = cJSON_DetachItemFromObjectCaseSensitive(*ret, "next_cursor");
     bool more = cJSON_IsString(rest);
     cJSON_Delete(rest);
+    leave_out_watched(json_get(*ret, "jobs"));
     if (!more && prepare_jobs(invocation, json_get(*ret, "jobs")))
         return EXIT_CODE_OK;
     cJSON_Delete(*ret);

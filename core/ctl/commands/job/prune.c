@@ -74,7 +74,7 @@ static void keep_pruned(const struct arguments *arguments, const struct manifest
 /* The list has no such fields, because an older server refuses them. */
 static void add_adoption(struct invocation *invocation, cJSON *row)
 {
-    static const char *const names[] = {"cron_entry", "copies"};
+    static const char *const names[] = {"cron_entry", "copies", "watched"};
     cJSON *job = copies_peek_at_job(invocation, json_get_string(row, "id"));
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         cJSON *member = cJSON_DetachItemFromObjectCaseSensitive(job, names[i]);
@@ -99,8 +99,12 @@ static int list_pruned(struct invocation *invocation, const struct manifest *man
     *ret = cJSON_DetachItemFromObjectCaseSensitive(answer, "jobs");
     cJSON_Delete(answer);
     keep_pruned(&invocation->arguments, manifest, *ret);
-    for (cJSON *row = (*ret)->child; row != NULL; row = row->next)
+    for (cJSON *row = (*ret)->child, *next; row != NULL; row = next) {
+        next = row->next;
         add_adoption(invocation, row);
+        if (json_has_true(row, "watched")) /* no file can have it */
+            cJSON_Delete(cJSON_DetachItemViaPointer(*ret, row));
+    }
     return EXIT_CODE_OK;
 }
 

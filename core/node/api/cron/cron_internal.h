@@ -41,6 +41,7 @@ enum line_status {
     LINE_ADOPTED,
     LINE_RELEASING,
     LINE_BLOCKED,
+    LINE_WATCHED, /* its agent replaces cron */
 };
 
 /* An entry, or an adopted job, on one host. */
@@ -50,7 +51,10 @@ struct line {
     const char *reason, *detail, *remedy; /* static, or NULL */
     uint32_t text, path;                  /* offsets in `line_texts`; `text` replaces `detail` */
     uint32_t number;
-    bool is_stopped; /* its job is disabled, so nothing runs it */
+    bool is_stopped;    /* its job is disabled, so nothing runs it */
+    const char *result; /* WATCHED: the status of its newest due time; static. NULL: it has had none */
+    int64_t due_ms;
+    bool has_run, is_failing;
     uint8_t digest[CRON_DIGEST_SIZE];
     const struct cron_request *request; /* for qsort */
 };
@@ -83,7 +87,7 @@ struct cron_request {
     struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
     char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];
     char reasons[64]; /* with commas */
-    bool has_adoptable, is_adoptable, is_dry;
+    bool has_adoptable, is_adoptable, only_failing, is_dry;
     bool is_forced, is_once;
     struct page page;
     /* While it reads: */
@@ -98,6 +102,7 @@ struct cron_request {
     struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
     int64_t job_updated_ms;    /* of `job` */
     bool is_job_disabled, is_job_once;
+    uint64_t watched_job;   /* serial of the watched job of the entry; 0: none */
     struct id compared_job; /* with the present entry; zero: none yet */
     uint32_t job_line;      /* offset in `line_texts`: what that job runs; 0: the same as the entry */
     struct buffer listed;   /* of the route */
@@ -175,6 +180,14 @@ void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_
 /* These block a line, or give it a warning, if cron is not running on its host. */
 must_use enum status cron_judge_stopped(struct cron_request *r, struct line *line);
 must_use enum status cron_warn_of_stopped(struct cron_request *r, struct line *line); /* for a release */
+
+/* --- watched.c --- */
+
+must_use enum status cron_load_watched_job(struct cron_request *r); /* of the present entry */
+/* Gives the line its newest result. NOT_FOUND: the agent of its host does not run it in the place of cron. */
+must_use enum status cron_take_watched(struct cron_request *r, struct line *line);
+void cron_write_result(struct cron_request *r, const struct line *line);
+must_use enum status cron_write_watched_job(struct cron_request *r); /* if there is one */
 
 /* --- once.c --- */
 

@@ -155,7 +155,9 @@ enum status cron_write_job(struct cron_request *r)
 {
     const struct id *job = id_is_zero(&r->job) ? &r->marked_job : &r->job;
     char id[ID_TEXT_SIZE], name[JOB_NAME_TEXT_SIZE];
-    const enum status status = cron_job_name_of(r, job, name);
+    enum status status = cron_write_watched_job(r);
+    if (status == STATUS_OK)
+        status = cron_job_name_of(r, job, name);
     json_key(&r->w, "job");
     if (status != STATUS_OK) {
         json_null(&r->w);

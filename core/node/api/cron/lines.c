@@ -9,7 +9,7 @@
 #include "state/tables.h"
 
 static const char *const status_words[] = {"adoptable", "failed",    "stood_down", "adopting",
-                                           "adopted",   "releasing", "blocked"};
+                                           "adopted",   "releasing", "blocked",    "watched"};
 
 /* --- hosts --- */
 
@@ -223,6 +223,10 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     line.path = cron_keep_text(&r->line_texts, place.path);
     line.number = place.line;
     memcpy(line.digest, place.file_digest, sizeof line.digest);
+    if (!is_marked && (status = cron_take_watched(r, &line)) != STATUS_NOT_FOUND) {
+        buffer_append(&r->lines, &line, sizeof line);
+        return status;
+    }
     status = id_is_zero(job) ? STATUS_NOT_FOUND : state_get_copy(r->view, job, host->serial, &copy, r->err);
     if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
         take_copy(r, &copy, &line);
@@ -279,6 +283,8 @@ enum status cron_lines_of_entry(struct cron_request *r)
     clear_lines(r);
     r->job = r->marked_job = r->compared_job = (struct id){{0}};
     enum status status = load_job(r);
+    if (status == STATUS_OK)
+        status = cron_load_watched_job(r);
     while (status == STATUS_OK &&
            (status = state_next_host_of_entry(r->view, &r->entry_id, &serial, r->err)) == STATUS_OK) {
         struct cron_host *host = host_of(r, serial);
@@ -324,7 +330,9 @@ static const char *detail_of(const struct line *line)
 static int compare_groups(const struct line *a, const struct line *b)
 {
     const struct buffer *texts = &a->request->line_texts;
-    const int order = a->status != b->status ? (int)a->status - (int)b->status : strcmp(detail_of(a), detail_of(b));
+    int order = a->status != b->status ? (int)a->status - (int)b->status : strcmp(detail_of(a), detail_of(b));
+    if (order == 0)
+        order = strcmp(a->result != NULL ? a->result : "", b->result != NULL ? b->result : "");
     return order != 0 ? order : strcmp(cron_text_at(texts, a->path), cron_text_at(texts, b->path));
 }
 
@@ -367,6 +375,8 @@ static const struct line *write_group(struct cron_request *r, const struct line 
     json_array_end(w);
     json_member_int(w, "count", line - first);
     json_member_int(w, "line", number);
+    if (first->result != NULL)
+        cron_write_result(r, first);
     json_object_end(w);
     return line;
 }

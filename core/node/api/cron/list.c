@@ -150,13 +150,15 @@ static bool is_listed(const char *words, const char *word)
 
 static bool lines_are_wanted(const struct cron_request *r)
 {
-    bool is_adoptable = false, has_reason = r->reasons[0] == '\0';
+    bool is_adoptable = false, is_failing = false, has_reason = r->reasons[0] == '\0';
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line); i++) {
         const struct line *line = &ITEMS(r->lines, struct line)[i];
         is_adoptable = is_adoptable || line->status <= LINE_STOOD_DOWN;
+        is_failing = is_failing || line->is_failing;
         has_reason = has_reason || is_listed(r->reasons, line->reason);
     }
-    return r->lines.size > 0 && has_reason && (!r->has_adoptable || is_adoptable == r->is_adoptable);
+    return r->lines.size > 0 && has_reason && (is_failing || !r->only_failing) &&
+           (!r->has_adoptable || is_adoptable == r->is_adoptable);
 }
 
 static enum status write_page(struct cron_request *r, const struct map *common)
@@ -199,7 +201,7 @@ static enum status read_list(struct cron_request *r)
     return status;
 }
 
-const struct cron_route cron_list = {
-    .query = (const char *const[]){"host", "user", "kind", "search", "adoptable", "reason", "limit", "cursor", NULL},
-    .cursor = 'C',
-    .read = read_list};
+const struct cron_route cron_list = {.query = (const char *const[]){"host", "user", "kind", "search", "adoptable",
+                                                                    "failing", "reason", "limit", "cursor", NULL},
+                                     .cursor = 'C',
+                                     .read = read_list};

@@ -35,7 +35,7 @@ static enum status add_named(struct cron_request *r, const char *name)
         status = state_get_job(r->view, &job, &row, r->err);
     if (status == STATUS_OK)
         status = state_get_spec(r->view, row.serial, &spec, r->err);
-    if (status == STATUS_OK && spec.rules.cron_entry.size == 0)
+    if (status == STATUS_OK && (spec.rules.cron_entry.size == 0 || spec.rules.watched))
         return error_set(r->err, STATUS_CONFLICT, "the job \"%s\" was not adopted from cron", spec.name);
     if (status == STATUS_OK)
         buffer_append(&r->listed, &job, sizeof job);

@@ -41,6 +41,8 @@ static enum status read_query(struct cron_request *r, const struct http_request 
         status = query_text(request, "reason", r->reasons, sizeof r->reasons, err);
     if (status == STATUS_OK)
         r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "failing", &r->only_failing, &status, err);
     if (status == STATUS_OK && r->kind[0] != '\0' && !is_kind(r->kind))
         return error_set(err, STATUS_MALFORMED, "query parameter kind is crontab, timer, anacron or script");
     for (char *rest = hosts[0] != '\0' ? hosts : NULL, *word;

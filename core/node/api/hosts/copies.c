@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/logging.h"
+#include "node/job/scope.h"
 #include "node/runner/copies.h"
 #include "state/scheduler/pause_table.h"
 
@@ -149,6 +150,18 @@ static void append_handover(const struct api *api, const struct scope *scope, co
     buffer_append_string(out, "]}");
 }
 
+/* Names need no escapes. */
+static void append_linked(struct state_view *view, const struct scope *scope, const char *key, const struct id *job,
+                          struct buffer *out)
+{
+    struct job_row row;
+    struct job_spec spec;
+    struct error ignored; /* retention has deleted it */
+    if (!id_is_zero(job) && !state_get_job(view, job, &row, &ignored) && scope_has_job(view, row.serial, scope) &&
+        !state_get_spec(view, row.serial, &spec, &ignored))
+        buffer_appendf(out, ",\"%s\":\"%s\"", key, spec.name);
+}
+
 enum status copies_append_of_job(const struct api *api, struct state_view *view, const struct scope *scope,
                                  const struct id *id, bool is_autonomous, struct buffer *out, struct error *err)
 {
@@ -166,6 +179,8 @@ enum status copies_append_of_job(const struct api *api, struct state_view *view,
     }
     take_stages(basis.all.counts, basis.all.left, &counts);
     append_counts(&counts, false, out);
+    append_linked(view, scope, "former_job", &basis.all.former, out);
+    append_linked(view, scope, "next_job", &basis.all.successor, out);
     if (basis.all.handover_ms != 0)
         append_handover(api, scope, job, &basis.all, out);
     return STATUS_OK;

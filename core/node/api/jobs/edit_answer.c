@@ -12,6 +12,7 @@
 #include "node/job/dependencies.h"
 #include "node/job/masks.h"
 #include "node/job/references.h"
+#include "state/jobs/selection.h"
 #include "state/rows/members.h"
 
 /* --- the job --- */
@@ -23,7 +24,9 @@ static void use_written(const struct edit *edit, int64_t updated_ms, struct job_
     ret->updated_ms = updated_ms;
     ret->document = buffer_bytes(&edit->written.document);
     ret->updated_by = (struct bytes){edit->change.caller->name, strlen(edit->change.caller->name)};
-    ret->disabled_reason = edit->written.enabled ? DISABLED_NONE : DISABLED_USER;
+    ret->disabled_reason = edit->written.enabled                ? DISABLED_NONE
+                           : document_is_watched(ret->document) ? DISABLED_RETIRED
+                                                                : DISABLED_USER;
 }
 
 /* Reads the current job if it has the version that was written; otherwise uses the written document. */

@@ -24,6 +24,7 @@
 #include "node/job/ping.h"
 #include "node/job/reference_users.h"
 #include "node/job/version.h"
+#include "node/job/watched/fields.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calls.h"
@@ -368,8 +369,9 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
 static enum status store(struct edit *edit, const struct job_current *present, struct job_document *job,
                          struct error *err)
 {
-    enum status status = check_team(edit, present, job, err);
-    if (status == STATUS_OK)
+    const bool is_run = !job->spec.rules.watched;
+    enum status status = is_run ? check_team(edit, present, job, err) : STATUS_OK;
+    if (status == STATUS_OK && is_run)
         status = edit_ask_executor(edit, present, job->executor, &job->params, err);
     if (status)
         return status;
@@ -490,6 +492,18 @@ static enum status check_users(struct edit *edit, const struct job_current *pres
     return edit_reject_fields(edit, false, STATUS_INVALID, err);
 }
 
+/* The lines of its hosts say whether a watched job is enabled. */
+static enum status keep_watched_enabled(struct edit *edit, const struct job_current *present, const cJSON *input,
+                                        struct job_document *job, struct error *err)
+{
+    if (field_get(&(struct fields){.object = input}, "enabled") == NULL || job->spec.enabled == present->row.enabled) {
+        job->spec.enabled = present->row.enabled;
+        return STATUS_OK;
+    }
+    field_errors_add(edit->change.body.errors, "/enabled", WATCHED_REFUSAL);
+    return edit_reject_fields(edit, false, STATUS_INVALID, err);
+}
+
 /* `input`: the whole new document. */
 static enum status replace(struct edit *edit, const struct job_current *present, cJSON *input, struct error *err)
 {
@@ -498,7 +512,9 @@ static enum status replace(struct edit *edit, const struct job_current *present,
     enum status status = parse_document(edit, input, present->document, &job, err);
     if (status)
         return status;
-    if (edit->kind == EDIT_PATCH)
+    if (job.spec.rules.watched)
+        status = keep_watched_enabled(edit, present, input, &job, err);
+    else if (edit->kind == EDIT_PATCH)
         status =
             removals_warn(edit_state(edit), &(struct job_before){present->document, buffer_bytes(&present->depends)},
                           edit->change.json, &job, &edit->warnings, err);

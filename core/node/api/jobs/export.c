@@ -14,6 +14,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/index/job_filter.h"
+#include "state/jobs/selection.h"
 #include "state/tables.h"
 
 enum { PIECE_BYTES = 256 * 1024 };
@@ -67,7 +68,7 @@ static enum status add_job(struct job_export *export, struct state_view *view, c
     struct job_row row;
     bool wanted = false;
     enum status status = state_get_job(view, id, &row, err);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK && !document_is_watched(row.document)) /* no import could create it */
         status = job_filter_matches(filter, &row, &wanted, err);
     if (status == STATUS_OK && wanted && (filter->statuses != 0 || filter->node[0] != '\0')) {
         status = job_filter_matches_run(filter, view, row.serial, &wanted, err);

@@ -34,6 +34,8 @@ enum status job_filter_parse(const struct http_request *request, struct job_filt
     enum status status = STATUS_OK;
     filter->has_enabled = query_bool(request, "enabled", &filter->enabled, &status, err);
     if (status == STATUS_OK)
+        filter->has_watched = query_bool(request, "watched", &filter->watched, &status, err);
+    if (status == STATUS_OK)
         status = query_text(request, "name", filter->prefix, sizeof filter->prefix, err);
     if (status == STATUS_OK)
         status = query_text(request, "executor", filter->executor, sizeof filter->executor, err);

@@ -249,7 +249,7 @@ static bool ask_catalog(struct list *list)
     enum { MORE = 200 /* some turn out not to match */ };
     const struct job_filter *filter = &list->filter;
     bool needs_rows = filter->has_enabled || filter->executor[0] != '\0' || filter->words[0] != '\0' ||
-                      filter->tag_count > 0 || !scope_is_all(&filter->scope);
+                      filter->tag_count > 0 || !scope_sees_all(&filter->scope);
     const struct search_blocks *names = list->order == BY_NAME && needs_rows && !selects_runs(filter)
                                             ? job_catalog_names(list->api->indexes.job_catalog)
                                             : NULL;

@@ -47,7 +47,7 @@ struct list_overview *list_overview_new(struct api *api, bool has_tags)
     overview->loader = scheduler_zone_loader(api->config.scheduler);
     overview->edits = api->indexes.jobs.edits;
     bool has_scan = attention_scan_begin(&overview->scan, &api->indexes, &api->caller, true);
-    if (has_tags && scope_is_all(&overview->scan.caller.scope)) {
+    if (has_tags && scope_sees_all(&overview->scan.caller.scope)) {
         struct bytes known = all_tags_known(&api->indexes);
         if (known.size > 0)
             buffer_append(&overview->tags, known.data, known.size);
@@ -127,6 +127,6 @@ void list_overview_finish(struct list_overview *overview, struct api *api, struc
     attention_scan_append_health(scan, out);
     buffer_append_string(out, "},\"tags\":");
     buffer_append(out, overview->tags.data, overview->tags.size);
-    if (overview->reads_tags && scope_is_all(&scan->caller.scope))
+    if (overview->reads_tags && scope_sees_all(&scan->caller.scope))
         all_tags_learn(&api->indexes, &overview->tags, overview->edits, overview->tags_took_ns);
 }

@@ -71,7 +71,7 @@ static void discard(void *data)
 static bool is_in_scope(struct timeline_query *query, uint64_t serial)
 {
     struct known_job *known = &query->known[serial % KNOWN_JOBS];
-    if (scope_is_all(&query->scope))
+    if (scope_sees_all(&query->scope))
         return true;
     if (known->serial != serial)
         *known = (struct known_job){serial, scope_has_job(query->view, serial, &query->scope)};
@@ -171,7 +171,7 @@ static enum status read_timeline(void *data, struct state_view *view, struct buf
 /* Gives the node what was read for all jobs, with what has ended in the meantime. */
 static void install(struct timeline *timeline, struct timeline_query *query)
 {
-    bool is_mine = scope_is_all(&query->scope) && query->generation == timeline->generation;
+    bool is_mine = scope_sees_all(&query->scope) && query->generation == timeline->generation;
     if (is_mine && query->reads_past && !timeline->is_ended_lost && timeline->past == NULL) {
         for (uint32_t i = 0; i < timeline->ended_count; i++) {
             const struct ended *ended = &timeline->ended[i];
@@ -269,7 +269,7 @@ static bool is_due_current(const struct api *api, const struct timeline_query *q
 
 static void choose_work(struct api *api, struct timeline_query *query)
 {
-    const bool is_all = scope_is_all(&query->scope);
+    const bool is_all = scope_sees_all(&query->scope);
     query->reads_past = !is_all || api->indexes.timeline.past == NULL;
     query->reads_due = query->until_ms > query->now_ms && (!is_all || !is_due_current(api, query));
     query->due_until_ms = query->until_ms > query->now_ms + DAY_MS ? query->until_ms : query->now_ms + DAY_MS;

@@ -209,6 +209,7 @@ routes:
     query:
       name: text - names that begin with this text
       q: text - text in the name or description, in any letter case
+      watched: boolean - the cluster only watches the job; no export has such jobs
       enabled: boolean
       executor: text - name of the executor
       tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
@@ -234,6 +235,7 @@ routes:
     query:
       name: text - names that begin with this text
       q: text - text in the name or description, in any letter case
+      watched: boolean - the cluster only watches the job; no export has such jobs
       enabled: boolean
       executor: text - name of the executor
       tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
@@ -769,6 +771,7 @@ routes:
       kind: crontab|timer|anacron|script
       search: text - part of the command
       adoptable: boolean - on some host
+      failing: boolean - true lists the watched lines whose last result on some host is no success
       reason: text - on some host; several with commas
     "200": CronEntryPage
   GET /api/v1/cron/entries/{entry}:
@@ -1919,8 +1922,13 @@ types:
   HostTokenPage:
     host_tokens: list of HostToken
     next_cursor: text or null
+  CronResult:
+    status: text - of the host run, such as success or failed; or missed
+    scheduled_time: time
+    execution: text or null - null if that time has no run
   CronHosts:
-    status: adoptable|blocked|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
+    status: adoptable|blocked|watched|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
+    last_result?: CronResult - of a watched line. All hosts of the group have its status; the rest is of the first one
     reason: text or null - a word, such as timer, package, edited or host_away
     detail: text or null
     remedy: text or null
@@ -1956,6 +1964,7 @@ types:
     input: text
     env: map of text
     job: CronJob or null
+    watched_job?: text - name of the job that has its results on hosts whose agent replaces cron
     differs?: CronTwin - only in pages
     count: integer - of hosts
     groups: list of CronHosts
@@ -2361,7 +2370,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|notifier
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null
@@ -2649,6 +2658,7 @@ job_fields:
   every_run_counts?: boolean
   autonomous?: boolean
   cron_entry?: text 1..
+  watched?: boolean
   deadline?: text matching ^(([01]?[0-9]|2[0-3]):[0-5][0-9]|([0-9]+(ms|[dhms]))+)$
   params?: map 0..JOB_PARAMS_MAX of Param
   each?: list 1..1000 of map of any
@@ -2690,6 +2700,8 @@ job_answers:
   join: list of Join
   copies: CopyCounts
   handover: Handover
+  former_job: text
+  next_job: text
   warnings: list of text
 
 # JSON Schemas (draft 7) that a value of the type must match too. They repeat checks of node/job/ for editors and validators of requests;

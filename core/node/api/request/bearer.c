@@ -9,6 +9,7 @@
 
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
+#include "node/api/request/watched.h"
 
 static const char needs_token[] = "a token is needed: send the header \"Authorization: Bearer <token>\"";
 
@@ -222,5 +223,6 @@ bool bearer_holds(const struct api *api, const struct bearer *bearer, const stru
         return true;
     if (!find_caller(api, bearer->digest, &caller) && api->tokens == NULL)
         caller.role = ROLE_ADMINISTRATOR;
+    caller.scope.hides_watched = watched_are_hidden(api, caller.role);
     return caller.role == bearer->role && scope_equals(&caller.scope, scope);
 }

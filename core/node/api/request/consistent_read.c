@@ -11,6 +11,7 @@
 #include "node/api/request/operation.h"
 #include "node/api/request/refusals.h"
 #include "node/api/request/request_internal.h"
+#include "node/api/request/watched.h"
 
 enum {
     COPY_MAX = 4 << 20,
@@ -197,6 +198,7 @@ void api_wait_for(struct api *api, const struct http_request *request, const str
 void api_ask(struct api *api, const struct caller *caller, const struct http_request *request)
 {
     api->caller = *caller;
+    api->caller.scope.hides_watched = watched_are_hidden(api, caller->role); /* it may come from another node */
     dispatch(api, request);
 }
 
@@ -216,6 +218,8 @@ void api_dispatch(struct api *api, const struct http_request *request, const str
     enum status status = scope_check_path(api, &checked, id_text, &err);
     if (status == STATUS_NOT_FOUND && method_is_write(request->method) && api_confirm(api, request))
         return;
+    if (status == STATUS_OK && method_is_write(request->method))
+        status = watched_check_write(api, &checked, &err);
     if (status == STATUS_OK)
         match->route->handle(api, request, &checked);
     else

@@ -15,7 +15,7 @@ enum status host_rights_check(const struct caller *caller, const cJSON *job, str
         return STATUS_OK;
     if (job_has_cron_entry(job) && tags == NULL)
         return error_set_field(err, STATUS_FORBIDDEN, "/cron_entry",
-                               "only an administrator may write or change a job that is adopted from cron");
+                               "only an administrator may write or change a job that is adopted from cron, or watched");
     cJSON_ArrayForEach(tag, tags)
         fits = fits && cJSON_IsString(tag) && scope_add_tag(&wanted, tag->string, tag->valuestring);
     if (fits && scope_is_all(&wanted))

@@ -36,7 +36,7 @@ enum status scope_check_path(const struct api *api, struct route_match *match, c
     struct state_view view;
     struct id job;
     const bool has_job = strncmp(pattern, jobs, sizeof jobs - 1) == 0;
-    if (scope_is_all(scope) || (!has_job && strncmp(pattern, runs, sizeof runs - 1) != 0))
+    if (scope_sees_all(scope) || (!has_job && strncmp(pattern, runs, sizeof runs - 1) != 0))
         return STATUS_OK;
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
     if (status != STATUS_OK)

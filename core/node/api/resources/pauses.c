@@ -11,6 +11,7 @@
 #include "node/api/resources/resource.h"
 #include "node/job/resource_document.h"
 #include "node/job/resource_scope.h"
+#include "node/job/watched/fields.h"
 #include "state/jobs/selection.h"
 
 static enum status get_pause(struct state_view *view, const char *name, struct resource *ret, struct error *err)
@@ -44,16 +45,21 @@ static enum status check_jobs(const struct resource_edit *edit, struct state_vie
     int i = 0;
     cJSON_ArrayForEach(job, json_get(edit->change.json, "jobs")) {
         char pointer[ERROR_FIELD_SIZE];
-        struct id ignored;
+        struct job_row row;
+        struct id id;
         const char *name = job->valuestring;
         enum status status =
-            scope_lookup(view, (struct bytes){name, strlen(name)}, &edit->change.caller->scope, &ignored, err);
+            scope_lookup(view, (struct bytes){name, strlen(name)}, &edit->change.caller->scope, &id, err);
+        if (status == STATUS_OK)
+            status = state_get_job(view, &id, &row, err);
         (void)snprintf(pointer, sizeof pointer, "/jobs/%d", i++);
         if (status == STATUS_NOT_FOUND)
             field_errors_add(edit->change.body.errors, pointer, "there is no job \"%.*s\"",
                              (int)utf8_cut(name, strlen(name), JOB_NAME_MAX), name);
         else if (status != STATUS_OK)
             return status;
+        else if (document_is_watched(row.document))
+            field_errors_add(edit->change.body.errors, pointer, WATCHED_REFUSAL);
     }
     return edit->change.body.errors->count == 0 ? STATUS_OK : STATUS_INVALID;
 }

@@ -59,8 +59,8 @@ static bool is_autonomous_in(const struct team *team, struct state_view *view, c
         return false;
     cJSON *job = cJSON_ParseWithLength(row.document.data, row.document.size);
     const char *name = json_get_string(job, "name");
-    const bool is_in =
-        name != NULL && json_has_true(job, "autonomous") && team_matches(team, name, json_get(job, "tags"));
+    const bool is_in = name != NULL && json_has_true(job, "autonomous") && !json_has_true(job, "watched") &&
+                       team_matches(team, name, json_get(job, "tags"));
     if (is_in)
         (void)snprintf(ret_name, JOB_NAME_TEXT_SIZE, "%s", name);
     cJSON_Delete(job);

@@ -103,7 +103,7 @@ static void query_free(void *data)
 
 static bool looks_at_jobs(const struct run_list_query *query)
 {
-    return query->tags.size > 0 || !scope_is_all(&query->scope);
+    return query->tags.size > 0 || !scope_sees_all(&query->scope);
 }
 
 /* A deleted job has no tags. */
@@ -227,7 +227,7 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
     if (!wants(query, &facts))
         return STATUS_OK;
-    if (row->shared.number == 0 && scope_is_all(&query->scope))
+    if (row->shared.number == 0 && scope_sees_all(&query->scope))
         return list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err);
     struct buffer one;
     buffer_init(&one, API_ANSWER_MAX);

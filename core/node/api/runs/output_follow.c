@@ -171,7 +171,7 @@ static bool may_go_on(const struct follower *follower)
     struct error ignored; /* the output cannot be read either */
     if (!bearer_holds(api, &follower->bearer, &follower->scope))
         return false;
-    if (scope_is_all(&follower->scope) ||
+    if (scope_sees_all(&follower->scope) ||
         state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return true;
     bool is_in_scope = scope_has_run(&view, &follower->execution, &follower->scope);

@@ -31,7 +31,7 @@ enum status round_read(struct round_reader *r, const struct id *id)
 enum status round_check_scope(struct round_reader *r, const struct graph *graph)
 {
     for (uint32_t i = 0; i < graph->count; i++)
-        if (!scope_is_all(r->scope) &&
+        if (!scope_sees_all(r->scope) &&
             (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
             return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
     return STATUS_OK;

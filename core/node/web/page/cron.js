@@ -10,7 +10,13 @@ export const STATUSES = {
   releasing: ["being released", "run"],
   failed: ["adoption failed", "bad"],
   stood_down: ["stood down", "miss"],
+  watched: ["watched, no result yet", "open"],
 };
+const RESULTS = {success: ["succeeded", "good"], missed: ["missed its time", "miss"]};
+/** Words and mark of a group of hosts. For a watched line they are those of its last result. */
+export const standing = ({status, last_result: last}) => (last ? RESULTS[last.status] || ["failed", "bad"] : STATUSES[status]);
+/** The page of the run that the first host of the group has had last; "": none. */
+export const resultLink = ({last_result: last, hosts}) => (last?.execution ? `#/runs/${last.execution}?host=${hosts[0]}` : "");
 /** The lines that an adoption takes, and those that a release takes. */
 export const TO_ADOPT = ["adoptable", "failed", "stood_down"];
 export const TO_RELEASE = ["adopting", "adopted", "failed", "stood_down"];

@@ -1,6 +1,4 @@
 /* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
-#include <stdio.h>
-
 #include "state/copies/apply/copies_internal.h"
 #include "state/restore/rows.h"
 #include "state/results/ledger.h"
@@ -13,13 +11,15 @@ struct pair {
     const struct copy_row *before; /* NULL: there is no row */
 };
 
-/* NOT_FOUND: no such host. */
+/* NOT_FOUND: no such host; or the job is watched, so that only HOST_LINES changes its copies. */
 static enum status open_pair(struct apply *a, const struct id *job, int64_t host, struct pair *ret)
 {
     enum status status = host > 0 && host <= UINT32_MAX ? load_host(a, (uint32_t)host, &ret->host) : STATUS_NOT_FOUND;
     if (!status)
         status = copies_open(a, job, &ret->j);
-    return status ? status : load_copy(&ret->j, (uint32_t)host, &ret->stored, &ret->before);
+    if (status || (status = load_copy(&ret->j, (uint32_t)host, &ret->stored, &ret->before)))
+        return status;
+    return (ret->before != NULL ? ret->before->is_line : ret->j.spec.rules.watched) ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
 /* An adopted job takes the new time zone of its hosts once all of them have it. */
@@ -93,7 +93,7 @@ static enum status adopt_one(struct apply *a)
     enum status status = a->body.failed ? STATUS_NOT_FOUND : open_pair(a, &item.job, item.host, &p);
     if (status || !p.j.exists)
         return status ? status : STATUS_NOT_FOUND;
-    if (!is_adopted(&p.j) || !host_matches(&p.host, &p.j.spec))
+    if (!is_adopted(&p.j) || p.j.spec.rules.watched || !host_matches(&p.host, &p.j.spec))
         return void_item(a, STATUS_INVALID);
     struct copy_row copy;
     if (!has_live_copy(&p)) {
@@ -127,7 +127,7 @@ static enum status release_all(struct apply *a, const struct copy_drop *item)
 {
     struct job_of_copies j;
     enum status status = copies_open(a, &item->job, &j);
-    if (status || !is_adopted(&j))
+    if (status || !is_adopted(&j) || j.spec.rules.watched)
         return status ? status : void_item(a, j.exists ? STATUS_CONFLICT : STATUS_NOT_FOUND);
     j.all.dropped_epoch = ++j.census.epoch;
     j.all.keeps_line = item->keeps_line != 0;
@@ -306,25 +306,6 @@ static bool is_outdated(const struct pair *p, const struct copy_confirmation *it
     return item->stage == COPY_DROPPED || !has_live_copy(p) || (p->stored.stage == COPY_PENDING && item->epoch != 0);
 }
 
-/* The owner of the line may have meant it, so the event opens no alert. */
-static enum status tell_of_leaving(struct pair *p, const struct copy_row *copy)
-{
-    struct apply *a = p->j.a;
-    char host[NODE_LIST_SIZE];
-    if (!copy->has_left || p->before == NULL || p->before->has_left || a->state->work.notifier_count == 0)
-        return STATUS_OK;
-    (void)snprintf(host, sizeof host, "%s ", p->host.name);
-    return add_event(a, &(struct event_row){.kind = EVENT_UNUSUAL,
-                                            .serial = (int64_t)p->j.spec.serial,
-                                            .at_ms = a->wall_ms,
-                                            .status = RUN_SKIPPED,
-                                            .reason = REASON_NO_LINE,
-                                            .scheduled_ms = a->wall_ms,
-                                            .count = 1,
-                                            .error = texts_one(copy->text),
-                                            .nodes = texts_one(host)});
-}
-
 static enum status confirm_one(struct apply *a)
 {
     struct copy_confirmation item;
@@ -346,7 +327,8 @@ static enum status confirm_one(struct apply *a)
         return status;
     struct copy_row copy = has_live_copy(&p) ? p.stored : discover(&p, &item);
     confirm_held(&p, &copy, &item);
-    status = tell_of_leaving(&p, &copy);
+    if (copy.has_left && p.before != NULL && !p.before->has_left)
+        status = copies_tell_of_leaving(&p.j, p.host.name, copy.text);
     return status ? status : close_pair(&p, &copy);
 }
 

@@ -37,6 +37,10 @@ must_use enum status copies_step(struct apply *a, int64_t budget);
 
 /* jobs.c: as a JOB_PUT that changes only the time zone. */
 must_use enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone);
+/* jobs.c: as JOB_PUT without its checks, and as JOB_ENABLE. They leave the result of the entry as it is. `put` must
+ * borrow from no buffer of the state. */
+must_use enum status put_watched_job(struct apply *a, struct job_put *put);
+must_use enum status switch_watched_job(struct apply *a, const struct id *id, bool enabled);
 /* jobs.c: as JOB_DELETE. A job on which others depend stays. */
 must_use enum status delete_released_job(struct apply *a, const struct id *id);
 

@@ -53,6 +53,7 @@ struct copy_row copy_begin(struct job_of_copies *j, const struct copy_row *befor
                            int64_t start_after_ms);
 void copy_order_drop(struct job_of_copies *j, struct copy_row *copy, const struct host_row *host, bool keeps_line);
 void copy_end(struct job_of_copies *j, struct copy_row *copy, int64_t last_due_ms);
+must_use enum status copies_tell_of_leaving(struct job_of_copies *j, const char *host, const char *why);
 bool copy_is_placed(const struct job_of_copies *j, const struct host_row *host); /* the placement gives it a copy */
 /* Changes the row as the present state requires. `host` NULL: it is removed. */
 must_use enum status copy_follow(struct job_of_copies *j, uint32_t serial, const struct host_row *host);
@@ -74,6 +75,15 @@ bool once_has_ended(const struct job_of_copies *j);
 
 must_use enum status tombstones_follow_host(struct apply *a, const struct host_row *before,
                                             const struct host_row *after);
+
+/* --- state/watched/apply --- */
+
+/* copies_settle for a watched job: it is retired with its last line, and enabled again with the next. */
+must_use enum status watched_settle(struct job_of_copies *j);
+/* Enters a new watched job into the index, or removes a deleted one. */
+must_use enum status watched_index(struct job_of_copies *j, const struct job_spec *spec, bool adds);
+/* A part of a step: gives the settings of an edited job to the others with its user and command. */
+must_use enum status watched_spread_edit(struct apply *a, const struct row_key *edit, int64_t *budget);
 
 /* --- walks.c --- */
 

@@ -1,4 +1,6 @@
 /* Which host has a copy of a job, and so who decides a due time there. */
+#include <stdio.h>
+
 #include "state/copies/apply/copies_internal.h"
 
 void copy_enter(struct job_of_copies *j, struct copy_row *copy, enum copy_stage stage)
@@ -42,6 +44,25 @@ void copy_end(struct job_of_copies *j, struct copy_row *copy, int64_t last_due_m
         j->all.last_due_ms = later_of(j->all.last_due_ms, last_due_ms);
     if (is_only)
         j->all.start_after_ms = j->left_after_ms = later_of(copy->last_due_ms, j->all.reset_ms);
+}
+
+/* The owner of the line may have meant it, so the event opens no alert. */
+enum status copies_tell_of_leaving(struct job_of_copies *j, const char *host, const char *why)
+{
+    struct apply *a = j->a;
+    char hosts[NODE_LIST_SIZE];
+    if (a->state->work.notifier_count == 0)
+        return STATUS_OK;
+    (void)snprintf(hosts, sizeof hosts, "%s ", host);
+    return add_event(a, &(struct event_row){.kind = EVENT_UNUSUAL,
+                                            .serial = (int64_t)j->spec.serial,
+                                            .at_ms = a->wall_ms,
+                                            .status = RUN_SKIPPED,
+                                            .reason = REASON_NO_LINE,
+                                            .scheduled_ms = a->wall_ms,
+                                            .count = 1,
+                                            .error = texts_one(why),
+                                            .nodes = texts_one(hosts)});
 }
 
 /* An edit that a restore has undone has moved the job to this host. */
@@ -158,6 +179,8 @@ enum status copy_follow(struct job_of_copies *j, uint32_t serial, const struct h
     if (status || host == NULL)
         return status || before == NULL ? status : write_copy(j, before, NULL);
     if (before != NULL && copy_is_live(before)) {
+        if (before->is_line)
+            return STATUS_OK;
         copy = stored;
         status = follow_live(j, &copy, host);
         if (!status &&

@@ -8,7 +8,7 @@ static enum status index_job(struct apply *a, const struct job_spec *spec, bool 
 {
     const char *group = copies_group_of(spec);
     uint32_t count;
-    if (spec == NULL || (!spec->rules.is_autonomous && !job_runs_once(&spec->rules)))
+    if (spec == NULL || (!spec->rules.is_autonomous && !job_runs_once(&spec->rules)) || spec->rules.watched)
         return STATUS_OK;
     struct row_key key = group != NULL ? copies_group_key(&placed_jobs_table, group)
                                        : copies_group_key(&adopted_jobs_table, spec->rules.cron_entry.data);
@@ -43,6 +43,8 @@ enum status copies_judge_edit(struct apply *a, const struct job_spec *before, co
     bool is_refused = false;
     if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !has_rule(a, RULE_HOSTS)) ||
         (job_runs_once(&after->rules) && !has_rule(a, RULE_ADOPT_ONCE)) ||
+        (before != NULL ? before->rules.watched : 0) != after->rules.watched ||
+        (after->rules.watched && before->enabled != after->enabled) ||
         (before != NULL && (!texts_equal(before->rules.cron_entry, after->rules.cron_entry) ||
                             job_runs_once(&before->rules) != job_runs_once(&after->rules))))
         return apply_refuse(a, STATUS_INVALID);
@@ -171,6 +173,8 @@ enum status copies_follow_edit(struct apply *a, const struct job_spec *before, s
     status = index_job(a, before, false);
     if (!status)
         status = index_job(a, after, true);
+    if (!status && before == NULL && after->rules.watched)
+        status = watched_index(&j, after, true);
     if (!status)
         status = take_anchor(&j, after);
     if (!status)
@@ -194,7 +198,7 @@ enum status copies_follow_delete(struct apply *a, const struct job_spec *spec, b
     j.all.serial = j.all.handover_ms = j.all.is_released = j.all.is_forcing = 0;
     j.all.dropped_epoch = ++j.census.epoch;
     j.all.keeps_line = keeps_lines;
-    status = index_job(a, spec, false);
+    status = spec->rules.watched ? watched_index(&j, spec, false) : index_job(a, spec, false);
     if (!status)
         status = walk_job_later(a, &spec->id);
     return status ? status : copies_close(&j);
@@ -204,6 +208,8 @@ enum status copies_settle(struct job_of_copies *j)
 {
     struct apply *a = j->a;
     struct job_marks marks;
+    if (j->spec.rules.watched)
+        return watched_settle(j);
     bool is_over = j->all.awaited == 0 || j->all.is_forcing;
     const bool is_deleted = (j->all.is_released && j->all.live == 0) || once_has_ended(j);
     enum status status =

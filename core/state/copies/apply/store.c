@@ -92,13 +92,18 @@ static int count_copy(struct job_of_copies *j, const struct copy_row *copy, int 
     if (copy == NULL)
         return 0;
     j->all.counts[copy->stage] += step;
+    j->all.live += copy_is_live(copy) ? step : 0;
+    if (copy->is_line) {
+        j->all.deleted_lines += copy->has_left ? step : 0;
+        j->census.lines += step;
+        return 0;
+    }
     j->census.counts[copy->stage] += step;
     j->all.in_own_zone += copy->zone[0] != '\0' ? step : 0;
     const int left = copy->stage == COPY_STOOD_DOWN && copy->has_left ? step : 0;
     j->all.left += left;
     j->census.left += left;
     j->all.awaited += copy_is_awaited(copy) ? step : 0;
-    j->all.live += copy_is_live(copy) ? step : 0;
     return copy_is_live(copy) ? step : 0;
 }
 
@@ -114,9 +119,22 @@ static enum status keep_indexes(struct job_of_copies *j, uint32_t host, const st
         status = walk_host_later(a, host); /* a refused copy gets the place */
     if (!status && (before == NULL || after == NULL))
         status = after != NULL ? apply_put_key(a, by_host) : apply_drop(a, by_host);
+    const int lines = (after != NULL && after->is_line) - (before != NULL && before->is_line);
+    if (!status && lines != 0)
+        status = count_in_row(a, KEY(&host_lines_table, host), lines, &live);
     if (!status && is_foreign(before) && (!is_foreign(after) || before->held.updated_ms != after->held.updated_ms))
         status = apply_drop(a, KEY(&copy_documents_table, &j->id, host));
     return status;
+}
+
+static enum status publish(struct job_of_copies *j, uint32_t host, struct bytes row)
+{
+    struct state_change *change = apply_add_change(j->a, CHANGE_COPY, (uint64_t)j->all.serial, row);
+    if (change == NULL)
+        return STATUS_NO_MEMORY;
+    change->host = host;
+    change->execution = j->id;
+    return STATUS_OK;
 }
 
 enum status write_copy(struct job_of_copies *j, const struct copy_row *before, const struct copy_row *after)
@@ -125,14 +143,10 @@ enum status write_copy(struct job_of_copies *j, const struct copy_row *before, c
     const uint32_t host = after != NULL ? after->host : before->host;
     const struct row_key *key = KEY(&copies_table, &j->id, host);
     enum status status = after != NULL ? apply_put(a, key, after) : apply_drop(a, key);
+    if (!status && !(after != NULL ? after : before)->is_line) /* no node has an order for a line */
+        status = publish(j, host, after != NULL ? apply_written(a) : NO_BYTES);
     if (status)
         return status;
-    struct state_change *change =
-        apply_add_change(a, CHANGE_COPY, (uint64_t)j->all.serial, after != NULL ? apply_written(a) : NO_BYTES);
-    if (change == NULL)
-        return STATUS_NO_MEMORY;
-    change->host = host;
-    change->execution = j->id;
     j->changes++;
     status = keep_indexes(j, host, before, after);
     if (!status && after == NULL && j->exists)

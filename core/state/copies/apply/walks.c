@@ -153,12 +153,16 @@ enum status copies_step(struct apply *a, int64_t budget)
 {
     struct row_key walk;
     for (;;) {
-        enum status status = apply_first_key(a, KEY(&job_walks_table), &walk);
+        enum status status = apply_first_key(a, KEY(&watched_edits_table), &walk);
+        if (status == STATUS_NOT_FOUND)
+            status = apply_first_key(a, KEY(&job_walks_table), &walk);
         if (status == STATUS_NOT_FOUND)
             status = apply_first_key(a, KEY(&host_walks_table), &walk);
         if (status || budget <= 0)
             return status ? or_absent(status) : ask_for_step(a);
-        status = walk.table == &job_walks_table ? walk_job(a, &walk, &budget) : walk_host(a, &walk, &budget);
+        status = (walk.table == &job_walks_table    ? walk_job
+                  : walk.table == &host_walks_table ? walk_host
+                                                    : watched_spread_edit)(a, &walk, &budget);
         if (status)
             return status;
     }

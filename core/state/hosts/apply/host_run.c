@@ -139,7 +139,7 @@ static void note_skip(struct rollout *r, const struct host_run *run)
     if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
         (r->row.skipped_for == REASON_NONE || r->row.skipped_for == REASON_NO_LINE ||
          r->row.skipped_for == REASON_WITH_CRON || r->row.skipped_for == REASON_CLOCK_AHEAD ||
-         reason_loses_time(run->reason)))
+         r->row.skipped_for == REASON_HOST_SILENT || reason_loses_time(run->reason)))
         r->row.skipped_for = run->reason;
 }
 

@@ -119,6 +119,8 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
         return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, &run->execution)) : status;
     const int64_t wait_ms = r.row.is_autonomous ? REPORT_WAIT_MS : r.plan.rules.wait_for_absent_ms;
     rollout_move(&r.row, ROLLOUT_SELECTING);
+    if (r.plan.rules.watched) /* its last host may have left since the decision */
+        r.row.skipped_for = REASON_NO_LINE;
     r.row.begun_ms = a->now_ms;
     r.row.scheduled_ms = run->scheduled_ms;
     r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);

@@ -10,11 +10,13 @@ static struct row_key key_of(uint64_t serial)
     return *KEY(&resources_table, RESOURCE_DELETED_JOB, name);
 }
 
-static void write_label(const char *name, struct bytes tags, struct buffer *out)
+static void write_label(const struct job_spec *spec, struct bytes tags, struct buffer *out)
 {
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
-    json_member_string(&w, "name", name);
+    json_member_string(&w, "name", spec->name);
+    if (spec->rules.watched)
+        json_member_bool(&w, "watched", true);
     if (tags.size > 0) {
         json_key(&w, "tags");
         json_raw(&w, tags.data, tags.size);
@@ -31,7 +33,7 @@ enum status deleted_job_keep(struct apply *a, const struct job_spec *spec)
     if (status)
         return status;
     buffer_clear(label);
-    write_label(spec->name, document_member(job.document, "tags"), label);
+    write_label(spec, document_member(job.document, "tags"), label);
     if (label->failed)
         return apply_buffer_failed(a, label, "the name and tags of a deleted job");
     const struct resource_row kept = {

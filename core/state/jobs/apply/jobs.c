@@ -14,6 +14,7 @@
 #include "state/runs/apply/unstarted.h"
 #include "state/runs/recall.h"
 #include "state/trends/apply_internal.h"
+#include "state/watched/watched.h"
 
 /* --- the current job --- */
 
@@ -449,7 +450,22 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
     status = calls_judge_edit(a, &job.spec, &put->spec);
     if (!status && !a->result->status)
         status = judge_names(a, put, &job.spec);
+    if (!status && !a->result->status && put->spec.rules.watched)
+        status =
+            apply_put(a, KEY(&watched_edits_table, put->spec.rules.watched), &(struct watched_edit){.job = put->id});
     return status || a->result->status ? status : edit_job(a, put, due, &job);
+}
+
+enum status put_watched_job(struct apply *a, struct job_put *put)
+{
+    const struct apply_result result = *a->result;
+    struct job job;
+    enum status status = load_job(a, &put->id, &job);
+    put->spec.id = put->id;
+    if (!or_absent(status))
+        status = status ? put_new_job(a, put) : edit_job(a, put, NULL, &job);
+    *a->result = result;
+    return status;
 }
 
 /* The zone stands before each member whose keys users choose. False: the document has none. */
@@ -637,6 +653,8 @@ enum status apply_job_delete(struct apply *a)
         return apply_refuse(a, STATUS_STALE);
     if (has_rule(a, RULE_JOB_RULES) && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
+    if (job.spec.rules.watched && job.spec.enabled)
+        return apply_refuse(a, STATUS_INVALID);
     if (is_notifier(job.spec.name))
         status = is_named(a, &notifier_users_table, job.spec.name + sizeof NOTIFIER_PREFIX - 1, &is_used);
     if (status || is_used)
@@ -693,8 +711,21 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     row.updated_ms = a->wall_ms;
     a->result->version = row.version;
     sign_row(a, &row);
+    if (spec.rules.watched && !spec.enabled)
+        row.disabled_reason = DISABLED_RETIRED;
     status = store_new_version(a, job, &spec, &row);
     return status ? status : settle_counts(a, &job->spec, &spec);
+}
+
+enum status switch_watched_job(struct apply *a, const struct id *id, bool enabled)
+{
+    const struct apply_result result = *a->result;
+    struct job job;
+    enum status status = load_job(a, id, &job);
+    if (!status)
+        status = switch_job(a, &(struct job_enable){.id = *id, .enabled = enabled}, NULL, &job);
+    *a->result = result;
+    return status;
 }
 
 enum status apply_job_enable(struct apply *a)
@@ -714,6 +745,8 @@ enum status apply_job_enable(struct apply *a)
     a->result->version = job.row.version;
     if (command.expected_version != 0 && command.expected_version != job.row.version)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    if (job.spec.rules.watched)
+        return apply_refuse(a, STATUS_INVALID);
     /* A person who disables a job that has stopped by itself acknowledges its last result. */
     const bool acknowledges =
         has_rule(a, RULE_HEALTH) && !command.enabled &&

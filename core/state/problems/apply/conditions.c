@@ -64,14 +64,15 @@ enum status health_quarantine(struct apply *a, uint64_t serial, const char *why)
 /* Nobody expects a job to run that a person has disabled. */
 static enum status end_conditions(struct job_problems *p, const struct job_row *job)
 {
-    const bool is_switched_off = !job->enabled && job->disabled_reason <= DISABLED_USER;
+    const bool is_retired = job->disabled_reason == DISABLED_RETIRED;
+    const bool is_switched_off = !job->enabled && (job->disabled_reason <= DISABLED_USER || is_retired);
     enum status status = slow_review(p, NULL);
     if (!status && (job->enabled || is_switched_off))
         status = problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_STOPPED});
     if (status || !is_switched_off)
         return status;
     p->recovery.closes |= TROUBLE_HELD | TROUBLE_SILENT;
-    p->recovery.error = texts_one("a person has disabled the job");
+    p->recovery.error = texts_one(is_retired ? "no host has the line any more" : "a person has disabled the job");
     status = problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_HELD});
     return status ? status : problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_SILENT});
 }

@@ -22,6 +22,7 @@ struct job_problems {
     bool has_closed_work; /* with these values, by a result in this round or else zero */
     uint64_t closed_values;
     struct id round;
+    int64_t failing_lines; /* what the change adds to the problems with `is_of_takeover` */
     /* For the event `recovered`: */
     struct event_row recovery;
     struct id recovered_by;
@@ -208,6 +209,13 @@ must_use enum status problem_unblock_below(struct apply *a, const struct problem
 /* Begins or changes a condition, which `details` describes. One that was dismissed stays so. *ret may be NULL. */
 must_use enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles,
                                    int64_t since_ms, const struct problem_part *details, struct problem *ret);
+
+/* --- failing_lines.c --- */
+
+/* Sets or clears `is_of_takeover` of a problem of the job's hosts, before it takes a failure. */
+must_use enum status failing_lines_judge(struct apply *a, struct problem *problem);
+/* Changes the problem that stands for them. `step`: see job_problems.failing_lines. */
+must_use enum status failing_lines_follow(struct apply *a, int64_t step);
 
 /* --- slow.c --- */
 

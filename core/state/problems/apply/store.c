@@ -16,8 +16,9 @@ static enum status count_in(struct apply *a, const struct row_key *key, int step
     return apply_put_number(a, key, count + (uint32_t)step);
 }
 
-static enum status index_problem(struct apply *a, const struct problem *problem, int step)
+static enum status index_problem(struct job_problems *p, const struct problem *problem, int step)
 {
+    struct apply *a = p->a;
     const struct problem_key *key = &problem->key;
     const struct id *const rounds[] = {&problem->first_round, &problem->failed.round, &problem->missed.round,
                                        &problem->blocked.round};
@@ -27,6 +28,11 @@ static enum status index_problem(struct apply *a, const struct problem *problem,
             status = count_in(a, KEY(&problem_rounds_table, rounds[i]), step);
     if (!status && problem->blocked.count > 0)
         status = count_in(a, KEY(&blocked_jobs_table, problem->blocked.culprit, key->values, key->serial), step);
+    if (!status && problem->is_of_takeover) {
+        const struct row_key *line = KEY(&failing_lines_table, key->serial);
+        p->failing_lines += step;
+        status = step > 0 ? apply_put_key(a, line) : apply_drop(a, line);
+    }
     if (status || key->kind != PROBLEM_WORK || key->variant != 0 || problem->host_count == 0)
         return status;
     const struct row_key *hosts = KEY(&host_problems_table, key->serial, key->values);
@@ -34,11 +40,11 @@ static enum status index_problem(struct apply *a, const struct problem *problem,
 }
 
 /* NOT_FOUND: there is no such row. */
-static enum status unindex_stored(struct apply *a, const struct problem_key *key)
+static enum status unindex_stored(struct job_problems *p, const struct problem_key *key)
 {
     struct problem stored;
-    const enum status status = apply_get(a, PROBLEM_KEY(key), &stored);
-    return status ? status : index_problem(a, &stored, -1);
+    const enum status status = apply_get(p->a, PROBLEM_KEY(key), &stored);
+    return status ? status : index_problem(p, &stored, -1);
 }
 
 /* --- problems --- */
@@ -60,19 +66,19 @@ enum status problem_save(struct job_problems *p, struct problem *problem)
     struct apply *a = p->a;
     if (problem_is_new(problem))
         problem->id = problem_make_id(&problem->key, a->wall_ms, a->result->index);
-    enum status status = unindex_stored(a, &problem->key);
+    enum status status = unindex_stored(p, &problem->key);
     if (status == STATUS_NOT_FOUND)
         p->health.summary.problems++;
     else if (status)
         return status;
     p->is_changed = true;
     status = apply_put(a, PROBLEM_KEY(&problem->key), problem);
-    return status ? status : index_problem(a, problem, 1);
+    return status ? status : index_problem(p, problem, 1);
 }
 
 enum status problem_delete(struct job_problems *p, const struct problem_key *key)
 {
-    enum status status = unindex_stored(p->a, key);
+    enum status status = unindex_stored(p, key);
     if (status)
         return or_absent(status);
     p->is_changed = true;
@@ -230,6 +236,8 @@ enum status job_problems_close(struct job_problems *p, enum status status)
         status = save_health(p->a, p->serial, &health);
     if (!status)
         status = tell_recovery(p, &health);
+    if (!status)
+        status = failing_lines_follow(p->a, p->failing_lines);
     return status || !p->has_closed_work ? status : problems_follow_close(p);
 }
 
@@ -264,5 +272,7 @@ enum status problems_forget(struct apply *a, uint64_t serial)
     enum status status = STATUS_OK;
     for (bool is_first = true; !status && !(status = problem_next(&p, false, &is_first, &problem));)
         status = problem_delete(&p, &problem.key);
-    return or_absent(status) ? status : apply_delete_all(a, KEY(&repeated_calls_table, serial));
+    if (or_absent(status) || (status = failing_lines_follow(a, p.failing_lines)))
+        return status;
+    return apply_delete_all(a, KEY(&repeated_calls_table, serial));
 }

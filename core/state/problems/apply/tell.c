@@ -5,6 +5,7 @@
 int64_t problem_untold(const struct problem *problem)
 {
     return (problem->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
+           (problem->is_of_takeover ? TROUBLE_FAILED : 0) |
            (problem->blocked.reason == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
 }
 

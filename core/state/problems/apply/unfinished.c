@@ -107,7 +107,9 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
 {
     const int64_t hosts_before = problem->host_count;
     struct owing_hosts hosts = {.failed = 0};
-    const enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
+    enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
+    if (!status && hosts.failed > 0 && gap->event == EVENT_FAILED)
+        status = failing_lines_judge(p->a, problem);
     const bool rows_have_miss = hosts.missed > 0 && hosts.missed_ms >= gap->part.due_ms;
     const bool is_in_rows = gap->is_of_hosts && (gap->event == EVENT_FAILED ? problem->host_count > 0 : rows_have_miss);
     if (!is_in_rows && !(work->only_hosts != 0 && work->has_hosts) && gap->part.due_ms > problem->whole_ms)

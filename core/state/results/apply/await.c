@@ -72,6 +72,16 @@ static enum status wait_for_report(struct rollout *r, struct host_run *run, cons
     return status;
 }
 
+/* A silent host must neither delay the failures of the others, nor become a problem of each of its lines. */
+static void wait_for_line(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const int64_t until_ms = run->is_overdue ? run->timer_ms : r->row.begun_ms + REPORT_SLACK_MS;
+    if (host->is_up && r->a->now_ms < until_ms)
+        set_awaited(run, until_ms);
+    else
+        end_unanswered(r, run, RUN_SKIPPED, REASON_HOST_SILENT);
+}
+
 /* The host has run this due time too early. If its clock was set back since, it may run it again. */
 static enum status limit_wait_after_early(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
@@ -140,6 +150,13 @@ static enum status make_way(struct rollout *r, struct host_run *run)
 static enum status follow_agent(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     const enum reason cancel = (enum reason)r->row.cancel;
+    if (r->plan.rules.watched) {
+        if (host == NULL)
+            host_run_end(r, run, RUN_SKIPPED, REASON_NO_LINE);
+        else if (!follow_started(r, run, host) || !host->is_up)
+            wait_for_line(r, run, host);
+        return STATUS_OK;
+    }
     if (host == NULL) {
         host_run_end(r, run, run->attempt > 0 ? RUN_LOST : RUN_SKIPPED, REASON_HOST_REMOVED);
         return STATUS_OK;
@@ -228,7 +245,9 @@ static enum status leave_out(struct rollout *r, struct host_run *run, enum await
     enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
     if (or_absent(status))
         return status;
-    const enum reason reason = status ? REASON_NONE : reason_to_leave_out(r, &copy);
+    const enum reason reason = r->plan.rules.watched ? REASON_NO_LINE
+                               : status              ? REASON_NONE
+                                                     : reason_to_leave_out(r, &copy);
     if (reason != REASON_NONE) { /* it joins if it reports */
         *ret = AWAITING_NEEDLESS;
         end_unanswered(r, run, RUN_SKIPPED, reason);
@@ -303,6 +322,7 @@ bool host_run_takes_report(const struct apply *a, const struct host_run *run)
     if (run->is_packed)
         return run->outcome == RUN_SKIPPED &&
                (run->reason == REASON_NOT_REPORTED || run->reason == REASON_CLOCK_AHEAD ||
+                run->reason == REASON_HOST_SILENT ||
                 (run->reason == REASON_HOST_DRAINING && has_rule(a, RULE_DRAINED_HOSTS)));
     return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
 }

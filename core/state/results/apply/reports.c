@@ -28,6 +28,7 @@ struct reporting {
     struct attempt_record record;
     struct ledger ledger;
     bool had_nothing_to_do; /* the reason counts only for the run, so that the ranges of the ledger stay long */
+    bool was_with_cron;     /* only a line may say so */
 };
 
 /* Other reasons would change how the cluster counts the result. */
@@ -226,6 +227,17 @@ static enum status read_job(struct reporting *p)
     return STATUS_OK;
 }
 
+static enum status follow_line(struct reporting *p, struct copy_row *copy)
+{
+    struct run_report *report = &p->item.report;
+    if (p->was_with_cron)
+        report->reason = REASON_WITH_CRON;
+    if (!copy->is_untried || p->item.kind == DUE_STARTED || report->outcome != RUN_SUCCESS)
+        return STATUS_OK;
+    copy->is_untried = 0;
+    return apply_put(p->a, KEY(&copies_table, &copy->job, copy->host), copy);
+}
+
 static enum status find_job(struct reporting *p)
 {
     struct apply *a = p->a;
@@ -242,6 +254,8 @@ static enum status find_job(struct reporting *p)
     /* An agent cannot tell a move from a delete. */
     if (p->item.report.reason == REASON_JOB_DELETED && !copy.is_adopted && has_rule(a, RULE_LEFT_TIMES))
         p->item.report.reason = REASON_HANDOVER;
+    if (copy.is_line && (status = follow_line(p, &copy)))
+        return status;
     return state_get_ledger(&a->view, p->job, p->item.host, &p->ledger, a->err);
 }
 
@@ -384,6 +398,7 @@ static enum status report_one(struct reporting *p)
     const struct due_report *item = &p->item;
     const bool is_result = item->kind == DUE_ENDED || item->kind == DUE_RANGE;
     p->is_new = p->is_taken = p->is_live = p->is_late = false;
+    p->was_with_cron = item->report.outcome == RUN_SKIPPED && item->report.reason == REASON_WITH_CRON;
     const bool knows_clocks = has_rule(p->a, RULE_WRONG_CLOCKS);
     const bool is_early = item->last_ms > p->a->wall_ms + (knows_clocks ? HOST_SKEW_MAX_MS : REPORT_AHEAD_MAX_MS);
     enum status status = is_early || !is_of_open_round(p) ? close_round(p) : STATUS_OK;

@@ -1,6 +1,6 @@
 // What the views of the inventory and an adopted job share: an entry's schedule, its hosts, and the release.
 import {Fragment, h, useState} from "../h.js";
-import {lines, named, source, STATUSES, TO_RELEASE} from "../cron.js";
+import {lines, named, resultLink, source, standing, TO_RELEASE} from "../cron.js";
 import {capital, count, number, some, when, zone, zoneName} from "../words.js";
 import {act, Action, Confirm, joined, Mark, say} from "./parts.js";
 
@@ -20,7 +20,8 @@ function Group({group, words}) {
   const [isWhole, setWhole] = useState(false);
   const more = ` and ${number(group.count - NAMED)} more`;
   return h("div", {className: "group"},
-    h("p", null, h(Mark, {of: STATUSES[group.status][1]}), `${capital(words[group.status] || STATUSES[group.status][0])} on ${count(group.count, "host")}`),
+    h("p", null, h(Mark, {of: standing(group)[1]}), `${capital(words[group.status] || standing(group)[0])} on ${count(group.count, "host")}`),
+    resultLink(group) && h("p", null, h("a", {href: resultLink(group)}, `The last run on ${group.hosts[0]}, with its output`)),
     group.detail && h("p", null, `Reason: ${group.detail}`),
     h("p", {className: "quiet"},
       joined(group.hosts.slice(0, NAMED).map((name) => h("a", {href: `#/hosts/${name}`}, name))),

@@ -46,7 +46,7 @@ export function DeleteJobs({jobs, onConfirm, onClose}) {
     going.length > 0 && h("p", {className: "code", tabIndex: 0}, going.map((job) => job.name).join(", ")),
     going.length > 0 && h("ul", null,
       h("li", null, "Active runs finish. Waiting runs are cancelled."),
-      going.some((job) => job.cron_entry) && h("li", null, "Cron runs the original lines of adopted jobs again."),
+      going.some((job) => job.cron_entry && !job.watched) && h("li", null, "Cron runs the original lines of adopted jobs again."),
       h("li", null, "Jobs and their versions cannot be brought back. Past runs stay in the history for a while."),
     ),
   );
@@ -71,10 +71,10 @@ export function DeleteJob({job, onClose}) {
       h("li", null, running ? `${count(running, "active run")} will finish.` : "It has no active run."),
       h("li", null, "It runs at no further time. Runs that wait are cancelled."),
       job.autonomous && h("li", null, "A host that is away keeps running it until it is back."),
-      job.cron_entry && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),
+      job.cron_entry && !job.watched && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),
       h("li", null, "The job and its versions cannot be brought back. Its past runs stay in the history for a while."),
     ),
-    job.cron_entry && h(Check, {text: "Leave the line a comment, so that nothing runs", checked: keepsLine, onChange: setKeepsLine}),
+    job.cron_entry && !job.watched && h(Check, {text: "Leave the line a comment, so that nothing runs", checked: keepsLine, onChange: setKeepsLine}),
     job.running > 0 && h(Check, {text: "Also cancel active runs", checked: isEnding, onChange: setEnding}),
   );
 }

@@ -5,7 +5,7 @@ import {source, stage} from "../cron.js";
 import {asFile} from "../document.js";
 import {count, number, when} from "../words.js";
 import {yaml} from "../yaml.js";
-import {Release} from "../parts/cron.js";
+import {Groups, Release} from "../parts/cron.js";
 import {Field} from "../parts/form.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {act, Action, Check, Confirm, explain, JobLink, Mark, say, Title, Waiting} from "../parts/parts.js";
@@ -83,9 +83,22 @@ function Line({job}) {
   return h("p", {className: "quiet"}, "Adopted from cron", entry && h(Fragment, null, ": ", h("a", {href: `#/cron/${entry.id}`}, h("code", null, places[0] || entry.id)), places.length > 1 && ` and ${count(places.length - 1, "other place")}`), ". The line is a comment until you release it.");
 }
 
+/** The hosts of a watched job by their last results, and the jobs of its line before and after a change. */
+function WatchedLine({job}) {
+  const {data: entry} = useApi(may("administrator") && job.enabled ? `cron/entries/${job.cron_entry}` : null, {topics: [], everyMs: 10000});
+  return h("section", null,
+    h("h2", null, `A line of cron on ${count(job.copies?.all || 0, "host")}`),
+    h("p", {className: "quiet"}, "The cluster only watches it. To change or stop it, edit the crontab on its hosts."),
+    job.former_job && h("p", null, "Before a change, the line was ", h(JobLink, {name: job.former_job}), "."),
+    job.next_job && h("p", null, "After a change, the line is ", h(JobLink, {name: job.next_job}), "."),
+    entry && h(Groups, {groups: entry.groups.filter((group) => group.status === "watched")}),
+  );
+}
+
 export function JobCopies({job, now}) {
   const [filter, setFilter] = useState({stage: "", lagging: ""});
   const {all = 0, lagging = 0} = job.copies || {};
+  if (job.watched) return h(WatchedLine, {job});
   return h("section", null,
     h("div", {className: "title"},
       h("h2", null, `Copies on ${count(all, "host")}${lagging > 0 ? `, ${number(lagging)} ${lagging === 1 ? "lags" : "lag"}` : ""}`),

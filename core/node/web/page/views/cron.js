@@ -1,13 +1,13 @@
 // The inventory: what cron and systemd schedule on all hosts, and one entry of it.
 import {Fragment, h, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {difference, lines, named, source, STATUSES, TO_ADOPT, TO_RELEASE} from "../cron.js";
+import {difference, lines, named, resultLink, source, standing, STATUSES, TO_ADOPT, TO_RELEASE} from "../cron.js";
 import {count, number} from "../words.js";
 import {Groups, onHosts, Release, Schedule} from "../parts/cron.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Action, Button, JobLink, Mark, NextTimes, Title, Waiting} from "../parts/parts.js";
 
-const NONE = {search: "", host: "", user: "", kind: "", adoptable: ""};
+const NONE = {search: "", host: "", user: "", kind: "", adoptable: "", failing: ""};
 const KINDS = {crontab: "Crontab line", timer: "Timer of systemd", anacron: "Anacron job", script: "Script of run-parts"};
 const FIELDS = [
   ["search", "Command", "any"],
@@ -15,6 +15,7 @@ const FIELDS = [
   ["user", "User", "any"],
   ["kind", "Kind", [["", "any"], ...Object.entries(KINDS)]],
   ["adoptable", "Can be adopted", [["", "any"], ["true", "yes"], ["false", "no"]]],
+  ["failing", "Last result", [["", "any"], ["true", "no success"]]],
 ];
 const POLL = {topics: [], everyMs: 5000}; // no event tells of an inventory
 
@@ -47,11 +48,15 @@ function Notes({host, isOpen = false}) {
 }
 
 function Status({entry}) {
-  const present = Object.keys(STATUSES).filter((status) => lines([entry], [status]) > 0);
+  const present = Object.keys(STATUSES).filter((status) => status !== "watched" && lines([entry], [status]) > 0);
+  const watched = entry.groups.filter((group) => group.status === "watched");
+  const words = (group) => `${entry.groups.length > 1 ? `${number(group.count)} ` : ""}${standing(group)[0]}`;
+  const job = entry.job?.name || entry.watched_job;
   const why = entry.groups.find((group) => group.detail)?.detail;
   return h(Fragment, null,
-    present.map((status) => h("div", {key: status}, h(Mark, {of: STATUSES[status][1]}), present.length > 1 && `${number(lines([entry], [status]))} `, STATUSES[status][0])),
-    entry.job && h("div", {className: "quiet"}, h(JobLink, {name: entry.job.name})),
+    present.map((status) => h("div", {key: status}, h(Mark, {of: STATUSES[status][1]}), present.length + watched.length > 1 && `${number(lines([entry], [status]))} `, STATUSES[status][0])),
+    watched.map((group, i) => h("div", {key: i}, h(Mark, {of: standing(group)[1]}), resultLink(group) ? h("a", {href: resultLink(group)}, words(group)) : words(group))),
+    job && h("div", {className: "quiet"}, h(JobLink, {name: job})),
     why && h("div", {className: "quiet clamp"}, why),
   );
 }
@@ -117,7 +122,7 @@ export function Cron({query, now}) {
   const shown = entries.filter((entry) => chosen.includes(entry.id));
   const actions = h(Fragment, null,
     !isFiltered && h(Release, {which: {all: true}}, "Release all"),
-    h(Action, {primary: shown.length === 0, disabled: filter.adoptable === "false" || !["", "crontab"].includes(filter.kind), onClick: toAdoption({search: filter.search, user: filter.user, host})}, isFiltered ? "Adopt all that match" : "Adopt all"),
+    h(Action, {primary: shown.length === 0, disabled: filter.adoptable === "false" || Boolean(filter.failing) || !["", "crontab"].includes(filter.kind), onClick: toAdoption({search: filter.search, user: filter.user, host})}, isFiltered ? "Adopt all that match" : "Adopt all"),
   );
   return h(Fragment, null,
     h(Title, {actions, lead: `What cron and systemd schedule on ${count(hosts || 0, "host")}. Equal lines are one row.`}, "Cron"),
@@ -136,7 +141,7 @@ export function CronEntry({name, now}) {
   const {data: entry, error} = useApi(`cron/entries/${name}`, POLL);
   if (!entry) return h(Waiting, {what: "such entry", error, list: "cron"});
   const code = (text) => text && h("pre", {className: "code"}, text);
-  const facts = [["Schedule", h(Schedule, {entry, now})], ["User", entry.user], ["Standard input", code(entry.input)], ["Variables", code(Object.entries(entry.env).map((one) => one.join("=")).join("\n"))], ["Job", entry.job && h(JobLink, {name: entry.job.name})]];
+  const facts = [["Schedule", h(Schedule, {entry, now})], ["User", entry.user], ["Standard input", code(entry.input)], ["Variables", code(Object.entries(entry.env).map((one) => one.join("=")).join("\n"))], ["Job", entry.job && h(JobLink, {name: entry.job.name})], ["Watched as", entry.watched_job && h(JobLink, {name: entry.watched_job})]];
   const actions = h(Fragment, null,
     entry.job && h(Release, {which: {jobs: [entry.job.id]}}),
     lines([entry], TO_ADOPT) > 0 && h(Action, {primary: true, onClick: toAdoption({entries: entry.id})}, "Preview adoption"),

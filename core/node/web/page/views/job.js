@@ -241,7 +241,7 @@ function settings(job) {
     job.ping && ["A ping may be late by", job.ping.grace],
     job.deadline && ["Deadline", job.deadline.includes(":") ? `${job.deadline} ${zoneName(job.timezone)}` : `${job.deadline} after the due time`],
     ...expectations(job.expect),
-    job.placement && ["Runs on", job.cron_entry ? `${job.autonomous ? "each" : "any"} host that has adopted its line` : placement(job.placement)],
+    job.placement && ["Runs on", job.watched ? "each host that has its line" : job.cron_entry ? `${job.autonomous ? "each" : "any"} host that has adopted its line` : placement(job.placement)],
     job.autonomous && ["Autonomous", "The host runs it, also without the cluster"],
     rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
     job.timeout && ["Timeout", job.timeout],
@@ -319,7 +319,7 @@ function times(job) {
   return job.schedule_description && `${job.ping ? "Expects a ping" : "Runs"} ${job.schedule_description}, ${zoneName(job.timezone)}. `;
 }
 
-const STOPPED = {ended: "Its last due time has passed. ", max_runs: "It has reached max_runs. ", quarantined: "Nothing starts it until you enable it. "};
+const STOPPED = {retired: "No host has its line any more. ", ended: "Its last due time has passed. ", max_runs: "It has reached max_runs. ", quarantined: "Nothing starts it until you enable it. "};
 
 const FOLLOWERS = 5; // in the head
 
@@ -359,7 +359,7 @@ const Problems = ({problems, more, now}) =>
   );
 
 /** Runs that have not ended. They are asked for by themselves, because skipped runs can push them out of the newest ones. */
-function OpenRuns({name, status, now}) {
+function OpenRuns({name, status, now, isWatched = false}) {
   const runs = useApi(`jobs/${name}/executions?status=${status}&limit=${OPEN + 1}`, {topics: ["run"]}).data?.executions || [];
   return h(Fragment, null,
     runs.slice(0, OPEN).map((run) =>
@@ -367,7 +367,7 @@ function OpenRuns({name, status, now}) {
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
         `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
         run.deadline ? `${capital(deadlineWords(run.deadline, now))}. ` : run.expected_at && `Expected to end ${when(Date.parse(run.expected_at), now)}. `,
-        h(Action, {onClick: () => cancel(run)}, "Cancel"),
+        !isWatched && h(Action, {onClick: () => cancel(run)}, "Cancel"),
       ),
     ),
     runs.length > OPEN && h("p", {className: "further"}, h("a", {href: `#/runs?job=${name}&status=${status}`}, `All runs that ${status === "running" ? "are running" : "wait"}`)),
@@ -408,12 +408,12 @@ function Head({job, runs, problems, now}) {
   const [isLeaving, setLeaving] = useState(false);
   const needs = job.cron_entry ? "administrator" : "editor";
   const actions = h(Fragment, null,
-    !job.quarantined && !job.ping && h(Action, {primary: !job.depends_on?.length, onClick: () => runNow(name)}, "Run now"),
-    pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
-    job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
+    !job.quarantined && !job.ping && !job.watched && h(Action, {primary: !job.depends_on?.length, onClick: () => runNow(name)}, "Run now"),
+    pause ? h(Resume, {pause, name}) : job.enabled && !job.watched && h(Action, {onClick: () => setPausing(true)}, "Pause"),
+    !job.watched && (job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable")),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
     !job.cron_entry && h(Action, {needs, onClick: () => (location.hash = `#/new?from=${name}`)}, "Clone"),
-    h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
+    !(job.watched && job.enabled) && h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
     h(Title, {actions, lead: h(Lead, {job, runs, problems, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
@@ -443,7 +443,7 @@ export function Job({name, query, now}) {
     h(Problems, {problems, more: list.more, now}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
-    ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
+    ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now, isWatched: job.watched})),
     h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),

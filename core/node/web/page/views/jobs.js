@@ -38,7 +38,7 @@ const SORTS = [["", "default"], ...COLUMNS.filter(([, , sort]) => sort).map(([, 
 const TAGS = 3; // in a row
 const TOPICS = {topics: ["job", "run", "cluster"]}; // pauses are events of the cluster
 
-const WAITS = {ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
+const WAITS = {retired: "no host has its line", ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
 
 const Below = ({children}) => h("small", {className: "quiet"}, children);
 

@@ -133,7 +133,7 @@ export function Run({name: id, query, now}) {
   const reason = run.detached ? run.waiting_for : (run.exit_code === null || run.cause ? run.error && !title.includes(run.error) && run.error : beyondExit(run));
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
-    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
+    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && !job?.watched && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),
     run.warning && h("p", {className: "notice"}, h("strong", null, "Warning: "), run.warning),

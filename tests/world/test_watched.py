@@ -1,0 +1,408 @@
+"""Hosts whose agent replaces cron, as the cluster sees them. The load generator plays the hosts; test_watched_law.py has the laws."""
+import json
+import unittest
+from pathlib import Path
+
+from world import Agent, CtlCase, Node, Swarm, listens
+
+import agents
+from harness import Receiver
+from test_problems import HOUR_S, MINUTE_S, Case
+
+EACH_MINUTE = "* * * * *"
+KEPT = "the output stays on the host"
+
+
+class Lines(Case):
+    hosts, config = 3, ""
+
+    def setUp(self):
+        self.node = self.enterContext(Node(listens() + self.config).require_token("root-" + "x" * 32))
+        self.hook = self.enterContext(Receiver(lambda path, nth: (200, {}, b"")))
+        self.notifier("chat")
+        self.swarm = Swarm(self.node, self.hosts)
+
+    def line(self, command, schedule=EACH_MINUTE, kind="new", on=None, user="root"):
+        """Returns the name of its job."""
+        self.swarm.order(f"line {kind};{user};{schedule};{command}", on)
+        job, = (job for job in self.jobs() if (job["config"]["command"], job["schedule"], job["config"]["user"]) == (command, schedule, user))
+        return job["name"]
+
+    def jobs(self):
+        return self.api("GET", "/jobs?watched=true&limit=1000")["jobs"]
+
+    def get(self, job):
+        return self.api("GET", f"/jobs/{job}")
+
+    def minutes(self, count=1):
+        """Until 5 s after the last one."""
+        self.node.clock.step(count * MINUTE_S - self.node.clock.now() % MINUTE_S + 5)
+
+    def last(self, job):
+        return self.api("GET", f"/jobs/{job}/executions?limit=1")["executions"][0]
+
+    def groups(self, query=""):
+        return [(entry["command"], group["hosts"], group.get("last_result", {}).get("status"))
+                for entry in self.api("GET", "/cron/entries" + query)["entries"] for group in entry["groups"]]
+
+    def caller(self, role, **scope):
+        token = self.api("POST", "/tokens", {"name": f"{role}-{len(scope)}-{'-'.join(scope)}x", "role": role, **scope})["token"]
+        return lambda path, method="GET", body=None: self.node.request(method, "/api/v1" + path, body, {"Authorization": f"Bearer {token}"})
+
+    def check_store(self):
+        self.node.stop()
+        self.assertEqual(self.node.run("node", "store", "check", self.node.data_dir).wait(), 0, self.node.log()[-2000:])
+
+
+class Jobs(Lines):
+    def test_equal_lines_are_one_job_with_the_id_of_the_entry(self):
+        job = self.get(self.line("/opt/sync"))
+        entry, = self.api("GET", "/cron/entries")["entries"]
+        self.assertEqual((job["id"], job["cron_entry"], job["watched"], job["copies"]["all"]), ("job_" + entry["id"][5:], entry["id"], True, 3))
+        self.assertEqual((entry["watched_job"], entry["job"], [group["status"] for group in entry["groups"]]), (job["name"], None, ["watched"]))
+        self.minutes(2)
+        self.assertEqual([(run["status"], run["hosts"]["success"]) for run in self.node.executions(job["name"])], [("success", 3)] * 2)
+        self.assertEqual((self.problems(), self.told(), self.api("GET", "/host-jobs")["copies"]), ([], [], []))
+        self.check_store()
+
+    def test_a_reconnect_writes_nothing_about_lines(self):
+        job = self.line("/opt/sync")
+        self.swarm.order("drop")
+        self.node.clock.step(5)
+        self.assertEqual((self.get(job)["version"], self.get(job)["copies"]["all"]), (1, 3))
+
+    def test_a_job_of_the_same_name_keeps_it(self):
+        name = self.line("/opt/sync")
+        self.swarm.order("gone replaced;/opt/sync")
+        self.assertEqual(self.node.request("DELETE", f"/api/v1/jobs/{name}").status, 204)
+        self.node.create(name=name, schedule="@manually", command="true")
+        self.assertRegex(self.line("/opt/sync"), name + "-\\w{8}$")
+        self.check_store()
+
+    def test_a_changed_line_links_to_the_former_job_and_keeps_its_settings(self):
+        old = self.line("/opt/sync")
+        settings = {"tags": {"team": "web"}, "notify": ["chat"], "deadline": "10m", "max_silence": "2m", "skip_exit_codes": [3],
+                    "expect": {"output_lacks": ["oops"]}}
+        self.api("PATCH", f"/jobs/{old}", settings)
+        new = self.line("/opt/sync", "7 * * * *", kind="changed")
+        self.assertEqual({key: self.get(new).get(key) for key in settings}, settings)
+        self.assertEqual((self.get(new)["former_job"], self.get(old)["next_job"], self.get(old)["disabled_reason"]), (old, new, "retired"))
+        self.api("PATCH", f"/jobs/{new}", {"max_silence": None})
+        self.minutes(5)
+        self.assertEqual((self.problems(), self.told(), self.node.executions(old)), ([], [], []))
+        other = self.line("/opt/sync --all", "7 * * * *", kind="changed")
+        self.assertEqual((self.get(other)["former_job"], self.get(other)["tags"]), (new, {}))
+
+    def test_without_a_word_of_the_host_user_and_command_find_the_former_job(self):
+        old = self.line("/opt/sync")
+        self.swarm.order("gone replaced;/opt/sync")
+        self.assertEqual(self.get(self.line("/opt/sync", "7 * * * *"))["former_job"], old)
+
+    def test_settings_belong_to_user_and_command(self):
+        same = [self.line("/opt/sync", f"{minute} * * * *", on=f"web-{minute}") for minute in (1, 2, 3)]
+        other = self.line("/opt/sync", user="backup")
+        self.api("PATCH", f"/jobs/{same[1]}", {"tags": {"team": "web"}, "description": "its own"})
+        self.assertEqual([(self.get(job)["tags"], self.get(job)["description"]) for job in [*same, other]],
+                         [({"team": "web"}, ""), ({"team": "web"}, "its own"), ({"team": "web"}, ""), ({}, "")])
+        self.api("PUT", f"/jobs/{same[0]}", self.get(same[0]) | {"tags": {}})
+        self.assertEqual([self.get(job)["tags"] for job in same], [{}] * 3)
+
+    def test_a_deleted_line_gives_one_event_and_may_return(self):
+        job = self.line("/opt/sync")
+        self.swarm.order("result 1;;/opt/sync", on="web-1")
+        self.minutes()
+        self.swarm.order("gone deleted;/opt/sync", on="web-1")
+        self.assertEqual((self.problems(), sorted(self.told())), ([], ["failed", "recovered", "unusual"]))
+        self.minutes()
+        self.assertEqual((self.last(job)["status"], self.last(job)["hosts"]["total"]), ("success", 2))
+        self.swarm.order("gone replaced;/opt/sync")
+        self.minutes(2)
+        self.assertEqual((self.get(job)["disabled_reason"], len(self.node.executions(job)), self.problems()), ("retired", 2, []))
+        self.assertEqual(self.line("/opt/sync", on="web-1"), job)
+        self.minutes()
+        self.assertEqual((self.get(job)["enabled"], [run["status"] for run in self.node.executions(job)].count("success")), (True, 2))
+
+    def test_a_deleted_line_that_must_not_stop_is_a_problem(self):
+        job = self.line("/opt/sync")
+        self.api("PATCH", f"/jobs/{job}", {"max_silence": "2m"})
+        self.swarm.order("gone deleted;/opt/sync")
+        self.minutes(5)
+        self.assertEqual((self.problems("kind", "job_name", "host_count"), self.told()), ([("cron_lines", job, 3)], ["held"]))
+        self.line("/opt/sync")
+        self.assertEqual((self.problems(), self.told()), ([], ["held", "recovered"]))
+
+    def test_a_removed_host_leaves_its_jobs(self):
+        job = self.line("/opt/sync", on="web-1")
+        self.swarm.order("away", on="web-1")
+        self.assertEqual(self.node.request("DELETE", "/api/v1/hosts/web-1").status, 204)
+        self.node.clock.step(2)
+        self.assertEqual((self.get(job)["disabled_reason"], self.get(job)["copies"]["all"], self.problems()), ("retired", 0, []))
+        self.check_store()
+
+    def test_a_line_that_came_and_went_in_an_outage_has_its_history(self):
+        self.swarm.order("away")
+        self.swarm.order(f"line new;root;{EACH_MINUTE};/opt/sync")
+        self.minutes(2)
+        self.swarm.order("gone replaced;/opt/sync")
+        self.swarm.order("back")
+        self.minutes()
+        job, = self.jobs()
+        self.assertEqual((job["disabled_reason"], [run["hosts"]["success"] for run in self.node.executions(job["name"])]), ("retired", [3, 3]))
+
+    def test_a_restore_needs_no_import(self):
+        known = self.line("/opt/known")
+        file = self.node.work / "snapshot"
+        file.write_bytes(Path(self.api("POST", "/cluster/snapshots")["file"]).read_bytes())
+        self.swarm.order("gone replaced;/opt/known")
+        later = self.get(self.line("/opt/later"))
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(file)]
+        self.node.start()
+        self.minutes(3)
+        self.assertEqual((self.get(later["name"])["id"], self.last(later["name"])["status"], self.get(known)["enabled"]), (later["id"], "success", False))
+        self.assertEqual((self.problems(), self.api("GET", "/host-jobs")["copies"]), ([], []))
+
+    def test_the_job_says_what_anacron_hides(self):
+        self.assertIn("anacron starts has no result", self.get(self.line("test -x /usr/sbin/anacron || run-parts /etc/cron.daily"))["description"])
+
+
+class Retention(Lines):
+    hosts, config = 1, "storage: {execution_retention: 3h}\n"
+
+    def test_a_retired_job_goes_with_its_last_run(self):
+        job, stays = self.line("/opt/sync"), self.line("/opt/stays", "7 * * * *")
+        self.minutes()
+        self.swarm.order("gone replaced;/opt/sync")
+        self.swarm.order("cron silent")
+        for hours, names in ((2, [job, stays]), (2, [stays])):
+            self.node.clock.set(self.node.clock.now() + hours * HOUR_S)
+            self.minutes(3)
+            self.assertEqual(sorted(job["name"] for job in self.jobs()), sorted(names))
+        self.assertEqual(self.api("GET", "/executions?status=success")["executions"], [])
+        self.check_store()
+
+
+class Results(Lines):
+    hosts = 1
+
+    def result(self, job, code, output=""):
+        self.swarm.order(f"result {code};{output};{self.get(job)['config']['command']}")
+        self.minutes()
+        return self.last(job)["status"], self.last(job)["error"]
+
+    def test_exit_codes(self):
+        job, guarded = self.line("/opt/sync"), self.line("test -e /x && /opt/sync")
+        self.assertEqual([self.result(guarded, 1)[0], self.result(guarded, 1, "oops")[0], self.result(job, 3)[0]], ["success", "failed", "failed"])
+        self.api("PATCH", f"/jobs/{job}", {"skip_exit_codes": [3]})
+        self.api("PATCH", f"/jobs/{guarded}", {"guarded": False})
+        self.assertEqual([self.result(job, 3)[0], self.last(job)["reason"], self.result(guarded, 1)[0]], ["success", "skips_rest", "failed"])
+
+    def test_expect(self):
+        job = self.line("/opt/sync")
+        self.api("PATCH", f"/jobs/{job}", {"expect": {"output_contains": "done", "output_lacks": "oops"}})
+        self.assertIn("stays on the host", self.result(job, 0, "done")[1])
+        self.swarm.order("output sent")
+        self.assertEqual([self.result(job, 0, output)[0] for output in ("done", "done oops", "", "~done", "~done oops")],
+                         ["success", "failed", "failed", "success", "failed"])
+
+    def test_a_failure_leads_to_its_output_where_the_host_allows_that(self):
+        job = self.line("/opt/sync")
+        for mode, wanted in (("kept", KEPT), ("sent", "secret words")):
+            self.swarm.order(f"output {mode}")
+            self.result(job, 1, "secret words")
+            group, = self.api("GET", "/cron/entries?failing=true")["entries"][0]["groups"]
+            output = self.node.get(f"/api/v1/executions/{group['last_result']['execution']}/output?host=web-1")
+            self.assertIn(wanted, output.body.decode())
+            self.assertIn(wanted, self.problems()[0]["output"])
+
+
+class Problems(Lines):
+    hosts = 5
+
+    def test_a_line_that_fails_everywhere_is_one_problem_and_one_message(self):
+        job = self.line("/opt/sync", kind="old")
+        self.minutes()
+        self.swarm.order("result 1;;/opt/sync")
+        self.minutes()
+        problem, = self.problems()
+        self.assertEqual((problem["job_name"], problem["host_count"], problem["can_retry"], self.told()), (job, 5, False, ["failed"]))
+        self.swarm.order("result 0;;/opt/sync", on="web-2")
+        self.minutes(2)
+        self.assertEqual(self.groups("?failing=true"), [("/opt/sync", ["web-1", "web-3", "web-4", "web-5"], "failed"), ("/opt/sync", ["web-2"], "success")])
+        self.swarm.order("result 0;;/opt/sync")
+        self.minutes()
+        self.assertEqual((self.problems(), self.told(), self.groups("?failing=true")), ([], ["failed", "recovered"], []))
+
+    def test_lines_that_fail_from_the_takeover_on_share_a_problem(self):
+        jobs = [self.line(f"/opt/{name}", kind="old") for name in "abc"]
+        for name in "ab":
+            self.swarm.order(f"result 1;;/opt/{name}")
+        self.minutes(2)
+        problem, = self.problems()
+        self.assertEqual((problem["kind"], problem["count"], self.health(jobs[0]), len(self.events())), ("failing_lines", 2, "failing", 1))
+        self.assertIn(jobs[1], problem["cause"])
+        self.dismiss(problem)
+        self.swarm.order("result 0;;/opt/a", on="web-1")
+        self.minutes(2)
+        self.assertEqual((self.problems(), len(self.events())), ([], 2))
+        self.swarm.order("result 1;;/opt/a", on="web-1")  # it has worked there
+        self.minutes()
+        self.assertEqual((self.problems("job_name"), self.told()[2:]), ([(jobs[0],)], ["failed"]))
+        for name in "ab":
+            self.swarm.order(f"result 0;;/opt/{name}")
+        self.minutes()
+        self.assertEqual((self.problems(), self.told()[2:]), ([], ["failed", "recovered"]))
+        self.check_store()
+
+    def test_the_shared_problem_ends_with_its_last_line(self):
+        self.line("/opt/a", kind="old")
+        self.swarm.order("result 1;;/opt/a")
+        self.minutes()
+        self.swarm.order("gone replaced;/opt/a")
+        self.assertEqual((self.problems(), [event["event"] for event in self.events()]), ([], ["held", "recovered"]))
+
+    def test_a_stopped_cron_is_one_problem_of_the_host(self):
+        jobs = [self.line(f"/opt/{name}", on="web-1") for name in "abc"]
+        self.swarm.order("cron real", on="web-1")
+        self.swarm.order("cause stopped", on="web-1")
+        self.minutes(3)
+        self.assertEqual((self.problems("kind", "hosts", "cause"), len(self.events())), ([("cron_daemon", ["web-1"], "cron is stopped")], 1))
+        self.assertEqual({(self.last(job)["status"], self.last(job)["reason"]) for job in jobs}, {("skipped", "with_cron")})
+
+    def test_a_lost_host_is_no_problem_of_its_lines_and_its_results_follow(self):
+        own, shared = self.line("/opt/own", on="web-1"), self.line("/opt/sync")
+        self.swarm.order("away", on="web-1")
+        self.minutes(6)
+        self.assertEqual((self.problems("kind"), self.last(own)["reason"], self.last(shared)["status"]), ([("hosts_lost",)], "host_silent", "success"))
+        self.swarm.order("back", on="web-1")
+        self.minutes()
+        self.assertEqual((self.problems(), {run["status"] for run in self.node.executions(own)}), ([], {"success"}))
+        self.assertEqual({run["hosts"]["success"] for run in self.node.executions(shared)}, {5})
+
+    def test_a_silent_host_does_not_hold_back_a_failure(self):
+        job = self.line("/opt/sync", "36 * * * *")
+        self.swarm.order("cron silent", on="web-1")
+        self.swarm.order("result 1;;/opt/sync", on="web-2")
+        self.minutes(2)
+        self.assertEqual((self.problems("job_name", "hosts"), self.told()), ([(job, ["web-2"])], ["failed"]))
+
+
+class Refusals(Lines):
+    hosts = 1
+
+    def test_no_request_starts_changes_or_stops_a_line(self):
+        job = self.line("/opt/sync")
+        self.swarm.order("result 1;;/opt/sync")
+        self.minutes()
+        run, problem, before = self.last(job)["id"], self.problems()[0]["id"], self.get(job)
+        paths = [f"/jobs/{job}/{verb}" for verb in ("trigger", "disable", "enable", "backfill", "retry", "calls", "handover", f"executions/{run}/cancel")]
+        paths += [f"/executions/{run}/{verb}" for verb in ("replay", "cancel", "pause", "resume", "hosts/web-1/give-up")]
+        for path in [*paths, f"/rounds/{run}/resume", f"/rounds/{run}/retry", f"/rounds/{run}/cancel", f"/problems/{problem}/retry"]:
+            self.assertIn("only watches", self.api("POST", path, {}, 409)["detail"], path)
+        self.api("DELETE", f"/jobs/{job}", status=409)
+        for change in ({"command": "id"}, {"user": "nobody"}, {"schedule": "@daily"}, {"enabled": False}, {"timeout": "1s"}, {"jitter": "1m"},
+                       {"watched": False}, {"disable_on_failure": 1}, {"timezone": "Asia/Tokyo"}, {"retry_policy": {"max_attempts": 2}}):
+            self.assertIn("only watches", json.dumps(self.api("PATCH", f"/jobs/{job}", change, 422)), change)
+        for path, body in (("/pauses", {"jobs": [job]}), ("/jobs", {"name": "after", "command": "true", "depends_on": [job]})):
+            self.assertIn("only watches", json.dumps(self.api("POST", path, body, 422)))
+        self.api("POST", "/jobs", before | {"name": "twin"}, 422)
+        self.api("POST", "/cron/release", {"jobs": [job]}, 409)
+        self.api("POST", "/cron/adopt", {"all": True, "digest": self.api("POST", "/cron/adopt?dry_run=true", {"all": True})["digest"]})
+        self.api("POST", "/cron/release", {"all": True})
+        self.assertEqual((self.get(job), len(self.api("GET", "/jobs")["jobs"])), (before, 1))
+
+    def test_drains_pauses_and_teams_do_not_touch_a_line(self):
+        job = self.line("/opt/sync")
+        self.api("PUT", "/teams/web", {"tags": {"team": "web"}, "min_interval": "1h", "max_running": 1})
+        self.api("PATCH", f"/jobs/{job}", {"tags": {"team": "web"}})
+        self.api("POST", "/pauses", {})
+        self.api("PATCH", "/hosts/web-1", {"draining": True})
+        self.swarm.order("result 1;;/opt/sync")
+        self.minutes()
+        self.assertEqual((self.last(job)["status"], self.health(job), self.told()), ("failed", "failing", ["failed"]))
+
+    def test_only_administrators_see_a_job_until_it_is_tagged(self):
+        job = self.line("/opt/sync")
+        self.node.create(name="plain", schedule="@manually", command="true")
+        self.node.request("DELETE", "/api/v1/notifiers/chat")  # its runs have its messages
+        self.swarm.order("output sent")
+        self.swarm.order("result 1;secret;/opt/sync")
+        self.minutes()
+        run, problem = self.last(job)["id"], self.problems()[0]["id"]
+        lists = ["/jobs", "/executions", "/problems", "/attention", "/hosts/web-1/runs", "/search?q=secret", "/timeline", "/rounds"]
+        singles = [f"/jobs/{job}", f"/jobs/{job}/executions", f"/executions/{run}", f"/executions/{run}/output?host=web-1", f"/problems/{problem}",
+                   f"/rounds/{run}", f"/jobs/{job}/trends"]
+        viewer, prefixed, team = self.caller("editor"), self.caller("viewer", name_prefix=job[:3]), self.caller("editor", tags={"team": "web"})
+        for get in (viewer, prefixed, team):
+            self.assertEqual([path for path in lists if job in get(path).body.decode()] + [path for path in singles if get(path).status < 400], [])
+        self.assertEqual([one["name"] for one in viewer("/jobs").json["jobs"]], ["plain"])
+        self.api("PATCH", f"/jobs/{job}", {"tags": {"team": "web"}})
+        for get in (viewer, prefixed, team):
+            self.assertEqual([path for path in lists[:3] if job not in get(path).body.decode()] + [path for path in singles if get(path).status != 200], [])
+        self.assertEqual(viewer(f"/jobs/{job}", "PATCH", {"deadline": "1h"}).status, 403)
+
+    def test_export_and_metrics_leave_them_out(self):
+        job = self.line("/opt/sync")
+        self.minutes()
+        self.node.create(name="plain", schedule="@manually", command="true")
+        for path in ("/api/v1/jobs:export", "/metrics"):
+            text = self.node.get(path).body.decode()
+            self.assertEqual((job in text, "plain" in text), (False, True), path)
+
+
+class RealAgent(Lines):
+    def setUp(self):
+        self.node = self.enterContext(Node(listens()).require_token("root-" + "x" * 32))
+        self.agent = Agent("web-1", self.node)
+        self.tab = self.node.work / "root/etc/cron.d/tab"
+        self.tab.parent.mkdir(parents=True)
+        self.tab.touch(0o644)
+        (self.agent.data_dir / "agent.yaml").write_text(f"users: [{agents.USER}]\ncron_root: {self.node.work}/root\n")
+
+    def write(self, command):
+        self.tab.write_text(f'MAILTO=""\n{EACH_MINUTE} {agents.USER} {command}\n')
+
+    def test_a_line_fails_and_goes_back_to_cron(self):
+        self.write("echo secret; exit 3")
+        self.agent.join(agents.token(self.node)).call("replace-cron")
+        self.agent.start()
+        self.minutes(3)
+        job, = self.jobs()
+        self.assertEqual((self.last(job["id"])["status"], len(self.problems())), ("failed", 1))
+        self.assertEqual(self.groups(), [("echo secret; exit 3", ["web-1"], "failed")])
+        self.assertEqual(len(self.api("GET", "/forecast")["frequent"]), 1)
+        self.agent.call("replace-cron", "--undo")
+        self.minutes(3)
+        self.assertEqual(([job["enabled"] for job in self.jobs()], self.problems()), ([False], []))
+        self.check_store()
+
+
+class Chronosctl(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def test_list_get_export_and_prune(self):
+        swarm = Swarm(self.node, 3)
+        swarm.order(f"line new;root;{EACH_MINUTE};/opt/sync")
+        swarm.order("line new;root;7 * * * *;/opt/later")
+        swarm.order("output sent")
+        swarm.order("result 1;no space left;/opt/sync", on="web-2")
+        self.node.clock.step(MINUTE_S)
+        listed = self.out("cron", "list")
+        self.assertRegex(listed, r"watched +later-\w+ +/opt/later\n.* 1 failed, 2 success +sync-\w+ +/opt/sync\n")
+        self.assertNotIn("/opt/later", self.out("cron", "list", "--failing"))
+        entry, command = listed.splitlines()[-1].split(": chronosctl ")
+        self.assertIn("no space left", self.out(*command.split()))
+        self.assertRegex(self.out("cron", "get", entry), f"watched on web-2: .*\n  result: failed, due .*\n  output: chronosctl {command}\n")
+
+        job = self.node.get("/api/v1/jobs").json["jobs"][0]["name"]
+        self.out("job", "update", job, "--tag", "team=web")
+        file = self.node.work / "jobs.yaml"
+        file.write_text("jobs: [{name: plain, schedule: '@manually', command: 'true', tags: {team: web}}]\n")
+        self.out("job", "apply", "-f", str(file), "--prune", "--tag", "team=web", "--yes")
+        self.assertEqual(len(self.node.get("/api/v1/jobs").json["jobs"]), 3)
+        self.assertNotIn(job, self.out("job", "export"))
+
+
+if __name__ == "__main__":
+    unittest.main()
