@@ -146,6 +146,7 @@ struct copies {
     int64_t flush_boot_ms; /* for changes that can wait; 0: none */
     /* runs.c */
     uint32_t running;
+    uint32_t broken; /* attempts whose supervisor could not start, or was killed */
     uint8_t used_slots[COPY_SLOTS];
     uint32_t prepared_slots;
     /* details.c */

@@ -350,3 +350,8 @@ bool lines_have_room(const struct copies *copies)
             return false;
     return copies->running < COPIES_RUNNING_MAX / 2;
 }
+
+uint32_t lines_count_broken(const struct copies *copies)
+{
+    return copies->broken;
+}

@@ -34,7 +34,8 @@ bool lines_are_active(const struct copies *copies);
 /* The next calls of copies_work decide these minutes. Repeating the last call runs nothing twice, also after a restart.
  */
 void lines_give(struct copies *copies, const struct minutes *minutes);
-bool lines_have_started(const struct copies *copies); /* all that was given is on the disk, and no run waits */
-bool lines_have_room(const struct copies *copies);    /* for the runs of another minute */
+bool lines_have_started(const struct copies *copies);     /* all that was given is on the disk, and no run waits */
+bool lines_have_room(const struct copies *copies);        /* for the runs of another minute */
+uint32_t lines_count_broken(const struct copies *copies); /* runs that have failed by a fault of the agent */
 
 #endif

@@ -193,6 +193,7 @@ static void take_end(struct copies *copies, struct copy *copy, uint32_t index, b
         state.report.outcome = RUN_LOST;
         state.report.reason = REASON_HOST_RESTART;
     }
+    copies->broken += state.report.reason == REASON_EXECUTOR_FAILED;
     if (state.report.outcome == RUN_CANCELLED && run->attempt > 1)
         state.report.outcome = policy_interrupt(run->failure, state.report.reason).status;
     free_slot(copies, run);
@@ -537,6 +538,7 @@ static void fail_start(struct copies *copies, struct copy *copy, uint32_t index,
         give_up(copies, copy, index, REASON_STOOD_DOWN);
         return;
     }
+    copies->broken++;
     (void)error_wrap(err, "not started");
     const struct run_report report = {.execution = *execution,
                                       .attempt = run->attempt,

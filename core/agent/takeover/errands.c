@@ -66,11 +66,15 @@ static bool write_answer(const struct survey *survey, struct bytes lines)
            fd_write_all(CHILD_ANSWER_FD, lines);
 }
 
+static struct survey_order order_of(const struct keeper *keeper)
+{
+    return (struct survey_order){keeper->settings.cron_root, keeper->takeover.program, keeper->paths->plugins,
+                                 buffer_bytes(&keeper->takeover.errands.lines)};
+}
+
 static bool make_survey(const struct keeper *keeper)
 {
-    const struct takeover *takeover = &keeper->takeover;
-    const struct survey_order order = {keeper->settings.cron_root, takeover->program,
-                                       buffer_bytes(&takeover->errands.lines)};
+    const struct survey_order order = order_of(keeper);
     struct survey survey;
     struct buffer lines;
     buffer_init(&lines, SURVEY_SIZE_MAX);
@@ -215,7 +219,8 @@ void errands_work(struct keeper *keeper)
         fail(&keeper->takeover, "a disk, the user database or systemd does not answer");
     if (errands->begun == errands->wanted || !errands_are_idle(errands))
         return;
-    const uint64_t stamp = cron_scan_stamp(keeper->settings.cron_root);
+    const struct survey_order order = order_of(keeper);
+    const uint64_t stamp = survey_stamp(&order);
     const bool is_known = stamp == errands->stamp && clock_boot_ms() < errands->read_ms;
     errands->stamp = stamp;
     errands->begun = errands->wanted;

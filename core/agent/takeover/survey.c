@@ -8,7 +8,9 @@
 #include "agent/text.h"
 #include "exec/agent_protocol/message.h"
 #include "lib/crontab/daemon.h"
+#include "lib/crontab/scan.h"
 #include "lib/crontab/timed.h"
+#include "lib/plugin/registry.h"
 
 void cause_set(struct cause *cause, const char *word, const char *format, ...)
 {
@@ -78,6 +80,37 @@ static bool was_loaded(void *arg, uint64_t file_stamp)
     return false;
 }
 
+/* --- the agent's own programs --- */
+
+#define SHELL_PLUGIN "executor_shell.so"
+#define SHELL_GUARDIAN "chronos-shell-guardian"
+
+/* 0: it is missing. */
+static uint64_t stamp_of_plugin(const struct survey_order *order, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat file;
+    (void)snprintf(path, sizeof path, "%s/%s", order->plugins, name);
+    return stat(path, &file) == 0 ? hash64(file.st_ino, &file.st_ctim, sizeof file.st_ctim) : 0;
+}
+
+uint64_t survey_stamp(const struct survey_order *order)
+{
+    return cron_scan_stamp(order->root) + stamp_of_plugin(order, SHELL_PLUGIN) + stamp_of_plugin(order, SHELL_GUARDIAN);
+}
+
+static void judge_executor(const struct survey_order *order, struct survey *survey)
+{
+    struct plugin_registry *registry = NULL;
+    struct error err;
+    if (plugin_registry_new(&registry, &err) != STATUS_OK ||
+        plugin_load(registry, order->plugins, SHELL_PLUGIN, NULL, &err) != STATUS_OK)
+        cause_set(&survey->cause, "agent", "the agent cannot start commands: %s", err.message);
+    else if (stamp_of_plugin(order, SHELL_GUARDIAN) == 0)
+        cause_set(&survey->cause, "agent", "the agent cannot start commands: " SHELL_GUARDIAN " is missing");
+    plugin_registry_free(registry);
+}
+
 /* --- cron --- */
 
 static void judge_service(const struct survey_order *order, struct survey *survey)
@@ -108,8 +141,10 @@ static void judge_cron(const struct survey_order *order, const struct cron_syste
     if (option != NULL)
         cause_set(&survey->cause, "option", "the agent does not know the option %.40s of cron", option);
     cron_daemon_deinit(&daemon);
-    if (order->root[0] == '\0' && survey->cause.word[0] == '\0')
-        judge_service(order, survey);
+    if (order->root[0] != '\0' || survey->cause.word[0] != '\0')
+        return;
+    judge_service(order, survey);
+    judge_executor(order, survey);
 }
 
 bool survey_make(const struct survey_order *order, struct survey *ret, struct buffer *lines)

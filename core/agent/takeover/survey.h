@@ -38,8 +38,11 @@ bool survey_next(struct reader *lines, struct surveyed_line *ret);
 struct survey_order {
     const char *root;     /* as in struct cron_system; with one, there is no service */
     const char *program;  /* of the agent */
+    const char *plugins;  /* its folder of plugins */
     struct bytes earlier; /* the lines of the last survey */
 };
+/* A number that changes with the files that a survey reads. */
+uint64_t survey_stamp(const struct survey_order *order);
 /* Appends the lines that the agent can run, also with a cause. False: out of memory. Blocks, and changes nothing. */
 must_use bool survey_make(const struct survey_order *order, struct survey *ret, struct buffer *lines);
 

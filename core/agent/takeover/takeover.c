@@ -309,6 +309,10 @@ static void judge(struct keeper *keeper, int64_t now_ms)
         cause_set(&cause, "disk", "the disk of %.100s is full", keeper->paths->data);
     if (survey->cause.word[0] != '\0')
         cause_set(&cause, survey->cause.word, "%s", survey->cause.text);
+    if (takeover->stand_in == 0 || !has_service(keeper))
+        takeover->broken = lines_count_broken(takeover->lines);
+    if (takeover->broken != lines_count_broken(takeover->lines))
+        cause_set(&cause, "agent", "the supervisor of a line could not start, or was killed");
     if (!lines_have_started(takeover->lines) || !lines_have_room(takeover->lines))
         cause_set(&cause, "busy", "too many commands of lines are running, or the agent cannot record their start");
     if (strcmp(cause.text, takeover->cause.text) != 0 && cause.word[0] != '\0')

@@ -39,6 +39,7 @@ struct takeover {
     char program[AGENT_PATH_SIZE]; /* read at the start: an upgrade deletes the file */
     struct errands errands;
     uint32_t judged;            /* the look that `cause` follows from */
+    uint32_t broken;            /* lines_count_broken, when the real cron last ran */
     struct cause cause, latest; /* `latest`: stays until the next takeover */
     /* The stand-in: */
     int minutes, listener, client; /* descriptors; -1: none */

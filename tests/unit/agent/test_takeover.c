@@ -434,7 +434,7 @@ static const char *surveyed(void)
     struct buffer read;
     int count = 0;
     buffer_init(&read, SURVEY_SIZE_MAX);
-    assert_true(survey_make(&(struct survey_order){machine.folder, "", buffer_bytes(&entries[0])}, &survey, &read));
+    assert_true(survey_make(&(struct survey_order){machine.folder, "", "", buffer_bytes(&entries[0])}, &survey, &read));
     struct reader reader = reader_of(read.data, read.size);
     for (struct surveyed_line line; survey_next(&reader, &line);)
         count++;
