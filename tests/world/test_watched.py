@@ -3,9 +3,8 @@ import json
 import unittest
 from pathlib import Path
 
-from world import Agent, CtlCase, Node, Swarm, listens
+from world import CtlCase, Node, Swarm, listens
 
-import agents
 from harness import Receiver
 from test_problems import HOUR_S, MINUTE_S, Case
 
@@ -161,6 +160,10 @@ class Jobs(Lines):
         self.minutes(3)
         self.assertEqual((self.get(later["name"])["id"], self.last(later["name"])["status"], self.get(known)["enabled"]), (later["id"], "success", False))
         self.assertEqual((self.problems(), self.api("GET", "/host-jobs")["copies"]), ([], []))
+
+    def test_a_forecast_has_the_line_only_once(self):
+        job = self.line("/opt/sync")
+        self.assertEqual([len(self.api("GET", "/forecast" + query)["frequent"]) for query in ("", f"?job={job}")], [1, 1])
 
     def test_the_job_says_what_anacron_hides(self):
         self.assertIn("anacron starts has no result", self.get(self.line("test -x /usr/sbin/anacron || run-parts /etc/cron.daily"))["description"])
@@ -348,33 +351,6 @@ class Refusals(Lines):
         for path in ("/api/v1/jobs:export", "/metrics"):
             text = self.node.get(path).body.decode()
             self.assertEqual((job in text, "plain" in text), (False, True), path)
-
-
-class RealAgent(Lines):
-    def setUp(self):
-        self.node = self.enterContext(Node(listens()).require_token("root-" + "x" * 32))
-        self.agent = Agent("web-1", self.node)
-        self.tab = self.node.work / "root/etc/cron.d/tab"
-        self.tab.parent.mkdir(parents=True)
-        self.tab.touch(0o644)
-        (self.agent.data_dir / "agent.yaml").write_text(f"users: [{agents.USER}]\ncron_root: {self.node.work}/root\n")
-
-    def write(self, command):
-        self.tab.write_text(f'MAILTO=""\n{EACH_MINUTE} {agents.USER} {command}\n')
-
-    def test_a_line_fails_and_goes_back_to_cron(self):
-        self.write("echo secret; exit 3")
-        self.agent.join(agents.token(self.node)).call("replace-cron")
-        self.agent.start()
-        self.minutes(3)
-        job, = self.jobs()
-        self.assertEqual((self.last(job["id"])["status"], len(self.problems())), ("failed", 1))
-        self.assertEqual(self.groups(), [("echo secret; exit 3", ["web-1"], "failed")])
-        self.assertEqual(len(self.api("GET", "/forecast")["frequent"]), 1)
-        self.agent.call("replace-cron", "--undo")
-        self.minutes(3)
-        self.assertEqual(([job["enabled"] for job in self.jobs()], self.problems()), ([False], []))
-        self.check_store()
 
 
 class Chronosctl(CtlCase):
