@@ -191,6 +191,7 @@ TABLE = {
                       call=Told("call refused", True, PLACES["one_host"]), step=Told("refused", True, PLACES["one_host"], "depends_on")),
     "cron_entry": {**dict.fromkeys(PLACES, Told("refused", ENTRY, field="autonomous")),
                    "autonomous": Told("refused", ENTRY, field="placement")},
+    "watched": dict.fromkeys(PLACES, Told("refused", True)),
     "every_run_counts": row(Effect(True, problems, (2, 1), command="echo $CHRONOS_SCHEDULED_TIME | grep T00:37", due=TWICE),
                             autonomous="refused", call="call warned"),
     "start_at": row(Effect(rfc3339(START + 90), starts, [120], due=TWICE), call="call warned"),
