@@ -81,6 +81,8 @@ class Document:
         """Yields problems; `where` is a JSON pointer into the answer."""
         name = schema.get("$ref", "").rpartition("/")[2]
         schema = self.resolve(schema)
+        if "x-type" in schema and value is not None:
+            schema = self.json["components"]["schemas"][schema["x-type"]]
         if "anyOf" in schema:
             found = [list(self.compare(choice, value, where)) for choice in schema["anyOf"]]
             if all(found):
@@ -130,7 +132,10 @@ def check(program, method, path, answer):
     document = load(program)
     if document is None or len(answer.body) > LARGE or answer.headers["Content-Encoding"]:
         return
+    has_fields = re.search(r"[?&]fields=", path)
     path, media = path.split("?")[0], (answer.headers["Content-Type"] or "").split(";")[0]
     value = answer.json if media.endswith("json") and not media.endswith("ndjson") and answer.body else None
     problems = document.problems(method, path, answer.status, media, value)
+    if has_fields or (isinstance(value, dict) and value.keys() <= {"id"} and "/jobs" in path):  # or the job was deleted before the answer
+        problems = [problem for problem in problems if not re.fullmatch(r"(/jobs/\d+)? has no \w+", problem)]
     assert not problems, f"{method} {path}, status {answer.status}, does not match core/node/api/openapi/openapi.yaml: " + "; ".join(problems[:10])

@@ -99,9 +99,9 @@ class Requests(Tools):
             schema.pop("if", None), schema.pop("then", None)  # it cannot follow the rules between fields
         for operation in (operation for path in self.document["paths"].values() for operation in path.values()):
             del operation["responses"]["default"]  # it would allow every status
-            # `follow` can last as long as a run, and the answer is 503 if the log has no such entry.
+            # `follow` and `wait` can last as long as a run, `fields` leaves required members out, and the answer is 503 if the log has no such entry.
             operation["parameters"] = [one for one in operation["parameters"]
-                                       if one.get("name") != "follow" and not one.get("$ref", "").endswith("/X-Chronos-Min-Index")]
+                                       if one.get("name") != "follow" and not one.get("$ref", "").endswith(("/wait", "/fields", "/X-Chronos-Min-Index"))]
         self.file.write_text(json.dumps(self.document))
         self.run_tool(f"{self.tools}/python/bin/schemathesis", "--config-file", FILES / "schemathesis.toml", "run", self.file, "--url", self.url,
                       "--header", f"Authorization: Bearer {TOKEN}", "--seed", SEED, "--max-examples", EXAMPLES, "--phases", PHASES,

@@ -30,7 +30,7 @@ SECTIONS = [("The node", ""), ("Jobs", "/v1/jobs"), ("Schedules", "/v1/schedules
             ("Overview", "/v1/(attention|timeline|forecast|events)"), ("Sessions", "/v1/session"), ("Tokens", "/v1/tokens"), ("Teams", "/v1/teams"),
             ("Audit log", "/v1/audit"), ("Executors", "/v1/executors"), ("The cluster", "/v1/cluster"), ("Pings", "^/ping")]
 JOB_TYPES = {"Job", "NewJob", "JobPatch", "RetryPolicy", "Ping"}  # jobs.md has most of their fields, from the same table
-WITH_EXAMPLE = {"Job", "NewJob", "JobPatch", "Execution", "NewBackfill", "NewCalendar", "NewPause", "NewNotifier", "NewToken", "NewNode",
+WITH_EXAMPLE = {"Job", "NewJob", "JobPatch", "Run", "NewBackfill", "NewCalendar", "NewPause", "NewNotifier", "NewToken", "NewNode",
                 "ScheduleQuestion", "Executor", "ExecutorTest", "ExecutorTestResult"}  # the document makes up the other examples
 CONFIGS = {f"{name}Config" for name in "Shell Http Smtp Sql Mqtt Container Kubernetes Systemd".split()}  # the pages of the executors have them
 ON_EACH_GET = {"consistent", "X-Chronos-Min-Index"}
@@ -54,6 +54,8 @@ def bounds(schema, low, high, unit=""):
 def type_text(schema):
     if "$ref" in schema:
         return "map" if last_part(schema) in CONFIGS else link(last_part(schema))
+    if "x-type" in schema:
+        return f"{link(schema['x-type'])} or null"
     if "anyOf" in schema:
         return " or ".join(map(type_text, schema["anyOf"]))
     if words := schema.get("enum") or schema.get("x-extensible-enum"):
@@ -107,7 +109,7 @@ def route(title, operation, shared, tables):
     parameters = operation.get("parameters", [])
     answers = {status: one for status, one in operation["responses"].items() if "$ref" not in one}
     body = operation.get("requestBody", {})
-    facts = {"Takes": ", ".join(f"`{last_part(one)}`" for one in parameters if "$ref" in one and last_part(one) in shared),
+    facts = {"Takes": ", ".join(f"`{last_part(one).removesuffix('_parameter')}`" for one in parameters if "$ref" in one and last_part(one) in shared),
              "Body" if body.get("required") else "Optional body": content_text(body.get("content", {})),
              "Answer": "; ".join(answer_text(*one) for one in answers.items()),
              "Headers": ", ".join(dict.fromkeys(f"`{name}`" for one in answers.values() for name in one.get("headers", {}))),

@@ -29,6 +29,10 @@ part_cases() { # all cases of the tests of which the gate runs a choice
     done
 }
 
+part_clients() { # the guide for generated clients, with oapi-codegen, openapi-python-client and openapi-typescript
+    peers tests/integration/clients.py
+}
+
 part_documents() { # validate and the JSON Schema refuse what the node refuses in its tests
     check "the programs of the tests" ninja -C build test_job_document test_job_rules &&
         check "wrong documents" /usr/bin/python3 -B tests/openapi/wrong_documents.py

@@ -159,24 +159,24 @@ class Samples:
     def dropCalls(self):
         return f"jobs/{self.failed_calls()}/calls/drop", None
 
-    def cancelExecution(self):
+    def cancelRun(self):
         return f"executions/{self.open_run()}/cancel", None
 
-    def cancelJobExecution(self):
+    def cancelJobRun(self):
         run = self.node.execution(self.open_run())
         return f"jobs/{run['job_id']}/executions/{run['id']}/cancel", None
 
-    def replayExecution(self):
+    def replayRun(self):
         return f"executions/{self.node.ended(self.node.trigger(self.job())['id'])['id']}/replay", None
 
-    def approveExecution(self):
+    def approveRun(self):
         return f"executions/{self.open_run(approval=True)}/approve", {"comment": "fine"}
 
     def dismissProblem(self):
         problem = self.done("GET", f"problems?job={self.failed_calls()}")["problems"][0]
         return f"problems/{problem['id']}/dismiss", {"comment": "known"}
 
-    def refuseExecution(self):
+    def refuseRun(self):
         return f"executions/{self.open_run(approval=True)}/refuse", None
 
     def cancelRound(self):

@@ -16,7 +16,7 @@ CREATING = {
     "createJob": ("jobs", "document_bytes", "audit_bytes", "idempotency_keys"),
     "importJobs": ("jobs", "document_bytes"),
     **dict.fromkeys(("putJob", "patchJob", "rollbackJob"), ("document_bytes",)),
-    **dict.fromkeys(("triggerJob", "replayExecution", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
+    **dict.fromkeys(("triggerJob", "replayRun", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
     "backfillJob": ("backfills",),
     "addCalls": ("call_bytes",),
     "createPause": ("max_pauses",),
@@ -25,11 +25,11 @@ CREATING = {
     "putNotifier": ("notifiers",),
     "putVariable": ("variables", "document_bytes"),
 }
-REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelExecution", "cancelJobExecution", "cancelRound", "endPause",
-            "refuseExecution", "createPause", "pauseRollout",
+REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelRun", "cancelJobRun", "cancelRound", "endPause",
+            "refuseRun", "createPause", "pauseRollout",
             "deleteCalendar", "deleteLock", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
-OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveExecution", "dismissProblem", "resumeRollout",
+OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveRun", "dismissProblem", "resumeRollout",
           "giveUpHost", "forceHandover", "validateSchedule", "testExecutor")
 STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables",
           "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
@@ -284,7 +284,7 @@ class Shares(TestCase):
     def test_a_run_with_inputs_is_recorded_or_refused(self):
         trigger = f"jobs/{self.a.job(params={'day': {'default': 'monday'}}, concurrency='allow')}/trigger"
         requests = [(trigger, body) for body in ({"config": {"command": "echo other"}}, {"params": {"day": "friday"}}, {"force": True}, {"dependents": False})]
-        requests += [self.a.replayExecution(), self.a.repeatCalls()]
+        requests += [self.a.replayRun(), self.a.repeatCalls()]
         self.a.limit(audit_run_bytes="2KiB")
         self.assertEqual({self.a.send("POST", trigger, body).status for body in (None, {}, {"force": False}) * 2}, {202})
         self.assertEqual(self.audited(), ["job.trigger"])

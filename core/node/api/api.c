@@ -24,6 +24,7 @@
 #include "node/api/request/watched.h"
 #include "node/api/routes.h"
 #include "node/api/runs/output.h"
+#include "node/api/runs/wait.h"
 #include "node/api/search/search.h"
 #include "node/api/web_page.h"
 
@@ -42,6 +43,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
     sessions_end_refused(api);
     monitoring_changes(api, changes);
     followers_changes(api->followers, changes);
+    run_waits_changes(api->run_waits, changes);
     operations_retry(api);
 }
 
@@ -372,9 +374,10 @@ static bool open_parts(struct api *api)
         !monitoring_open(api))
         return false;
     api->followers = followers_new(api);
+    api->run_waits = run_waits_new(api);
     api->imports = imports_new(api);
     api->searches = searches_new(api);
-    return api->followers != NULL && api->searches != NULL && api->imports != NULL;
+    return api->followers != NULL && api->run_waits != NULL && api->searches != NULL && api->imports != NULL;
 }
 
 /* Frees what has no handle of the loop. */
@@ -442,6 +445,7 @@ void api_drain(struct api *api)
 {
     api->draining = true;
     operations_flush(api);
+    run_waits_drain(api->run_waits);
 }
 
 void api_close(struct api *api)
@@ -450,6 +454,7 @@ void api_close(struct api *api)
     api->server = NULL;
     monitoring_close(api);
     followers_close(api->followers);
+    run_waits_close(api->run_waits);
     searches_close(api->searches);
     imports_close(api->imports);
     indexes_close(&api->indexes);
@@ -465,6 +470,7 @@ void api_free(struct api *api)
     access_free(api);
     monitoring_free(api);
     followers_free(api->followers);
+    run_waits_free(api->run_waits);
     searches_free(api->searches);
     imports_free(api->imports);
     indexes_free(&api->indexes);

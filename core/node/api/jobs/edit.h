@@ -9,6 +9,7 @@
 
 #include "node/api/jobs/audit.h"
 #include "node/api/request/change.h"
+#include "node/api/runs/wait.h"
 #include "node/job/document.h"
 #include "state/resources/team.h"
 #include "node/api/jobs/current.h"
@@ -55,6 +56,7 @@ struct edit {
     struct buffer overrides;   /* of a trigger; empty if there are none */
     struct buffer only_hosts;  /* of a trigger: texts; empty: all hosts of the job */
     struct given_values given; /* of a trigger */
+    struct run_wait wait;      /* of a trigger, until it has begun to wait */
     uint64_t serial;           /* of the job of a trigger */
     struct {
         bool agreed;   /* the executor has accepted the config */

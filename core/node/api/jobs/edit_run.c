@@ -151,6 +151,22 @@ static enum status warn_of_cleanup(struct edit *edit, struct state_view *view, s
     return STATUS_OK;
 }
 
+static void on_waited(struct operation *operation)
+{
+    change_continue_answer(operation->data);
+}
+
+/* The run exists, so a request that cannot wait gets its answer at once. */
+static void wait_for_run(struct change *change)
+{
+    struct edit *edit = edit_of(change);
+    struct error ignored;
+    const enum status status = run_wait_start(change->operation, &edit->wait, &edit->execution, on_waited, &ignored);
+    edit->wait.ms = 0;
+    if (status)
+        change_continue_answer(change);
+}
+
 static enum status answer_run(struct change *change, struct state_view *unused, struct error *err)
 {
     struct edit *edit = edit_of(change);
@@ -161,6 +177,8 @@ static enum status answer_run(struct change *change, struct state_view *unused, 
         edit->execution = change->result.id;
         edit->execution_count = 0;
     }
+    if (edit->wait.ms > 0)
+        return change_defer(change, wait_for_run);
     enum status status = state_view_begin(edit_state(edit), &view, err);
     if (status)
         return status;
@@ -190,7 +208,9 @@ static enum status read_trigger(struct change *change, const struct http_request
 {
     struct edit *edit = edit_of(change);
     const cJSON *config = field_get(&change->body, "config");
-    const enum status status = read_choices(change, request, err);
+    enum status status = read_choices(change, request, err);
+    if (status == STATUS_OK)
+        status = run_wait_read(change->api, request, &edit->wait, err);
     hosts_read_patterns(&change->body, "hosts", &edit->only_hosts);
     if (edit->only_hosts.failed)
         return error_no_memory(err);
@@ -604,6 +624,7 @@ static enum status build_replay(struct change *change, struct state_view *unused
 static const struct change_type triggering = {
     EDIT_TYPE(EDIT_TRIGGER),
     .action = "job.trigger",
+    .query = CHANGE_NAMES("wait"),
     .fields = CHANGE_NAMES("params", "outputs", "config", "hosts", "force", "dependents"),
     .http_status = 202,
     .read = read_trigger,

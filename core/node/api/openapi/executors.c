@@ -145,6 +145,7 @@ static void write_executor_name(struct json_writer *w, const struct plugin_compo
 
 void openapi_shorthands(struct openapi *o)
 {
+    static const char text[] = "{\"type\":\"string\",\"minLength\":1}";
     struct json_writer *w = &o->w;
     char about[1024];
     EACH_EXECUTOR(executor, o)
@@ -155,7 +156,7 @@ void openapi_shorthands(struct openapi *o)
         begin_member(w, executor->shorthand);
         begin_list(w, "anyOf");
         if (first != NULL)
-            openapi_schema(o, "text 1..", "");
+            json_raw(w, text, sizeof text - 1);
         write_reference(w, executor, NULL);
         json_array_end(w);
         (void)snprintf(about, sizeof about, "Short for the executor `%s` and its config%s%s%s.", executor->id,

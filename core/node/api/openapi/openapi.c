@@ -1,6 +1,7 @@
 #include "node/api/openapi/type.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -61,6 +62,18 @@ static void write_parameter(struct openapi *o, const char *in, const struct tree
     json_object_end(w);
 }
 
+/* Generators make a type of each shared parameter and capitalize it, so "job" would collide with the type Job. */
+static const char *parameter_suffix(const struct openapi *o, struct bytes name)
+{
+    char type[OPENAPI_NAME_SIZE];
+    size_t size = 0;
+    const char *text = name.data;
+    for (size_t i = 0; i < name.size && size < sizeof type; i++)
+        if (text[i] != '_')
+            type[size++] = i == 0 || text[i - 1] == '_' ? (char)toupper((unsigned char)text[i]) : text[i];
+    return openapi_find(o, "types", (struct bytes){type, size}) != NULL ? "_parameter" : "";
+}
+
 static void refer_to_parameter(struct openapi *o, struct bytes name)
 {
     static const char *const sections[] = {"parameters.path", "parameters.query", "parameters.header"};
@@ -68,7 +81,8 @@ static void refer_to_parameter(struct openapi *o, struct bytes name)
     const struct tree *found = NULL;
     for (size_t i = 0; i < sizeof sections / sizeof *sections && found == NULL; i++)
         found = openapi_find(o, sections[i], name);
-    (void)snprintf(target, sizeof target, "#/components/parameters/%.*s", (int)name.size, (const char *)name.data);
+    (void)snprintf(target, sizeof target, "#/components/parameters/%.*s%s", (int)name.size, (const char *)name.data,
+                   parameter_suffix(o, name));
     if (found == NULL)
         openapi_wrong(o, "there is no parameter %.*s", (int)name.size, (const char *)name.data);
     json_object_begin(&o->w);
@@ -254,7 +268,7 @@ static void write_audit_actions(struct json_writer *w, const struct route *route
     json_array_end(w);
 }
 
-/* The first part of the path below /api/v1. */
+/* The first part of the path below /api/v1. Generated clients name their modules by it. */
 static void write_tag(struct json_writer *w, const char *pattern)
 {
     static const char front[] = "/api/v1/";
@@ -262,6 +276,7 @@ static void write_tag(struct json_writer *w, const char *pattern)
     const char *at = strncmp(pattern, front, size) == 0 ? pattern + size : "node";
     json_key(w, "tags");
     json_array_begin(w);
+    at = strncmp(at, "executions", strlen("executions")) == 0 ? "runs" : at;
     json_string_bytes(w, at, strcspn(at, "/.:"));
     json_array_end(w);
 }
@@ -384,7 +399,10 @@ static void write_shared_parameters(struct openapi *o)
     json_object_begin(&o->w);
     for (; in != NULL; in = in->next)
         for (const struct tree *parameter = in->first; parameter != NULL; parameter = parameter->next) {
-            json_key(&o->w, parameter->key);
+            char key[OPENAPI_NAME_SIZE + 32];
+            (void)snprintf(key, sizeof key, "%s%s", parameter->key,
+                           parameter_suffix(o, (struct bytes){parameter->key, strlen(parameter->key)}));
+            json_key(&o->w, key);
             write_parameter(o, in->key, parameter);
         }
     json_object_end(&o->w);

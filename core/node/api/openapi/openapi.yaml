@@ -9,6 +9,7 @@
 #   "200", "201" type of the answer; empty: it has no body; text with a "/": a media type
 #   sends       names from `headers`
 #   refuses     statuses besides those that status.c gives to every such route
+# Generated clients read the first of several media types.
 # Fields of a type: `name?` is absent in some answers or requests. `...` says which further ones it has: `any`, `none`, or those of its `executor`.
 # A type is text, integer, number, boolean, time, duration, any, words with "|" between them, `only WORD`, `job field` (the
 # field of a job with this name), or a name from `types`; or `list of TYPE`, `map of TYPE`, `TYPE or TYPE`, `TYPE or null`.
@@ -17,8 +18,8 @@
 parameters:
   path:
     job: text - id or name of a job
-    execution: ExecutionId
-    round: ExecutionId - id of the round, or of any of its runs
+    execution: RunId
+    round: RunId - id of the round, or of any of its runs
     version: integer 1.. - version of the job
     backfill: BackfillId
     call: text - key of a call
@@ -49,7 +50,8 @@ parameters:
     stage: text - values of CopyStage, with commas
     lagging: boolean - true lists only copies that lag
     absent: boolean - true lists only those of hosts that are away or lost
-    fields: text - only these fields, with commas between them
+    fields: text - only these fields, with commas between them; the answer then lacks others that its type requires
+    wait: duration - the answer waits until the run has ended, at most so long; up to 10m. Then look at `status`
   header:
     If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
     If-None-Match: text matching ^(\*|"[0-9]+")$ - ETag that the client has; with PUT, * alone, which creates only
@@ -212,7 +214,7 @@ routes:
       watched: boolean - the cluster only watches the job; no export has such jobs
       enabled: boolean
       executor: text - name of the executor
-      tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
+      tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
@@ -238,7 +240,7 @@ routes:
       watched: boolean - the cluster only watches the job; no export has such jobs
       enabled: boolean
       executor: text - name of the executor
-      tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
+      tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
     "200": application/x-ndjson
@@ -289,9 +291,9 @@ routes:
   POST /api/v1/jobs/{job}/trigger:
     id: triggerJob
     summary: Trigger a run of a job
-    takes: If-Match traceparent
+    takes: wait If-Match traceparent
     body?: Trigger
-    "202": StartedExecution
+    "202": StartedRun
     sends: Location
     refuses: 409
   POST /api/v1/jobs/{job}/retry:
@@ -422,7 +424,7 @@ routes:
     body?: FailedCalls
     "200": CallCount
   GET /api/v1/jobs/{job}/executions:
-    id: listJobExecutions
+    id: listJobRuns
     summary: The runs of a job, newest first
     takes: limit cursor
     query:
@@ -432,22 +434,23 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
-      round: ExecutionId - the round of a run
+      round: RunId - the round of a run
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
-      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+      tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       overview: boolean - true adds typical_ms; not for CSV
-    "200": ExecutionPage text/csv
+    "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
   GET /api/v1/jobs/{job}/executions/{execution}:
-    id: getJobExecution
+    id: getJobRun
     summary: Read a run
+    takes: wait
     query:
       overview: boolean - true adds typical_ms
-    "200": Execution
+    "200": Run
   GET /api/v1/jobs/{job}/executions/{execution}/output:
-    id: getJobExecutionOutput
+    id: getJobRunOutput
     summary: Output of a run
     query:
       host: text - name of a host of the run
@@ -457,17 +460,17 @@ routes:
       follow: boolean - true streams the output until the run has ended
       format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
       after: integer 0.. - lines to skip, with format=lines
-    "200": OutputLines text/plain application/octet-stream
+    "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
-    id: cancelJobExecution
+    id: cancelJobRun
     summary: Cancel a run; one that has ended only while a host of it is `unknown`
     body?: any
-    "202": StartedExecution
+    "202": StartedRun
 
-  # --- executions ---
+  # --- runs ---
   GET /api/v1/executions:
-    id: listExecutions
+    id: listRuns
     summary: The runs of all jobs, newest first
     takes: limit cursor
     query:
@@ -477,13 +480,13 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
-      round: ExecutionId - the round of a run
+      round: RunId - the round of a run
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
-      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+      tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       overview: boolean - true adds typical_ms; not for CSV
-    "200": ExecutionPage text/csv
+    "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
     refuses: 404
   GET /api/v1/search:
@@ -495,7 +498,7 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       job: text - id or name
-      tag.KEY: map of text - value of a current tag of the job
+      tag: list of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       node: text
       host: text - names or patterns, with commas
       status: text - several with commas
@@ -504,13 +507,14 @@ routes:
     "200": text/event-stream
     refuses: 404
   GET /api/v1/executions/{execution}:
-    id: getExecution
+    id: getRun
     summary: Read a run
+    takes: wait
     query:
       overview: boolean - true adds typical_ms
-    "200": Execution
+    "200": Run
   GET /api/v1/executions/{execution}/output:
-    id: getExecutionOutput
+    id: getRunOutput
     summary: Output of a run
     query:
       host: text - name of a host of the run
@@ -520,41 +524,41 @@ routes:
       follow: boolean - true streams the output until the run has ended
       format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
       after: integer 0.. - lines to skip, with format=lines
-    "200": OutputLines text/plain application/octet-stream
+    "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
   POST /api/v1/executions/{execution}/cancel:
-    id: cancelExecution
+    id: cancelRun
     summary: Cancel a run
     body?: any
-    "202": StartedExecution
+    "202": StartedRun
   GET /api/v1/approvals:
     id: listApprovals
     summary: The runs that wait for approval, oldest first; one for each decision
     takes: limit cursor
     query:
       job: text - id or name
-      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+      tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
     "200": ApprovalPage
     refuses: 404
   POST /api/v1/executions/{execution}/approve:
-    id: approveExecution
+    id: approveRun
     summary: Let a run start that waits for approval; needs `approval.role`
     body?: Decision
-    "200": StartedExecution
+    "200": StartedRun
     refuses: 409
   POST /api/v1/executions/{execution}/refuse:
-    id: refuseExecution
+    id: refuseRun
     summary: End a run that waits for approval; needs `approval.role`
     body?: Decision
-    "200": Execution
+    "200": Run
     refuses: 409
   POST /api/v1/executions/{execution}/replay:
-    id: replayExecution
+    id: replayRun
     summary: Replay a run that has ended
     takes: dry_run traceparent
     body?: Replay
     "200": ReplayPreview - with dry_run
-    "202": StartedExecution
+    "202": StartedRun
     sends: Location
 
   # --- rounds ---
@@ -565,7 +569,7 @@ routes:
     query:
       job: text - name or id; lists the rounds with a step of this job, and its single runs
       status: text - a RoundStatus, or several with commas
-      tag.KEY: map 0..8 of text - value of a current tag of the job of one step; all must match
+      tag: list 0..8 of text - a current tag of the job of one step as KEY=VALUE; repeatable, and all must match
       steps: boolean - true adds the first 1,000 steps that each round has reached
     "200": RoundPage
     refuses: 404
@@ -615,7 +619,7 @@ routes:
     takes: limit cursor
     query:
       name: text - names or patterns, with commas
-      tag.KEY: map of text - value of a tag; all must match
+      tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
       status: up|lost|draining|paused|away
       token: text - name of the host token
     "200": HostPage
@@ -748,17 +752,17 @@ routes:
   POST /api/v1/executions/{execution}/pause:
     id: pauseRollout
     summary: Start a run on no further host
-    "200": Execution
+    "200": Run
     refuses: 409
   POST /api/v1/executions/{execution}/resume:
     id: resumeRollout
     summary: Continue a paused rollout
-    "200": Execution
+    "200": Run
     refuses: 409
   POST /api/v1/executions/{execution}/hosts/{host}/give-up:
     id: giveUpHost
     summary: Stop waiting for a lost host
-    "200": Execution
+    "200": Run
     refuses: 409
   # --- cron ---
   GET /api/v1/cron/entries:
@@ -913,7 +917,7 @@ routes:
   POST /api/v1/notifiers/{notifier}/test:
     id: testNotifier
     summary: Send a test notification
-    "202": StartedExecution
+    "202": StartedRun
   GET /api/v1/notifiers/{notifier}/executions:
     id: listMessages
     summary: The notifications of a notifier, newest first
@@ -925,13 +929,13 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
-      round: ExecutionId - the round of a run
+      round: RunId - the round of a run
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
-      tag.KEY: map 0..8 of text - not used
+      tag: list 0..8 of text - not used
       overview: boolean - true adds typical_ms; not for CSV
-    "200": ExecutionPage text/csv
+    "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
 
   # --- variables, teams, tokens ---
@@ -1098,7 +1102,7 @@ routes:
     query:
       topic: text - job, run, round, cluster or host; several with commas; default job, run and cluster
       job: text - name or id
-      tag.KEY: map of text - value of a tag, such as tag.team=backend; all must match
+      tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
       every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
     "200": text/event-stream
     refuses: 404
@@ -1420,8 +1424,8 @@ types:
     result: ExplainResult
     reason: Reason or NotDue or null
     detail: text or null
-    execution: ExecutionId or null
-    executions?: list of ExecutionId - all runs of that time, if there are several
+    execution: RunId or null
+    executions?: list of RunId - all runs of that time, if there are several
     before: time or null - the previous due time
     before_local: time or null
     after: time or null - the next due time
@@ -1459,7 +1463,7 @@ types:
     ended?: integer
     failed?: integer - runs that ended without success
     params?: map of any
-    failed_rounds?: list of ExecutionId - as in BackfillPreview; only when it begins
+    failed_rounds?: list of RunId - as in BackfillPreview; only when it begins
     warnings?: list of text - likewise
     stopped?: BackfillStop - it starts no more runs
   BackfillStop:
@@ -1474,7 +1478,7 @@ types:
     slots: list of time
     total: integer
     left_out: integer
-    failed_rounds?: list of ExecutionId - of times that are left out although a later step failed; at most 50
+    failed_rounds?: list of RunId - of times that are left out although a later step failed; at most 50
     warnings?: list of text - joins, and times of active backfills, that are left out; of a join, the times that a parent lacks
 
   # --- calls ---
@@ -1498,7 +1502,7 @@ types:
     params: map of any
     status: waiting|running|failed
     idempotency_key: text
-    execution_id: ExecutionId or null - its newest run, until retention deletes it
+    execution_id: RunId or null - its newest run, until retention deletes it
     error: text or null
     attempts: integer
   CallPage:
@@ -1518,10 +1522,10 @@ types:
     key: text
     group: text or null
 
-  # --- executions ---
-  ExecutionId: text matching ^exec_[0-9a-z]{26}$
-  Execution:
-    id: ExecutionId
+  # --- runs ---
+  RunId: text matching ^exec_[0-9a-z]{26}$
+  Run:
+    id: RunId
     job_id: JobId
     job_name: text
     job_version: integer
@@ -1548,11 +1552,11 @@ types:
     error: text or null
     warning?: text - of a success, such as about a line of $CHRONOS_OUTPUTS
     unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
-    round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
+    round?: RunId - the id of the run that began its round; runs that ended below feature level 3 have none
     only_hosts?: list of text - the `hosts` of its trigger
     waits_for?: LockWait - while the run waits for a lock
-    waits_behind?: ExecutionId - the earlier run of the job that it waits for
-    parents?: list of ExecutionId - runs that started this one
+    waits_behind?: RunId - the earlier run of the job that it waits for
+    parents?: list of RunId - runs that started this one
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
@@ -1586,10 +1590,10 @@ types:
   Usage:
     cpu_ms?: integer - user and system time
     peak_memory_bytes?: integer
-  StartedExecution:
-    like: Execution
+  StartedRun:
+    like: Run
     sets?: integer - how many sets of each it has started, if there are several
-    executions?: list of ExecutionId - the runs of all sets, set by set; with placement all, those on all nodes
+    executions?: list of RunId - the runs of all sets, set by set; with placement all, those on all nodes
     warnings?: list of text - for people
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
@@ -1612,22 +1616,22 @@ types:
   Decision:
     comment?: text 0..APPROVAL_COMMENT_MAX
     revision?: integer - `approval.revision` of the run as you have read it; a refusal needs none
-  WaitingExecution:
-    like: Execution
+  WaitingRun:
+    like: Run
     can_approve: boolean - for the caller
     can_refuse: boolean
     has_own_config: boolean - its trigger has replaced options of the job
     has_old_version: boolean - the job has changed since the run was created; `config` is what will run
   ApprovalPage:
-    approvals: list of WaitingExecution
+    approvals: list of WaitingRun
     next_cursor: text or null
   AskedApproval:
-    execution: ExecutionId
+    execution: RunId
     job_name: text
     since: time
     expires_at: time or null
-  ExecutionPage:
-    executions: list of Execution
+  RunPage:
+    executions: list of Run
     next_cursor: text or null
     complete_since?: time - retention has deleted runs that were due before it and may belong to this list
   OutputLines:
@@ -1661,7 +1665,7 @@ types:
   RoundStatus: pending|running|success|failed|cancelled|skipped
   StepStatus: waiting|not_planned|pending|running|success|failed|timeout|cancelled|lost|skipped
   Round:
-    id: ExecutionId
+    id: RunId
     job_id: JobId or null - of its first job
     job_name: text or null
     status: RoundStatus
@@ -1696,7 +1700,7 @@ types:
   LateDeadline:
     like: Deadline
     job_id: JobId
-    round?: ExecutionId - left out if the due time had no run
+    round?: RunId - left out if the due time had no run
     scheduled_time: time
     cause?: text - the step that holds it up, and why; without its name outside the scope
   StepCounts: map of integer - steps, by StepStatus
@@ -1715,7 +1719,7 @@ types:
     deadline?: Deadline
     status: StepStatus
     reason: Reason or null
-    execution_id?: ExecutionId
+    execution_id?: RunId
     started_at?: time
     completed_at?: time
     duration_ms?: integer
@@ -1723,8 +1727,8 @@ types:
     outputs?: map of any
     error?: text
     warning?: text - of its successful run
-    earlier_execution_id?: ExecutionId - its run before a resume that has left it out
-    superseded_by?: ExecutionId - the newer round whose result the step waits for, or has taken
+    earlier_execution_id?: RunId - its run before a resume that has left it out
+    superseded_by?: RunId - the newer round whose result the step waits for, or has taken
     marked_done?: boolean
     is_critical?: boolean - it decided the total time
   Pipeline:
@@ -1781,9 +1785,9 @@ types:
     job_name: text or null
     plan: list of text - what runs, for people
     warnings: list of text - also what is left out
-    round: ExecutionId or null - the only one of `rounds`
-    rounds: list of ExecutionId - resumed rounds, and new ones by their first run; a dry run lacks the new ones
-    executions: list of ExecutionId - the runs that begin new rounds
+    round: RunId or null - the only one of `rounds`
+    rounds: list of RunId - resumed rounds, and new ones by their first run; a dry run lacks the new ones
+    executions: list of RunId - the runs that begin new rounds
     calls: integer - failed calls that are repeated
     call_keys: list of text - the first 1000
   ResumePreview:
@@ -2024,7 +2028,7 @@ types:
     stopped: boolean - by first or stop_after
   HostRun:
     host: text
-    execution: ExecutionId
+    execution: RunId
     job_name: text
     scheduled_time: time
     status: RunStatus or only unknown
@@ -2102,8 +2106,8 @@ types:
     name: text
     capacity: integer
     tags?: map of text - absent if it is shared
-    holders?: list of ExecutionId
-    waiters?: list of ExecutionId - the oldest first
+    holders?: list of RunId
+    waiters?: list of RunId - the oldest first
     other_holders?: integer - runs outside of the scope of the token that hold it; absent if there are none
     version?: integer
     created_at?: time or null
@@ -2385,9 +2389,9 @@ types:
     nodes: list of text - that lack the work, under placement all
     params: map of any - the values that tell this work apart
     output: text - the last lines
-    execution: ExecutionId or null - the newest run
-    first_execution: ExecutionId or null
-    round: ExecutionId or null
+    execution: RunId or null - the newest run
+    first_execution: RunId or null
+    round: RunId or null
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
@@ -2411,9 +2415,9 @@ types:
     health: JobHealth
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run
     count: integer - runs that failed in a row, or missed times
-    execution: any - the Execution that shows it, without its output; or null
+    execution: any - the Run that shows it, without its output; or null
     last_error: text or null - the error of a run that has a cause, else its last line of output
-    running_again: ExecutionId or null
+    running_again: RunId or null
     changed_before: JobVersion or null - a change within a day before the first failure
     detail?: no_node|no_leader - why a due time was missed; with no_node its run was skipped and has the reason
     quarantined?: Quarantine - only for a quarantined job
@@ -2426,7 +2430,7 @@ types:
     paused: integer - jobs that are not enabled
     health: HealthCounts
   RecentRun:
-    id: ExecutionId
+    id: RunId
     status: RunStatus
     reason: Reason or null
     scheduled_time: time - the due time
@@ -2435,7 +2439,7 @@ types:
   UnusualRun:
     job_id: JobId
     job_name: text
-    execution_id: ExecutionId
+    execution_id: RunId
     completed_at: time
     unusual: text
   AttentionList:
@@ -2474,12 +2478,12 @@ types:
     state: HealthState
     reason: text - for people; empty for ok
     since: time or null
-    execution: ExecutionId or null - the run to look at
+    execution: RunId or null - the run to look at
     nodes?: list of text - those that failed, under placement all
     parent?: text - of a blocked job, the upstream job that caused it
     pause?: PauseId
   Join:
-    round: ExecutionId or null - null for ends that it has collected from several rounds
+    round: RunId or null - null for ends that it has collected from several rounds
     has: list of JoinedEnd - at most 100
     waits_for: list of text - at most 100 names
     params?: map of any - the values that it waits with, unless they are the defaults
@@ -2487,13 +2491,13 @@ types:
     job: text
     status: RunStatus
     scheduled_time: time or null
-    execution: ExecutionId or null
+    execution: RunId or null
   LockWait:
     lock: text
     holders: list of LockHolder
   LockHolder:
     job: text
-    execution: ExecutionId
+    execution: RunId
   JobAttention:
     attention: Attention or null
     typical_ms: integer or null
@@ -2576,7 +2580,7 @@ types:
   # --- events ---
   SearchMatch:
     type: only match
-    execution_id: ExecutionId
+    execution_id: RunId
     job_id: text
     job_name: text
     node: text or null
@@ -2618,10 +2622,10 @@ types:
     version: integer
   RunEvent:
     topic: only run
-    like: Execution
+    like: Run
   RoundEvent:
     topic: only round
-    id: ExecutionId
+    id: RunId
     job_id: JobId or null
     status: RoundStatus
   ClusterEvent:
@@ -2813,7 +2817,8 @@ examples:
     errors: [{field: /schedule, message: "minute: 61 is out of range 0-59"}], request_id: req_01m83ng1rd8z9ny7jtd79w4bbd}
   NewJob: {name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, command: make -C /srv/report}
   JobPatch: {timeout: 10m}
-  Job: {id: job_01m83nfykj065bdd188gn904xm, name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
+  Job: {id: job_01m83nfykj065bdd188gn904xm, name: report, description: "", timeout: 5m, concurrency: forbid, tags: {team: web},
+    schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
     executor: shell, config: {command: make -C /srv/report}, next_run: "2026-12-24T08:00:00.000Z"}
   Trigger: {force: true}
   HostPatch: {draining: true}
@@ -2837,7 +2842,7 @@ examples:
   NewVariable: {value: db.example.com}
   NewToken: {name: ci, role: editor, expires_in: 90d}
   ScheduleQuestion: {schedule: "30 2 * * 1-5", timezone: Europe/Berlin, count: 1}
-  Execution: {id: exec_01m83ng0j3c155rprp6sy45kcd, job_id: job_01m83nfykj065bdd188gn904xm, job_name: hello, job_version: 1,
+  Run: {id: exec_01m83ng0j3c155rprp6sy45kcd, job_id: job_01m83nfykj065bdd188gn904xm, job_name: hello, job_version: 1,
     scheduled_time: "2026-12-24T08:00:00.000Z", trigger: schedule, status: success, reason: null, node_id: chronos-1,
     started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", duration_ms: 3, attempts: [{attempt: 1,
     node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", outcome: success, exit_code: 0,
@@ -2858,7 +2863,7 @@ examples:
   RunStatus: success
   RunTrigger: schedule
   JobId: job_01m83nfykj065bdd188gn904xm
-  ExecutionId: exec_01m83ng0j3c155rprp6sy45kcd
+  RunId: exec_01m83ng0j3c155rprp6sy45kcd
   BackfillId: backfill_01m83ng0j3c155rprp6sy45kcd
   PauseId: pause_01m83ng0j3c155rprp6sy45kcd
   ProblemId: prob_01m83ng0j3c155rprp6sy45kcd
@@ -2887,7 +2892,6 @@ examples:
   If-Match: '"1"'
   ETag: '"1"'
   tags: {team: backend}
-  tag.KEY: {tag.team: backend}
   version: 0.2.0
   compiler: 12.2.0
   address: 10.0.0.1:7000

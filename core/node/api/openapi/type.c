@@ -67,6 +67,15 @@ static void write_words(struct json_writer *w, struct bytes text, bool is_nullab
     end_words(w, is_nullable);
 }
 
+/* An id, or one of some words. A reference to it could be null only with anyOf, which generators make a union. */
+static bool is_named_text(const struct openapi *o, struct bytes name)
+{
+    const struct tree *type = openapi_find(o, "types", name);
+    uint32_t cursor = 0;
+    return openapi_word(name, &cursor) != NULL ||
+           (type != NULL && type->text != NULL && strncmp(type->text, "text matching ", strlen("text matching ")) == 0);
+}
+
 /* The parts of one type; `null` makes the others nullable. */
 static void write_parts(struct openapi *o, struct bytes text, const char *field, bool is_nullable)
 {
@@ -83,6 +92,12 @@ static void write_parts(struct openapi *o, struct bytes text, const char *field,
     }
     bool is_named = only.size > 0 && *(const char *)only.data >= 'A' && *(const char *)only.data <= 'Z' &&
                     memchr(only.data, '|', only.size) == NULL;
+    if (count == 1 && is_named && is_nullable && is_named_text(o, only)) {
+        write_kind(w, "string", true);
+        json_key(w, "x-type");
+        json_string_bytes(w, only.data, only.size);
+        return;
+    }
     if (count == 1 && !(is_named && is_nullable)) {
         write_part(o, only, field, is_nullable);
         return;
@@ -283,6 +298,15 @@ static void write_job_fields(struct openapi *o, const char *table)
     }
 }
 
+/* The answer to a dry run lacks the members that the node adds, such as `id`. */
+static void require_answer_fields(struct json_writer *w)
+{
+    static const char *const names[] = {"name",    "description", "schedule",    "timezone",
+                                        "enabled", "timeout",     "concurrency", "tags"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        json_string(w, names[i]);
+}
+
 static void require_job_fields(struct openapi *o)
 {
     for (uint32_t i = 0; i < job_field_count; i++) {
@@ -326,18 +350,19 @@ static void write_fields(struct openapi *o, const struct tree *type)
 
 static void write_required(struct openapi *o, const struct tree *type)
 {
-    const struct tree *table = tree_member(type, "table");
+    const struct tree *table = tree_member(type, "table"), *model = model_of(o, type);
     char name[OPENAPI_NAME_SIZE], mark;
-    json_key(&o->w, "required");
-    json_array_begin(&o->w);
+    if (model != NULL)
+        write_required(o, model);
     if (table != NULL && strcmp(table->text, "request") == 0)
         require_job_fields(o);
+    else if (table != NULL && strcmp(table->text, "answer") == 0)
+        require_answer_fields(&o->w);
     for (const struct tree *member = type->first; member != NULL; member = member->next) {
         type_name(member->key, name, &mark);
         if (is_field(member) && mark == '\0')
             json_string(&o->w, name);
     }
-    json_array_end(&o->w);
 }
 
 /* Requests with unknown fields are refused; answers can get new ones. */
@@ -391,7 +416,10 @@ static void write_object(struct openapi *o, const struct tree *type)
     if (has_executor)
         openapi_shorthands(o);
     json_object_end(w);
+    json_key(w, "required");
+    json_array_begin(w);
     write_required(o, type);
+    json_array_end(w);
     if (has_executor)
         openapi_other_members(o, tree_member(type, "table") != NULL);
     if (others != NULL)

@@ -1,6 +1,7 @@
 #include "node/api/request/alias.h"
 
 #include <string.h>
+#include <strings.h>
 
 static const struct alias {
     const char *beginning; /* of a path, in whole segments; "*" stands for one */
@@ -27,7 +28,7 @@ static size_t match_beginning(const char *beginning, struct bytes path)
     return at == path.size || text[at] == '/' ? at : 0;
 }
 
-const struct http_request *alias_resolve(const struct http_request *request, struct aliased_request *copy)
+static const struct http_request *resolve_path(const struct http_request *request, struct aliased_request *copy)
 {
     const char *path = request->path.data;
     for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++) {
@@ -46,4 +47,40 @@ const struct http_request *alias_resolve(const struct http_request *request, str
         return &copy->request;
     }
     return request;
+}
+
+/* Writes one parameter, which gets no longer. Returns the end. */
+static char *write_parameter(const char *at, const char *end, char *out)
+{
+    static const char front[] = "tag=", equals[] = "%3D";
+    const size_t size = sizeof front - 1;
+    const bool is_tag = (size_t)(end - at) > size && memcmp(at, front, size) == 0;
+    for (const char *sign = is_tag ? at + size + 1 : end; sign < end; sign++) {
+        const size_t taken = *sign == '=' ? 1 : end - sign >= 3 && strncasecmp(sign, equals, 3) == 0 ? 3 : 0;
+        if (taken == 0)
+            continue;
+        out = mempcpy(stpcpy(out, "tag."), at + size, (size_t)(sign - at) - size);
+        *out++ = '=';
+        at = sign + taken;
+        break;
+    }
+    return mempcpy(out, at, (size_t)(end - at));
+}
+
+const struct http_request *alias_resolve(const struct http_request *request, struct aliased_request *copy)
+{
+    request = resolve_path(request, copy);
+    const struct bytes query = request->query;
+    if (query.size == 0 || query.size > sizeof copy->query || memmem(query.data, query.size, "tag=", 4) == NULL)
+        return request;
+    char *out = copy->query;
+    for (const char *at = query.data, *end = at + query.size, *next; at < end; at = next) {
+        const char *between = memchr(at, '&', (size_t)(end - at));
+        next = between != NULL ? between + 1 : end;
+        out = write_parameter(at, next, out);
+    }
+    if (request != &copy->request)
+        copy->request = *request;
+    copy->request.query = (struct bytes){copy->query, (size_t)(out - copy->query)};
+    return &copy->request;
 }

@@ -452,6 +452,11 @@ void change_continue(struct change *change)
     attempt(change);
 }
 
+void change_continue_answer(struct change *change)
+{
+    answer(change);
+}
+
 /* The time counts too: changes on other nodes take longer than the leader's, and lose most conflicts under load. */
 enum status change_count_try(struct change *change, struct error *err)
 {

@@ -162,11 +162,12 @@ must_use enum status change_compute(struct change *change, scan_read read, uint6
 must_use enum status change_wait(struct change *change, struct error *err);
 /* For `applied`: another change came first. Builds again from a state that has it. CONFLICT as above. */
 must_use enum status change_retry(struct change *change, struct error *err);
-/* Calls `then`, unless it is NULL, when the step has returned. One of the next three functions must follow. */
+/* Calls `then`, unless it is NULL, when the step has returned. One of the next four functions must follow. */
 must_use enum status change_defer(struct change *change, void (*then)(struct change *change));
 
 void change_continue(struct change *change);
-void change_confirm(struct change *change); /* continues when the state is current */
+void change_continue_answer(struct change *change); /* if `answer` has deferred: calls it again */
+void change_confirm(struct change *change);         /* continues when the state is current */
 /* `errors` may be NULL. An optimistic change may confirm its state and build again instead. */
 void change_refuse(struct change *change, const struct error *err, const struct field_errors *errors);
 

@@ -51,6 +51,7 @@ struct api {
     /* Private to their folders: */
     struct pending *pending;       /* request/ */
     struct followers *followers;   /* runs/ */
+    struct run_waits *run_waits;   /* runs/ */
     struct searches *searches;     /* search/ */
     struct imports *imports;       /* jobs/ */
     struct access *access;         /* access/ */

@@ -38,6 +38,8 @@ enum status query_check(const struct http_request *request, const char *const *k
             return bad_query(status, name[0] != '\0' ? name : "with a wrong name", err);
         if (is_known(name, known))
             continue;
+        if (strcmp(name, "tag") == 0 && is_known("tag.key", known))
+            return error_set(err, STATUS_MALFORMED, "query parameter tag is KEY=VALUE, such as tag=team=backend");
         const char *near = nearest_word(name, known);
         if (near != NULL)
             return error_set(err, STATUS_MALFORMED, "unknown query parameter \"%s\"; did you mean \"%s\"?", name, near);

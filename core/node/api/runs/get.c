@@ -1,6 +1,6 @@
 /* The record of one run. output_get.c reads output, list.c has the lists. */
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/api/request/answer.h"
@@ -9,6 +9,7 @@
 #include "node/api/request/route.h"
 #include "node/api/runs/approvals.h"
 #include "node/api/runs/runs.h"
+#include "node/api/runs/wait.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
 #include "node/views/private_params.h"
@@ -81,54 +82,105 @@ static enum status add_overview(struct state_view *view, const struct id *execut
     return status;
 }
 
-static enum status add_deadline(const struct api *api, struct state_view *view, const struct id *execution,
-                                struct buffer *out, struct error *err)
+struct wanted_run {
+    struct id id;
+    bool has_overview;
+};
+
+static enum status write_run(const struct api *api, const struct caller *caller, struct state_view *view,
+                             const struct wanted_run *run, struct buffer *out, struct error *err)
 {
-    struct deadline_reader reader;
-    deadline_reader_init(&reader, view, &api->caller.scope, cluster_wall_ms(api->config.cluster), err);
-    return deadline_append_to_run(&reader, execution, out);
+    struct deadline_reader deadlines;
+    enum status status = execution_write(view, &run->id, out, err);
+    private_params_hide_in_run(view, &caller->scope, out, 0);
+    if (status == STATUS_OK)
+        status = approval_append_config(view, &run->id, api->config.registry, caller, out, err);
+    if (status == STATUS_OK)
+        status = lock_wait_append(view, &run->id, &caller->scope, out, err);
+    if (status == STATUS_OK)
+        status = run_in_front_append(view, &run->id, out, err);
+    if (status != STATUS_OK)
+        return status;
+    deadline_reader_init(&deadlines, view, &caller->scope, cluster_wall_ms(api->config.cluster), err);
+    status = deadline_append_to_run(&deadlines, &run->id, out);
+    return status == STATUS_OK && run->has_overview ? add_overview(view, &run->id, out, err) : status;
+}
+
+/* Sends nothing after an error. */
+static enum status send_run(struct api *api, const struct caller *caller, struct http_token token,
+                            const struct wanted_run *run, struct error *err)
+{
+    struct state_view view;
+    struct buffer body;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    if (status)
+        return status;
+    buffer_init(&body, API_ANSWER_MAX);
+    status = write_run(api, caller, &view, run, &body, err);
+    state_view_end(&view);
+    if (status == STATUS_OK)
+        answer_json(api, token, 200, &body, NULL);
+    else
+        buffer_deinit(&body);
+    return status;
+}
+
+static void on_waited(struct operation *operation)
+{
+    struct error err;
+    if (send_run(operation->api, &operation->caller, operation->token, operation->data, &err) == STATUS_OK)
+        operation_end(operation);
+    else
+        operation_refuse(operation, &err);
+}
+
+/* OK: the request gets an answer. */
+static enum status begin_waiting(struct api *api, const struct http_request *request, const struct wanted_run *run,
+                                 const struct run_wait *wait, struct error *err)
+{
+    struct wanted_run *kept = malloc(sizeof *kept);
+    if (kept == NULL)
+        return error_no_memory(err);
+    *kept = *run;
+    struct operation *operation = operation_begin(api, request, NULL, kept, free);
+    if (operation != NULL && run_wait_start(operation, wait, &run->id, on_waited, err) != STATUS_OK)
+        operation_refuse(operation, err);
+    return STATUS_OK;
+}
+
+enum status execution_read_path(const struct api *api, const struct route_match *match, struct id *ret,
+                                struct error *err)
+{
+    struct state_view view;
+    enum status status = execution_parse(match, ret, err);
+    if (status == STATUS_OK)
+        status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    if (status)
+        return status;
+    status = execution_check_owner(&view, execution_job(match), ret, err);
+    state_view_end(&view);
+    return status;
 }
 
 static void handle_execution_get(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {"consistent", "overview", NULL};
+    static const char *const known[] = {"consistent", "overview", "wait", NULL};
     struct api *api = arg;
-    struct id execution;
-    struct state_view view;
-    struct buffer body;
+    struct wanted_run run = {.has_overview = false};
+    struct run_wait wait = {.ms = 0};
     struct error err;
-    bool has_overview = false;
-    buffer_init(&body, API_ANSWER_MAX);
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
-        (void)query_bool(request, "overview", &has_overview, &status, &err);
+        (void)query_bool(request, "overview", &run.has_overview, &status, &err);
     if (status == STATUS_OK)
-        status = execution_parse(match, &execution, &err);
+        status = run_wait_read(api, request, &wait, &err);
     if (status == STATUS_OK)
-        status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
-    if (status == STATUS_OK) {
-        status = execution_check_owner(&view, execution_job(match), &execution, &err);
-        if (status == STATUS_OK)
-            status = execution_write(&view, &execution, &body, &err);
-        private_params_hide_in_run(&view, &api->caller.scope, &body, 0);
-        if (status == STATUS_OK)
-            status = approval_append_config(&view, &execution, api->config.registry, &api->caller, &body, &err);
-        if (status == STATUS_OK)
-            status = lock_wait_append(&view, &execution, &api->caller.scope, &body, &err);
-        if (status == STATUS_OK)
-            status = run_in_front_append(&view, &execution, &body, &err);
-        if (status == STATUS_OK)
-            status = add_deadline(api, &view, &execution, &body, &err);
-        if (status == STATUS_OK && has_overview)
-            status = add_overview(&view, &execution, &body, &err);
-        state_view_end(&view);
-    }
-    if (status == STATUS_OK) {
-        answer_json(api, request->token, 200, &body, NULL);
-        return;
-    }
-    buffer_deinit(&body);
-    answer_error(api, request->token, request->request_id, &err);
+        status = execution_read_path(api, match, &run.id, &err);
+    if (status == STATUS_OK)
+        status = wait.ms > 0 ? begin_waiting(api, request, &run, &wait, &err)
+                             : send_run(api, &api->caller, request->token, &run, &err);
+    if (status)
+        answer_error(api, request->token, request->request_id, &err);
 }
 
 const struct route run_routes[] = {

@@ -226,27 +226,13 @@ static void on_piece(struct operation *operation, const struct outcome *outcome)
 
 /* --- the request --- */
 
-static enum status check_owner(struct api *api, const struct route_match *match, const struct id *execution,
-                               struct error *err)
-{
-    struct state_view view;
-    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
-    if (status != STATUS_OK)
-        return status;
-    status = execution_check_owner(&view, execution_job(match), execution, err);
-    state_view_end(&view);
-    return status;
-}
-
 static enum status begin(struct api *api, const struct http_request *request, const struct route_match *match,
                          struct reading *reading, bool *ret_follow, struct error *err)
 {
     reading_init(reading);
     enum status status = parse_query(request, reading, ret_follow, err);
     if (status == STATUS_OK)
-        status = execution_parse(match, &reading->execution, err);
-    if (status == STATUS_OK)
-        status = check_owner(api, match, &reading->execution, err);
+        status = execution_read_path(api, match, &reading->execution, err);
     uint32_t asked = reading->attempt;
     if (status == STATUS_OK)
         status = output_find(api, reading, err);

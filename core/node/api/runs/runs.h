@@ -9,6 +9,9 @@ struct bytes execution_job(const struct route_match *match);
 /* NOT_FOUND if the path names a job and the run belongs to another one. */
 must_use enum status execution_check_owner(struct state_view *view, struct bytes job, const struct id *execution,
                                            struct error *err);
+/* The run in the path, after that check. */
+must_use enum status execution_read_path(const struct api *api, const struct route_match *match, struct id *ret,
+                                         struct error *err);
 
 /* GET /jobs/{job}/executions; it also lists the runs of a notifier. */
 void handle_job_executions(void *arg, const struct http_request *request, const struct route_match *match);

@@ -197,11 +197,11 @@ static void ids_are_unique(void **state)
 
 /* --- query parameters --- */
 
-/* "tag." of the program is "tag.KEY" in the document. */
+/* "tag." of the program is "tag" in the document. */
 static bool is_same_parameter(const char *known, const char *name)
 {
     size_t size = strlen(known);
-    return known[size - 1] == '.' ? strncmp(known, name, size) == 0 : strcmp(known, name) == 0;
+    return known[size - 1] == '.' ? strncmp(known, name, size - 1) == 0 : strcmp(known, name) == 0;
 }
 
 static bool has_query(const cJSON *operation, const char *known)
