@@ -53,6 +53,15 @@ class Masks(TestCase):
             self.assertEqual([said in warning for warning in warnings], [True] if said else [], value)
         self.assertIn("another secret store", self.node.put("/api/v1/notifiers/n", {"webhook": {"url": "${vault:x}"}}).json["detail"])
 
+    def test_a_reference_to_another_store_gets_no_mask(self):
+        env = {"PASSWORD": "${vault:app/db#password}", "TOKEN": "${secret:hunter22}"}
+        run = self.node.ended(self.start(command='echo "$PASSWORD $TOKEN"', env=env))
+        self.assertEqual(run["output"], f"{env['PASSWORD']} {MASK}\n")
+        self.assertEqual(self.node.get(f"/api/v1/jobs/{run['job_name']}").json["config"]["env"], {**env, "TOKEN": MASK})
+        config = {"url": "http://127.0.0.1:1/", "auth": {"type": "bearer", "token": "${vault:x}"}, "headers": {"X-Token": "${vault:x}"}}
+        job = self.node.post("/api/v1/jobs?dry_run=true", {"name": "hook", "schedule": "@manually", "webhook": config}).json
+        self.assertEqual((job["config"], ["another store" in warning for warning in job["warnings"]]), (config, [True, True]))
+
     def test_live_output_across_two_reads(self):
         os.mkfifo(gate := self.folder / "gate")
         run = self.start(command=f'printf "a %.8s" "$A"; read _ < {gate}; echo "${{A#????????}} b"', env={"A": "${env:TOKEN}"})

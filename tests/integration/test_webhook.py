@@ -193,13 +193,13 @@ class WebhookTest(TestCase):
     def test_the_official_library_accepts_a_signature(self):
         need("standardwebhooks==1.4.2")
         from standardwebhooks.webhooks import Webhook, WebhookVerificationError
-        old, new = (f"whsec_{base64.b64encode(os.urandom(24)).decode()}" for _ in range(2))
+        new = f"whsec_{base64.b64encode(os.urandom(24)).decode()}"
         with Receiver() as receiver, Node() as node:
-            node.create(name="a", schedule="@manually", executor="http", config={"url": receiver.url, "body": "{}", "signing_secret": f"{new} {old}"})
+            node.create(name="a", schedule="@manually", executor="http", config={"url": receiver.url, "body": "{}", "signing_secret": f"{new} plain-text"})
             self.assertEqual(node.ended(node.trigger("a")["id"])["status"], "success")
         _, _, headers, body = receiver.received[0]
         headers = {name.lower(): value for name, value in headers.items()}
-        for secret in (new, old):  # while the secret changes, receivers may have either
+        for secret in (new, b"plain-text"):  # while the secret changes, receivers may have either
             self.assertEqual(Webhook(secret).verify(body, headers), {})
         self.assertRaises(WebhookVerificationError, Webhook(new).verify, body + b" ", headers)
 

@@ -33,6 +33,10 @@ part_clients() { # the guide for generated clients, with oapi-codegen, openapi-p
     peers tests/integration/clients.py
 }
 
+part_vault() { # the guide for Vault, with its server and its agent
+    peers tests/integration/vault.py
+}
+
 part_documents() { # validate and the JSON Schema refuse what the node refuses in its tests
     check "the programs of the tests" ninja -C build test_job_document test_job_rules &&
         check "wrong documents" /usr/bin/python3 -B tests/openapi/wrong_documents.py

@@ -224,6 +224,15 @@ static bool is_other_reference(const char *word)
     return is_store(word) || (rest[0] == '/' && rest[1] != '\0' && strchr(LETTERS, rest[1]) != NULL);
 }
 
+size_t secret_other_store_size(const char *text)
+{
+    if (strncmp(text, "${", 2) != 0)
+        return 0;
+    const size_t size = 2 + strspn(text + 2, NAME_CHARACTERS ":/#");
+    const bool is_one = text[size] == '}' && is_other_reference(text + 2) && is_store(text + 2);
+    return is_one && strncasecmp(text + 2, "secret", strlen("secret")) != 0 ? size + 1 : 0;
+}
+
 bool secret_text_names_other_store(const char *text)
 {
     for (const char *at = text; (at = strstr(at, "${")) != NULL; at += 2) {

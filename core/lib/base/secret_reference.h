@@ -39,6 +39,10 @@ bool secret_text_has_near_miss(const char *text);
 /* True for what looks like a reference to another store, such as "${vault:x}" or "${kv:app/db}", and not like an
  * expansion of a shell. */
 bool secret_text_names_other_store(const char *text);
+/* Size of a reference to a known other store at the beginning of the text, such as "${vault:app/db}"; 0: there is none.
+ * It is plain text, and a mask would look as if a secret had replaced it. "${secret:...}" may contain the secret
+ * itself, and does not count. */
+size_t secret_other_store_size(const char *text);
 /* True if the text has a reference to a variable. */
 bool secret_text_has_variable(const char *text);
 /* True if the text consists of references only; only then may it be shown. */

@@ -95,7 +95,8 @@ bool mask_hides_whole(const char *text, enum mask_rule rule)
         return text[0] != '\0' && !secret_value_is_open(text, strlen(text));
     case MASK_SECRET:
         return !secret_text_is_reference(text) &&
-               (text[0] == '\0' || secret_value_reference_size(text) != strlen(text));
+               (text[0] == '\0' ||
+                (secret_value_reference_size(text) != strlen(text) && secret_other_store_size(text) != strlen(text)));
     default:
         return rule == MASK_ALL;
     }

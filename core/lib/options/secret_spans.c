@@ -57,8 +57,8 @@ size_t secret_value_reference_size(const char *text)
                : 0;
 }
 
-/* References to parameters and outputs are as open as those to secrets, so this turns them into such. A default
- * may be a secret. */
+/* References to parameters, outputs and other stores are as open as those to secrets, so this turns them into such. A
+ * default may be a secret. */
 static char *copy_with_one_kind(const char *value, size_t size)
 {
     char *copy = strndup(value, size);
@@ -69,6 +69,13 @@ static char *copy_with_one_kind(const char *value, size_t size)
         char *inner = copy + ((const char *)found.whole.data - copy) + 2;
         memset(inner, 'x', found.whole.size - 3);
         memcpy(inner, "var:", 4);
+    }
+    for (char *at = copy; at != NULL && (at = strstr(at, "${")) != NULL; at += 2) {
+        const size_t other = secret_other_store_size(at);
+        if (other < sizeof "${var:}")
+            continue;
+        memset(at + 2, 'x', other - 3);
+        memcpy(at + 2, "var:", 4);
     }
     return copy;
 }
