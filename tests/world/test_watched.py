@@ -244,6 +244,7 @@ class Problems(Lines):
         problem, = self.problems()
         self.assertEqual((problem["kind"], problem["count"], self.health(jobs[0]), len(self.events())), ("failing_lines", 2, "failing", 1))
         self.assertIn(jobs[1], problem["cause"])
+        self.assertEqual(problem["subject"], "failing cron lines")
         self.dismiss(problem)
         self.swarm.order("result 0;;/opt/a", on="web-1")
         self.minutes(2)

@@ -109,7 +109,7 @@ void problem_subject(const char *job, const char *about, const char *hosts, stru
 {
     buffer_append_string(out, job);
     if (about[0] != '\0')
-        buffer_appendf(out, " (%s)", about);
+        buffer_appendf(out, job[0] != '\0' ? " (%s)" : "%s", about);
     if (hosts[0] != '\0')
         buffer_appendf(out, " on %s", hosts);
 }
