@@ -389,8 +389,8 @@ class Differential(BareGuestCase):
         for job in {run["job_id"] for run in runs}:
             for method, path, body in (("POST", "/trigger", {}), ("PATCH", "", {"enabled": False}), ("PATCH", "", {"command": "touch /srv/out/0.forged.0"}), ("DELETE", "", None)):
                 self.node.request(method, f"/api/v1/jobs/{job}{path}", body)
-        for path, body in (("pauses", {}), ("hosts/ours/drain", {})):
-            self.assertLess(self.node.post(f"/api/v1/{path}", body).status, 300)
+        for method, path, body in (("POST", "pauses", {}), ("PATCH", "hosts/ours", {"draining": True})):
+            self.assertLess(self.node.request(method, f"/api/v1/{path}", body).status, 300)
         which = {"all": True}
         self.node.post("/api/v1/cron/adopt", {**which, "digest": self.node.post("/api/v1/cron/adopt?dry_run=true", which).json.get("digest")})
         self.agent("pause")
