@@ -139,6 +139,9 @@ class Differential(BareGuestCase):
         minute = int(self.clock.now()) // 60 * 60 + 60
         for guest in self.both:
             guest.path("/srv/minute").write_text(time.strftime("%d-%H%M\n", time.gmtime(minute)))
+            for folder in map(guest.path, ("/etc/cron.d", SPOOL)):  # Debian's cron sees no second change within one real second
+                if folder.stat().st_mtime % 60 != 0:
+                    os.utime(folder, (minute, minute))
         self.clock.step(minute + 1.01 - self.clock.now())
         return minute
 
