@@ -289,7 +289,8 @@ static void read_item(struct reading *r, const cJSON *item, int index)
         return;
     }
     parent.serial = row.serial;
-    if (state_get_job(r->view, &parent.id, &row, &err) == STATUS_OK && document_is_watched(row.document))
+    if (!r->has_files && state_get_job(r->view, &parent.id, &row, &err) == STATUS_OK &&
+        document_is_watched(row.document))
         refuse_item(r, index, "", "the cluster only watches \"%.128s\", so no job can follow it; adopt the line", text);
     else if (parent.on != 0)
         r->parents[r->count++] = parent;
