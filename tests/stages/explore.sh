@@ -43,7 +43,7 @@ explore_parsers() {
 explore_laws() {
     laws_until_s=$(($(date +%s) + $1))
     check "work law" env CHRONOS_TEST_SEED=$((3000000 + first_seed)) CHRONOS_TEST_SEEDS=10000 python3 -B tests/world/test_work_law.py
-    check "forecast" env CHRONOS_TEST_SEED=$first_seed CHRONOS_TEST_SEEDS=200 python3 -B tests/world/test_forecast_law.py
+    check "forecast" env CHRONOS_TEST_SEED="$first_seed" CHRONOS_TEST_SEEDS=200 python3 -B tests/world/test_forecast_law.py
     check "laws" rounds $((laws_until_s - $(date +%s))) 3 laws
 }
 
