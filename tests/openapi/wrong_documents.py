@@ -14,21 +14,28 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 from documents import findings, schema_errors
 from harness import BUILD, ROOT
 
-TESTS = r"^(unit\.job_(document|rules)|world\.(?!laws|work_law|join_law).*|integration\.(api|bad_input|commands|resources|schedules|webhook|values|parameters|variables|notifications|expect|ping|placement|kubernetes_config)\.lmdb)$"
+TESTS = (r"^(unit\.job_(document|rules)|world\.(after|approval|autonomous|calls|conditions|deadlines|fields|hosts_rollout|inputs|notifier_choice|"
+         r"outputs_file|ping|pipelines|private_params|retry|rules|sets|units)|integration\.(api|bad_input|commands|edits|expect|job_check|"
+         r"kubernetes_config|lists|mqtt|parameters|placement|resources|rights|schedules|values|variables)\.lmdb)$")
 # {reason: a pattern for "field: message"}
 ONLY_A_NODE = {
     "the version of the nodes": r"feature level|all nodes are upgraded|upgrade all nodes",
-    "the executors and the configuration of the node": r"this node does not have the executor|chronos\.yaml|this node has no ",
+    "the executors and the configuration of the node": r"this node does not have the executor|chronos\.yaml|this node has no |allowed_users of this node",
     "a stored secret": r"stored value",
-    "another document in the cluster": r"there is no (calendar|notifier|job|variable|lock)|^/(exclude|only): leaves no time",
+    "another document in the cluster": r"there is no (calendar|notifier|job|variable|lock)|^/(exclude|only): leaves no time"
+                                       r"|runs before this one|declares no output|nor one before it declares",
     "a time in the past, which a stored job may keep": r"is not after now|is in the past",
 }
 NO_SCHEMA = {
-    "the range of a duration or a time": r"must be from \d+\w* to \d+[a-z]|must be after 1970",
-    "two values must be compared": r"must be after start_at|must be at least initial_interval|is in \"exclude\", too|is given twice",
-    "dates must be computed": r"none of the months has|the schedule has no time|must be a time such as",
+    "the range of a duration or a time": r"must be from \d+\w* to \d+[a-z]|must be after 1970|est interval is|9d\" is not a duration",
+    "two values must be compared": r"must be after start_at|must be at least initial_interval|is in \"exclude\", too|is given twice|must be shorter than|no run could succeed",
+    "dates must be computed": r"none of the months has|the schedule has no time|(must be|is not) a time such as",
     "the time zones of the machine": r"is not a known time zone",
     "a size in bytes": r"is larger than \d+ KiB|is longer than \d+ bytes",
+    "values must fit the parameters of the job": r"^/each/|^/params/\w+/default",
+    "the places of references in a text": r"parameters? (or|and) outputs?",
+    "rare forms of cron, which a pattern does not follow": r"0 is out of range|is larger than the field's range|W alone|\"a\" is not a number",
+    "a key or a line that no editor would write": r"its key must|each one line of",
     "the executor checks it in code": r"^/config: ",
 }
 

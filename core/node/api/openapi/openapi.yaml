@@ -2725,6 +2725,8 @@ rules:
               - pattern: '^(?!\s*@).*[\s,(-]0*(3[2-9]|[4-9][0-9]|[1-9][0-9]{2})\S*(\s+\S+){2}\s*$' # day
               - pattern: '^(?!\s*@).*[\s,(-]0*(1[3-9]|[2-9][0-9]|[1-9][0-9]{2})\S*\s+\S+\s*$' # month
               - pattern: '^(?!\s*@).*\s.*[\s,(-]0*([89]|[1-9][0-9])\S*\s*$' # day of week
+              - pattern: '^(?!\s*[@Rr])(.*[\s,])?([,-]|\S*[,/-](\s|$)|\S*,,|\S*/0+([\s,]|$)|[0-9]+-[0-9]+-|[A-Za-z]{5})' # a broken item
+              - pattern: '^\s*@(every|after)\s+[^0-9\sPp]|^\s*@at\s+(?![0-9]{4}-)\S'
         timezone: &zone {pattern: '^[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+)*$'}
         executor: {not: {const: smtp}}
         tags: &tags {propertyNames: &tag_key {pattern: '^[A-Za-z0-9._/-]{1,63}$'}, additionalProperties: {maxLength: 255, pattern: '^[^\x00-\x1f\x7f]*$'}}
@@ -2753,7 +2755,15 @@ rules:
           - {required: [config], properties: {config: {required: [argv]}}}
           - {required: [argv]}
     - if: {required: [ping]}
-      then: {propertyNames: {not: {enum: [executor, config, placement, locks, retry_policy, each, approval]}}}
+      then: {propertyNames: {not: {enum: [executor, config, placement, locks, retry_policy, each, approval]}}, properties: {expect: {maxProperties: 0}, params: {maxProperties: 0}}}
+    - if: {required: [approval], properties: {approval: {const: true}}}
+      then: {properties: {calls: &no_calls {properties: {dependents: {const: false}, group_max_concurrent: {maximum: 0}, group_rate: {not: {type: string}}}}}}
+    - if: {anyOf: [{required: [unit]}, {required: [executor], properties: {executor: {const: systemd}}}]}
+      then:
+        properties:
+          outputs: {maxItems: 0}
+          unit: &unit {pattern: '^(?!-)[^\s/*?,$]*[^\s/*?,$@]\.service$'}
+          config: {properties: {unit: *unit}}
     - if: {required: [ping], properties: {ping: {required: [every]}}}
       then: {propertyNames: {not: {enum: [start_at, max_runs]}}, properties: {schedule: {type: string, pattern: '^\s*@[Ee]'}}}
     - if: {required: [each]}
@@ -2772,7 +2782,7 @@ rules:
         propertyNames: {not: {enum: [ping, each, max_runs]}}
         properties:
           placement: {anyOf: [{required: [all]}, {properties: {hosts: {maxItems: 1, pattern: &one_host '^[^*?]*$', items: {pattern: *one_host}}}}]}
-          calls: &no_calls {properties: {dependents: {const: false}, group_max_concurrent: {maximum: 0}, group_rate: {not: {type: string}}}}
+          calls: *no_calls
           locks: &none {type: array, maxItems: 0}
           depends_on: *none
           outputs: *none
@@ -2800,7 +2810,7 @@ rules:
     - if: {anyOf: [{required: [min]}, {required: [max]}]}
       then: {required: [type], properties: {type: {enum: [number, date]}}}
   NewNotifier:
-    - properties: {tags: *tags}
+    - properties: {tags: *tags, executor: {not: {const: systemd}}}
     - *one_command
   NewCalendar:
     - properties: {tags: *tags, timezone: *zone}
