@@ -14,7 +14,7 @@ static const struct flag global_flags[] = {
     {"cert-file", 0, FLAG_TEXT, "FILE",
      "client certificate and key, PEM, if the server needs one (default: $CHRONOSCTL_CERT_FILE)"},
     {"token-file", 0, FLAG_TEXT, "FILE", "file with the token to send (default: the token in $CHRONOS_TOKEN)"},
-    {"output", 'o', FLAG_TEXT, "FORMAT", "table (default), json, yaml or name; run list also has csv"},
+    {"output", 'o', FLAG_TEXT, "FORMAT", "table (default), json, yaml or name; run list also has csv, plans markdown"},
     {"watch", 'w', FLAG_SWITCH, NULL, "with list, get, status and the like: show it again at each change"},
     {"request-timeout", 0, FLAG_DURATION, "DURATION", "timeout for one request, including retries (default 30s)"},
     {"no-color", 0, FLAG_SWITCH, NULL, "print without colours, as with $NO_COLOR"},

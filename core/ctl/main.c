@@ -35,7 +35,7 @@ static void append_help(struct invocation *invocation)
 
 static bool parse_format(const char *text, enum format *ret)
 {
-    static const char *const names[] = {"table", "json", "yaml", "name", "csv", NULL};
+    static const char *const names[] = {"table", "json", "yaml", "name", "csv", "markdown", NULL};
     for (int i = 0; names[i] != NULL; i++)
         if (text != NULL && strcmp(text, names[i]) == 0) {
             *ret = (enum format)i;
@@ -157,6 +157,9 @@ static int run(struct invocation *invocation)
                               strcmp(format, "wide") == 0 ? "; some commands have --wide" : "");
     if (invocation->format == FORMAT_CSV && arguments->command != &command_run_list)
         return complain_usage("--output csv: only run list has it");
+    if (invocation->format == FORMAT_MARKDOWN && arguments->command != &command_job_apply &&
+        (arguments->command != &command_job_diff || !arguments_has(arguments, "file")))
+        return complain_usage("--output markdown: only job diff -f and job apply have it");
     if (!arguments->command->is_local &&
         context_take(invocation->set, &invocation->arguments, &context, &err) != STATUS_OK)
         return complain_usage("%s", err.message);

@@ -14,7 +14,7 @@
 /* clang-format off */
 #define COMMAND_TYPES(X) \
     X(NOOP,             1, apply_noop,            1,  0, ANY_NODE, INTERNAL) \
-    X(JOB_PUT,          2, apply_job_put,         1,  3, ANY_NODE, JOBS) \
+    X(JOB_PUT,          2, apply_job_put,         1,  4, ANY_NODE, JOBS) \
     X(JOB_DELETE,       3, apply_job_delete,      1,  1, ANY_NODE, JOBS) \
     X(JOB_ENABLE,       4, apply_job_enable,      1,  0, ANY_NODE, JOBS) \
     X(DECIDE,           5, apply_decide,          1,  0, ANY_NODE, RUN_STARTS) \
@@ -30,7 +30,7 @@
     X(NODE_GONE,       15, apply_node_gone,       1,  0, LEADER,   INTERNAL) \
     X(DRAIN,           16, apply_drain,           1,  1, LEADER,   SETTINGS) \
     X(REWIND,          17, apply_rewind,          2,  0, LEADER,   INTERNAL) \
-    X(RESOURCE_PUT,    18, apply_resource_put,    2,  0, ANY_NODE, SETTINGS) \
+    X(RESOURCE_PUT,    18, apply_resource_put,    2,  1, ANY_NODE, SETTINGS) \
     X(RESOURCE_DELETE, 19, apply_resource_delete, 2,  0, ANY_NODE, SETTINGS) \
     X(FOLLOW,          20, apply_follow,          2,  2, LEADER,   RUN_STARTS) \
     X(NOTE,            21, apply_note,            2,  0, LEADER,   INTERNAL) \
@@ -69,7 +69,8 @@
     X(DISMISS,         54, apply_dismiss,         4,  0, ANY_NODE, SETTINGS) \
     X(HOST_DIFFERENCES, 55, apply_host_differences, 4, 0, ANY_NODE, INTERNAL) \
     X(HOST_STRAY,      56, apply_host_stray,      4,  0, ANY_NODE, INTERNAL) \
-    X(HOST_LINES,      57, apply_host_lines,      4,  0, ANY_NODE, INTERNAL)
+    X(HOST_LINES,      57, apply_host_lines,      4,  0, ANY_NODE, INTERNAL) \
+    X(SOURCE,          58, apply_source,          4,  0, ANY_NODE, SETTINGS)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

@@ -65,7 +65,8 @@ struct job_open_run {
 struct state {
     struct store *store;
     uint32_t tables[STATE_TABLE_COUNT];
-    struct state_meta meta; /* as committed */
+    struct state_meta meta;    /* as committed */
+    const struct draft *draft; /* NULL: it is the real state (state/draft.h) */
 
     /* Used by the writer only, and reused for each entry. */
     struct state_meta work;           /* with the changes of the current batch */

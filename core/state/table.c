@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "state/draft.h"
 #include "state/state_internal.h"
 
 /* --- codecs --- */
@@ -130,6 +131,14 @@ static inline enum status take_row(struct state_view *view, const struct row_key
 
 static inline enum status get(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
 {
+    struct draft_row drafted;
+    if (view->state->draft != NULL && draft_seek(view->state->draft, key->table->store, key_bytes(key), &drafted) &&
+        draft_compare_keys(drafted.key, key_bytes(key)) == 0) {
+        if (drafted.value.data == NULL)
+            return STATUS_NOT_FOUND;
+        *ret = drafted.value;
+        return STATUS_OK;
+    }
     enum status status = store_get(&view->txn, view->state->tables[key->table->store], key_bytes(key), ret, err);
     if (status == STATUS_OK || status == STATUS_NOT_FOUND)
         return status;
@@ -213,6 +222,32 @@ struct rows rows_backward(struct state_view *view, const struct row_key *prefix,
     return rows;
 }
 
+/* The next row of store and draft together. It seeks each time, because the cursor may be ahead of the draft. */
+static enum status move_in_draft(struct rows *rows, bool is_after, struct bytes *ret_key)
+{
+    struct row_key from = rows->key;
+    struct draft_row drafted;
+    for (;; is_after = true) {
+        if (is_after)
+            from.bytes[from.size++] = 0; /* the lowest key above it */
+        const enum status status =
+            store_cursor_move(&rows->cursor, from.size > 0 ? CHRONOS_CURSOR_SEEK_GE : CHRONOS_CURSOR_FIRST,
+                              key_bytes(&from), ret_key, &rows->bytes, rows->err);
+        if (or_absent(status) ||
+            !draft_seek(rows->view->state->draft, rows->table->store, key_bytes(&from), &drafted) ||
+            (status == STATUS_OK && draft_compare_keys(*ret_key, drafted.key) < 0))
+            return status;
+        *ret_key = drafted.key;
+        rows->bytes = drafted.value;
+        if (drafted.value.data != NULL)
+            return STATUS_OK;
+        if (drafted.key.size < rows->prefix_size || memcmp(drafted.key.data, from.bytes, rows->prefix_size) != 0)
+            return STATUS_NOT_FOUND;
+        memcpy(from.bytes, drafted.key.data, drafted.key.size);
+        from.size = (uint16_t)drafted.key.size;
+    }
+}
+
 static enum status move_cursor(struct rows *rows, struct bytes *ret_key)
 {
     const int32_t move = rows->move;
@@ -225,6 +260,8 @@ static enum status move_cursor(struct rows *rows, struct bytes *ret_key)
             return status;
     }
     rows->move = descends ? CHRONOS_CURSOR_PREV : CHRONOS_CURSOR_NEXT;
+    if (rows->view->state->draft != NULL && !descends)
+        return move_in_draft(rows, move == CHRONOS_CURSOR_NEXT, ret_key);
     return store_cursor_move(&rows->cursor, move, key_bytes(&rows->key), ret_key, &rows->bytes, rows->err);
 }
 

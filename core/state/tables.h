@@ -68,6 +68,8 @@
     /* differences/rows.c */ \
     X(differences_table) X(differing_hosts_table) \
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) \
+    /* sources/rows.c */ \
+    X(sources_table) X(drift_table) \
     /* problems/rows.c */ \
     X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */

@@ -77,7 +77,7 @@ add_executable(chronos-write-snapshot write_snapshot.c)
 target_link_libraries(chronos-write-snapshot PRIVATE chronos_flags chronos_state)
 set_target_properties(chronos-write-snapshot PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
-# test_adoption.py preloads the first into agents, and replace_cron.py the second into cron.
+# test_adoption.py preloads the first into agents and test_plan_failover.py into nodes; replace_cron.py the second into cron.
 if(NOT CHRONOS_SANITIZE)
   foreach(name kill_at_step stepped_cron)
     add_library(${name} MODULE ${name}.c)

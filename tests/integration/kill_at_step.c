@@ -1,13 +1,15 @@
-/* Preloaded into `chronos-agent run`: kills the keeper before a call that changes a file.
+/* Preloaded into `chronos-agent run`: kills the keeper before a call that changes a file. In `chronos --config`, it
+ * kills the node before a sync of its log.
  *
  * The file $KILL_AT holds the step: a number, which counts those calls since the file appeared, or the name of one.
- * The keeper renames it to $KILL_AT.done, with the name of the call appended. Calls around the beginning of a minute
- * belong to runs, and do not count. */
+ * The keeper renames it to $KILL_AT.done, with the name of the call appended. Its calls around the beginning of a
+ * minute belong to runs, and do not count. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +22,7 @@
 #define EXPORTED __attribute__((visibility("default")))
 
 static pid_t keeper;
+static bool is_node;
 static char armed[512], done[520];
 static long (*real_syscall)(long number, ...);
 
@@ -27,7 +30,8 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 {
     void *address = dlsym(RTLD_NEXT, "syscall");
     memcpy(&real_syscall, &address, sizeof address);
-    if (argc < 2 || strcmp(argv[1], "run") != 0 || getenv("KILL_AT") == NULL)
+    is_node = argc >= 2 && strcmp(argv[1], "--config") == 0;
+    if (argc < 2 || (!is_node && strcmp(argv[1], "run") != 0) || getenv("KILL_AT") == NULL)
         return;
     keeper = getpid();
     (void)snprintf(armed, sizeof armed, "%s", getenv("KILL_AT"));
@@ -39,12 +43,13 @@ static void step(const char *name)
     static long count;
     char wanted[32] = "";
     const int cause = errno, second = (int)(time(NULL) % 60);
-    const int fd = getpid() == keeper && second >= 5 && second < 50 ? open(armed, O_RDWR | O_CLOEXEC) : -1;
+    const bool counts = is_node ? strcmp(name, "fdatasync") == 0 : second >= 5 && second < 50;
+    const int fd = getpid() == keeper && counts ? open(armed, O_RDWR | O_CLOEXEC) : -1;
     if (fd >= 0 && read(fd, wanted, sizeof wanted - 1) > 0 &&
         (strcmp(wanted, name) == 0 || strtol(wanted, NULL, 10) == ++count)) {
         (void)dprintf(fd, " %s", name);
-        (void)real_syscall(SYS_renameat2, AT_FDCWD, armed, AT_FDCWD, done, 0);
-        (void)raise(SIGKILL);
+        if (real_syscall(SYS_renameat2, AT_FDCWD, armed, AT_FDCWD, done, 0) == 0)
+            (void)raise(SIGKILL);
     }
     if (fd >= 0)
         (void)close(fd);

@@ -274,6 +274,15 @@ def imports(c, admin):
     c.ask("POST", "jobs:import?on_conflict=replace", lines(join_job(f"join-{i}", len(c.name)) for i in range(9)))
 
 
+def plans(c, admin):
+    count = 10000 if IS_FULL else 40
+    for jobs in ([job(f"new-{i}", depends_on=[f"new-{i + 1}"]) for i in range(count)], [night_job(f"new-{i}") for i in range(count)],
+                 [hard_job(f"new-{i}") for i in range(count // 40)], [large_job(f"new-{i}") for i in range(5)], [join_job(f"new-{i}") for i in range(11)]):
+        c.ask("POST", "plans", {"jobs": jobs})
+    c.ask("POST", "plans:apply", {"jobs": [join_job(f"join-{i}", len(c.name) + 1) for i in range(9)]}, status=(200, 422))
+    c.get("drift")
+
+
 def runs(c, admin):
     for query in ("", "status=failed", "tag.team=b", "node=node-1", "overview=true", f"until={rfc3339(NOW - 2 * DAY)}"):
         c.get(f"executions?limit=1000&{query}", f"jobs/busy-0/executions?limit=1000&{query}")
@@ -450,7 +459,7 @@ def bad_input(c, admin):
                 c.send(method, path, body)
 
 
-CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, rounds, problems, hosts, backfills, calls, pings, resources, pauses,
+CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, plans, runs, rounds, problems, hosts, backfills, calls, pings, resources, pauses,
          tokens_and_sessions, snapshots, bad_input)
 
 

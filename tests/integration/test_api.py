@@ -115,7 +115,7 @@ class JobTest(ApiCase):
             self.node.put(f"{JOBS}/merge-type", {"name": "x"}, headers={"Content-Type": "application/merge-patch+json"}), 415,
             "UNSUPPORTED_MEDIA")
 
-    def test_get_then_put_changes_nothing_but_the_version(self):
+    def test_get_then_put_changes_nothing(self):
         self.job("round", description="d", tags={"a": "b"}, timezone="Europe/Berlin", schedule=["0 9 * * *", "@every 90s"],
                  retry_policy={"max_attempts": 3, "initial_interval": "2s", "multiplier": 1.5}, catchup_window="1h",
                  concurrency="allow", max_concurrent=3, timeout="90s")
@@ -123,9 +123,7 @@ class JobTest(ApiCase):
         answer = self.node.put(f"{JOBS}/round", before)
         self.assertEqual(answer.status, 200, answer)
         after = answer.json
-        self.assertEqual(after["version"], before["version"] + 1)
-        for volatile in ("version", "updated_at", "next_run"):
-            before.pop(volatile), after.pop(volatile)
+        before.pop("next_run"), after.pop("next_run")
         self.assertEqual(after, before)
 
     def test_read_only_fields_are_passed_over(self):

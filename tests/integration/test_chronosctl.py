@@ -75,7 +75,7 @@ class Jobs(CtlCase):
                                   "FETCH", code=REFUSED).count("\n"), 1)
         err = self.err("job", "apply", "-f", self.file("bad.yaml", "name: x\nschedule: 61 * * * *\ncommand: 'true'\n"),
                        code=REFUSED)
-        self.assertRegex(err, r'^chronosctl: \S+bad.yaml:1: job "x": schedule: minute: 61 is out of range 0-59\n$')
+        self.assertRegex(err, r'^chronosctl: \S+bad.yaml:1: job "x": schedule: minute: 61 is out of range 0-59\nchronosctl: nothing was changed.*\n$')
 
     def test_what_a_job_needs_is_said_by_flags(self):
         for words, missing in ((["--schedule", "@daily", "--command", "true"], "--name"),
@@ -276,11 +276,11 @@ class Apply(CtlCase):
         masked = self.out("job", "get", "a", "-o", "yaml")
         self.assertIn("unchanged", self.out("job", "apply", "-f", "-", stdin=masked))
 
-    def test_one_bad_job_does_not_stop_the_others(self):
+    def test_one_bad_job_stops_all(self):
         path = self.file("jobs.yaml", "- {name: a, schedule: '61 * * * *', command: 'true'}\n"
                                       "- {name: b, schedule: '@daily', command: 'true'}\n")
         out, err = self.ctl("job", "apply", "-f", path, code=REFUSED)
-        self.assertIn('job "b" created', out)
+        self.assertEqual((out, self.node.get("/api/v1/jobs/b").status), ("", 404))
         self.assertIn(f'chronosctl: {path}:1: job "a": schedule: minute: 61 is out of range 0-59', err)
 
     def test_files_are_read_before_anything_is_sent(self):

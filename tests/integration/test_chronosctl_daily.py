@@ -24,9 +24,9 @@ class Diff(CtlCase):
         path = self.file("jobs.yaml", "- {name: a, schedule: 0 3 * * *, command: echo a, timeout: 5m}\n"
                                       "- {name: same, schedule: '@daily', command: 'true'}\n"
                                       "- {name: new, schedule: '@daily', command: make report}\n")
-        self.assertEqual(self.out("job", "diff", "-f", path, code=DIFFERENT),
-                         'job "a" would be updated\n  schedule: @daily -> 0 3 * * *\n'
-                         'job "new" would be created\n  config/command: make report\n  schedule: @daily\n')
+        self.assertRegex(self.out("job", "diff", "-f", path, code=DIFFERENT),
+                         r'(?s)^~ job "a" would be updated\n    schedule: @daily  ->  0 3 \* \* \*\n.*'
+                         r'\+ job "new" would be created\n    config/command: make report\n    schedule: @daily\n.*1 unchanged.\n$')
         self.assertEqual(self.out("job", "diff", "-f", path, "-o", "name", code=DIFFERENT), "a\nnew\n")
         changes = json.loads(self.out("job", "diff", "-f", path, "-o", "json", code=DIFFERENT))["changes"]
         self.assertEqual([(c["kind"], c["name"], c["action"]) for c in changes], [("job", "a", "update"), ("job", "new", "create")])
@@ -41,15 +41,15 @@ class Diff(CtlCase):
         self.out("job", "apply", "-f", "-", stdin=text % "first-secret")
         self.assertEqual(self.err("job", "diff", "-f", "-", stdin=text % "first-secret"), "chronosctl: job apply would change nothing\n")
         out += self.out("job", "diff", "-f", "-", stdin=text % "other-secret", code=DIFFERENT)
-        self.assertIn('job "a" would be updated\n  the value of a secret\n', out)
+        self.assertIn('job "a" would be updated\n    config/auth/token: another value of a secret\n', out)
         self.assertNotIn("-secret", out)
 
     def test_references_to_new_items(self):
         self.node.create(name="a", schedule="@daily", command="true")
         out = self.out("job", "diff", "-f", "-", code=DIFFERENT, stdin="calendars: [{name: days, days: ['12-25']}]\njobs:\n"
                        "- {name: a, schedule: '@daily', command: 'true', exclude: [days]}\n")
-        self.assertRegex(out, r'^calendar "days" would be created\n')
-        self.assertIn('job "a" would be updated\n  exclude: - -> ["days"]\n', out)
+        self.assertRegex(out, r'^\+ calendar "days" would be created\n')
+        self.assertIn('job "a" would be updated\n    exclude: (none)  ->  ["days"]\n', out)
 
     def test_usage(self):
         self.node.create(name="a", schedule="@daily", command="true")
@@ -103,9 +103,10 @@ class Prune(CtlCase):
         self.assertEqual(self.names(), ["in-file", "other"])
 
     def test_a_job_that_changes_during_the_question_stays(self):
-        out, err = self.answering(*self.command, answer="yes\n", code=REFUSED,
-                                  meanwhile=lambda: self.node.patch("/api/v1/jobs/old", {"tags": {"team": "b"}}))
-        self.assertIn('job "old": not deleted, because it was changed', err)
+        err = self.answering(*self.command, answer="yes\n", code=REFUSED, meanwhile=lambda: self.node.patch("/api/v1/jobs/old", {"timeout": "1m"}))[1]
+        self.assertIn('job "old": has changed since the plan was made', err)
+        self.assert_untouched()
+        self.answering(*self.command, answer="yes\n", meanwhile=lambda: self.node.patch("/api/v1/jobs/old", {"tags": {"team": "b"}}))
         self.assertEqual(self.names(), ["in-file", "old", "other"])
 
     def test_does_not_ask_without_a_terminal(self):
@@ -133,7 +134,7 @@ class Prune(CtlCase):
     def test_deletes_nothing_if_a_job_is_refused(self):
         bad = self.file("bad.yaml", "{name: bad, schedule: '61 * * * *', command: 'true'}\n")
         err = self.ctl(*self.command, "-f", bad, "--yes", code=REFUSED)[1]
-        self.assertIn("no job was deleted, because not every job of the files could be applied", err)
+        self.assertIn("nothing was changed, because 1 document is refused", err)
         self.assertEqual(self.names(), ["in-file", "old", "older", "other"])
 
     def test_jobs_that_depend_on_each_other(self):
@@ -143,7 +144,7 @@ class Prune(CtlCase):
         self.node.create(name="needed", schedule="@manually", command="true", tags={"team": "a"})
         self.node.create(name="needs-it", depends_on=["needed"], command="true")
         err = self.ctl(*self.command, "--yes", code=REFUSED)[1]
-        self.assertRegex(err, r'^chronosctl: job "needed": other jobs depend on this one: needs-it[^\n]*\n$')
+        self.assertRegex(err, r'^chronosctl: job "needed": other jobs depend on this one: needs-it.*\nchronosctl: nothing was changed.*\n$')
         self.node.delete("/api/v1/jobs/needs-it")  # before the job that it needs
 
 

@@ -40,7 +40,7 @@ class Inputs(CtlCase):
         for command in (["apply"], ["apply", "--dry-run"], ["diff"], ["import"]):
             first, second = self.err("job", *command, "-f", path, code=REFUSED).splitlines()[:2]
             self.assertIn('job "extract": schedule:', first)
-            self.assertIn('job "load": left out, because it needs the job "extract"', second)
+            self.assertIn('job "load": depends_on/0: needs the job "extract"', second)
 
     def test_a_date_means_the_same_in_a_patch_and_a_flag(self):
         self.out("job", "create", "--name", "a", "--schedule", "@daily", "--timezone", "Asia/Tokyo", "--command", "true", "--end-at", "2090-01-07")

@@ -251,7 +251,7 @@ notifiers: [{name: ops, "on": [failed], command: "true"}]
         path = self.file("export.yaml", text)
         self.assertIn("1 unchanged", self.out("job", "import", "-f", path))
         self.out("notifier", "delete", "ops")
-        self.assertIn("hides a secret that is not stored here", self.err("job", "import", "-f", path, code=REFUSED))
+        self.assertIn("keeps a stored value, but none is stored here", self.err("job", "import", "-f", path, code=REFUSED))
 
     def test_create_takes_jobs_alone(self):
         self.assertIn("job create takes jobs alone", self.err("job", "create", "-f", self.file("a.yaml", self.TEXT), code=USAGE))

@@ -81,7 +81,7 @@ class Order(FilesCase):
         text = re.search(r"```yaml\n(.*?)```", (ROOT / "docs" / "guides/dependencies.md").read_text(), re.S)[1]
         self.assertEqual(self.run_file("apply", text, "--dry-run")[0].count("would be created"), 3)
         shown = self.run_file("diff", text, code=DIFFERENT)[0]
-        self.assertIn('job "report" would be created\n  config/command: ./report\n  depends_on: ["load"]\n', shown)
+        self.assertIn('job "report" would be created\n    config/command: ./report\n    depends_on: ["load"]\n', shown)
         self.assertIn("3 jobs: 3 created", self.run_file("import", text)[0])
         self.assertEqual(self.run_file("apply", text)[0].count("unchanged"), 3)
 
@@ -98,7 +98,7 @@ class Order(FilesCase):
         jobs = [job("old", "new", depends_match="any"), job("new")]
         self.assert_all_accept(jobs, lambda: self.node.create(**job("old")))
         self.node.create(**job("old"))
-        self.assertIn('  depends_match: - -> any\n', self.run_file("diff", jobs, code=DIFFERENT)[0])
+        self.assertIn('    depends_match: (none)  ->  any\n', self.run_file("diff", jobs, code=DIFFERENT)[0])
         self.assertIn("exists already and is different", self.run_file("import", jobs, code=REFUSED)[1])
 
     def test_a_chain_is_turned_round(self):
@@ -122,8 +122,8 @@ class Order(FilesCase):
         jobs = [job("b", "a"), job("a", "c"), job("c", "b"), job("below", "a")]
         for command in (("apply", jobs), ("apply", jobs, "--dry-run"), ("import", jobs)):
             err = self.run_file(*command, code=REFUSED)[1]
-            self.assertEqual(err.count("depends_on: makes a cycle: c -> a -> b -> c\n"), 3, err)
-            self.assertIn('job "below": depends_on/0: there is no job "a"', err)
+            self.assertRegex(err, "depends_on/0: makes a cycle: (a -> b -> c -> a|b -> c -> a -> b|c -> a -> b -> c)\n")
+            self.assertIn('job "below": depends_on/0: needs the job "a"', err)
         self.assertEqual(self.rest_import(jobs, "dry_run=true")["b"]["result"], "failed")
 
     def test_dry_runs_refuse_what_apply_refuses(self):

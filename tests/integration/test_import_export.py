@@ -3,13 +3,12 @@
 import http.server
 import json
 import re
-import signal
 import subprocess
 import unittest
 from pathlib import Path
 
 from ctl import CTL, REFUSED, UNREACHABLE, USAGE, CtlCase
-from harness import DEADLINE_S, LocalServer, Node
+from harness import DEADLINE_S, LocalServer, Node, wait_for
 from members import Cluster
 
 RUNTIME = {"id", "version", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "held",
@@ -218,7 +217,7 @@ class Secrets(TransferCase):
             server = f"127.0.0.1:{fresh.port}"
             for words in ([], ["--on-conflict", "replace"], ["--on-conflict", "skip"]):
                 err = self.err("job", "import", "-f", "-", *words, stdin=backup, server=server, code=REFUSED)
-                self.assertRegex(err, r'job "hook": config/auth/password: "\*{8}" hides a secret that is not stored here')
+                self.assertRegex(err, r'job "hook": config/auth/password: "\*{8}" keeps a stored value, but none is stored here')
                 self.assertEqual(self.jobs(fresh), {})
             mended = re.sub(r"password: .*", "password: ${env:PASSWORD}", backup)
             self.out("job", "import", "-f", "-", stdin=mended, server=server)
@@ -229,7 +228,7 @@ class Secrets(TransferCase):
         # The form in which a node shows the jobs of an executor that it does not have.
         text = json.dumps({"name": "x", "schedule": "@daily", "executor": "shell", "config": {"command": MASK, "env": {"A": MASK}}})
         err = self.err("job", "import", "-f", "-", stdin=text, code=REFUSED)
-        self.assertIn("config/command, config/env/A: ", err)
+        self.assertIn("config/command: ", err)
         self.node.create(name="x", schedule="@daily", command="kept")
         self.err("job", "import", "-f", "-", "--on-conflict", "replace", stdin=text, code=REFUSED)
         self.assertEqual(self.job("x")["config"], {"command": "kept"})
@@ -275,14 +274,14 @@ class Secrets(TransferCase):
             self.assertIn("2 unchanged", self.out("job", "import", "-f", "-", stdin=file))
         with Node() as fresh:
             err = self.err("job", "import", "-f", "-", stdin=text, server=f"127.0.0.1:{fresh.port}", code=REFUSED)
-            self.assertIn("config/env/DB, config/env/T_KEY", err)
+            self.assertIn("config/env/DB: ", err)
 
 
 class Between(LocalServer):
-    """A proxy before a node. `on_create(node, body, nth)` is called when a job is really created. It returns a response (status,
+    """A proxy before a node. `on_apply(node, body, nth)` is called for each apply of a plan. It returns a response (status,
     headers, body), or "drop" to execute the request and lose the response, or None to forward it."""
 
-    def __init__(self, node, on_create):
+    def __init__(self, node, on_apply):
         created = []
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -291,9 +290,9 @@ class Between(LocalServer):
             def handle_any(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length") or 0)) or None
                 stepped = None
-                if self.command == "POST" and self.path == "/api/v1/jobs":
+                if self.command == "POST" and self.path == "/api/v1/plans:apply":
                     created.append(body)
-                    stepped = on_create(node, json.loads(body), len(created))
+                    stepped = on_apply(node, json.loads(body), len(created))
                 if isinstance(stepped, tuple):
                     return self.say(*stepped)
                 copied = {k: self.headers[k] for k in ("Content-Type", "If-Match") if k in self.headers}
@@ -318,83 +317,44 @@ class Between(LocalServer):
 
 class Interrupted(TransferCase):
     TEXT = "".join(f"- {{name: j{i}, schedule: '@daily', command: 'true'}}\n" for i in range(5))
-    SECRET = json.dumps({"name": "hook", "schedule": "@daily", "webhook": Secrets.HOOK})
 
-    def through(self, on_create, text=TEXT, words=(), **more):
-        with Between(self.node, on_create) as proxy:
-            return self.ctl("job", "import", "-f", "-", *words, stdin=text, server=f"{proxy.address},{self.server}", **more)
+    def through(self, on_apply, **more):
+        with Between(self.node, on_apply) as proxy:
+            return self.ctl("job", "import", "-f", "-", stdin=self.TEXT, server=f"{proxy.address},{self.server}", **more)
 
     def test_an_answer_that_is_lost(self):
-        def lose(node, job, nth):
-            return "drop" if nth == 3 else None
-        for words in ((), ("--on-conflict", "skip")):
-            self.assertTrue(self.through(lose, words=words)[0].endswith("5 jobs: 5 created\n"))
-            self.tearDown()
-        self.assertTrue(self.through(lambda node, job, nth: "drop", text=self.SECRET)[0].endswith("1 job: 1 created\n"))
-
-    def test_an_outcome_that_is_not_known(self):
-        unknown = json.dumps({"status": 504, "code": "OUTCOME_UNKNOWN", "title": "?", "detail": "?"}).encode()
-
-        def carried_out(node, job, nth):
-            if nth == 2:
-                node.create(**job)
-            return (504, {"Content-Type": "application/problem+json"}, unknown) if nth in (2, 4) else None
-        self.assertTrue(self.through(carried_out)[0].endswith("5 jobs: 5 created\n"))
-        self.assertEqual(sorted(self.jobs()), [f"j{i}" for i in range(5)])
+        self.assertTrue(self.through(lambda node, plan, nth: "drop")[0].endswith("5 jobs: 5 unchanged\n"))
+        self.assertEqual([self.job(name)["version"] for name in self.jobs()], [1] * 5)
 
     def test_a_server_that_is_busy_for_a_while(self):
         busy = json.dumps({"status": 503, "code": "NO_LEADER", "title": "?", "detail": "?"}).encode()
 
-        def refuse(node, job, nth):
-            return (503, {"Content-Type": "application/problem+json", "Retry-After": "0"}, busy) if nth in (1, 3) else None
+        def refuse(node, plan, nth):
+            return (503, {"Content-Type": "application/problem+json", "Retry-After": "0"}, busy) if nth == 1 else None
         self.assertTrue(self.through(refuse)[0].endswith("5 jobs: 5 created\n"))
 
-    def test_somebody_else_takes_a_name_meanwhile(self):
-        def take(node, job, nth):
-            if nth == 3:
-                node.create(name=job["name"], schedule="@hourly", command="theirs")
-        out, err = self.through(take, code=REFUSED)
-        self.assertIn('standard input:3: job "j2": exists already and is different', err)
-        self.assertTrue(out.endswith("5 jobs: 4 created, 1 failed\n"), out)
-        self.assertEqual(self.job("j2")["config"], {"command": "theirs"})
+    def test_an_import_that_stops_says_what_is_done(self):
+        def stop(node, plan, nth, status=409):
+            answer = node.post("/api/v1/plans:apply", plan).json
+            for entry, result in zip(answer["changes"][2:], ("failed", "not_done", "not_done")):
+                node.delete(f"/api/v1/jobs/{entry['name']}")
+                entry["result"] = result
+            problem = {"status": status, "code": "CONFLICT", "title": "?", "detail": "stopped after 2 of 5 changes", "plan": answer}
+            return status, {"Content-Type": "application/problem+json"}, json.dumps(problem).encode()
+        out, err = self.through(stop, code=REFUSED)
+        self.assertIn("stopped after 2 of 5 changes", err)
+        self.assertTrue(out.endswith("5 jobs: 2 created, 1 failed, 2 not done\n"), out)
+        self.assertTrue(self.out("job", "import", "-f", "-", stdin=self.TEXT).endswith("5 jobs: 3 created, 2 unchanged\n"))
         self.tearDown()
-        self.assertTrue(self.through(take, words=("--on-conflict", "replace"))[0].endswith("4 created, 1 replaced\n"))
-
-    def test_killed_and_repeated(self):
-        """A batch has about 170 of these jobs. Each result names the file, so those of two batches fill the pipe."""
-        text = "".join(f"- {{name: j{i}, schedule: '@daily', command: 'true {'x' * 3000}'}}\n" for i in range(600))
-        path = self.file("j" * 200 + ".yaml", text)
-        process = subprocess.Popen([str(CTL), "-s", self.server, "job", "import", "-f", path], stdout=subprocess.PIPE)
-        try:
-            for _ in range(20):
-                self.assertIn(b"created", process.stdout.readline())
-            process.send_signal(signal.SIGSTOP)
-            done = len(self.jobs())
-            self.assertTrue(20 <= done < 600, done)
-        finally:
-            process.kill()
-            process.communicate(timeout=DEADLINE_S)
-        last = self.out("job", "import", "-f", path).splitlines()[-1]
-        created, unchanged = map(int, re.fullmatch(r"600 jobs: (\d+) created, (\d+) unchanged", last).groups())
-        self.assertEqual(created + unchanged, 600)
-        self.assertIn(unchanged - done, range(180))  # one more batch may have been sent already
-        self.assertEqual(len(self.jobs()), 600)
+        self.assertTrue(self.through(lambda *words: stop(*words, status=504))[0].endswith("5 jobs: 5 created\n"), "chronosctl continues after a failover")
 
     def test_a_server_that_goes_away(self):
-        with Between(self.node, lambda node, job, nth: "drop" if nth >= 3 else None) as proxy:
-            out, err = self.ctl("job", "import", "-f", "-", stdin=self.TEXT, server=proxy.address, code=UNREACHABLE)
-        self.assertIn('standard input:3: job "j2": ', err)
-        self.assertIn("2 jobs were not processed; run the same command again", err)
-        self.assertTrue(out.endswith("5 jobs: 2 created, 1 failed, 2 not done\n"), out)
-        self.assertTrue(self.out("job", "import", "-f", "-", stdin=self.TEXT).endswith("5 jobs: 2 created, 3 unchanged\n"))
+        with Between(self.node, lambda node, plan, nth: "drop") as proxy:
+            self.assertIn("the same command finishes the work", self.err("job", "import", "-f", "-", stdin=self.TEXT, server=proxy.address, code=UNREACHABLE))
 
-    def test_progress_is_for_terminals(self):
-        path = self.file("jobs.yaml", self.TEXT)
-        written = self.on_a_terminal("job", "import", "-f", path)
-        self.assertIn(b"\r\x1b[Kchecking [....................]   0%  0 of 5", written)
-        self.assertTrue(written.endswith(b"5 jobs: 5 created\r\n"), written)
-        self.assertNotIn(b"\x1b", self.on_a_terminal("job", "import", "-f", path, environment={"TERM": "dumb"}))
-        self.assertEqual(self.ctl("job", "import", "-f", path)[1], "")
+    def test_a_server_without_plans(self):
+        unknown = self.node.post("/api/v1/unknown", {})
+        self.assertIn("has an older version of Chronos", self.through(lambda *_: (404, {"Content-Type": "application/problem+json"}, unknown.body), code=REFUSED)[1])
 
 
 class IntoACluster(TransferCase):
@@ -406,8 +366,7 @@ class IntoACluster(TransferCase):
             process = subprocess.Popen([str(CTL), "-s", servers, "job", "import", "-f", self.file("jobs.yaml", text)],
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             try:
-                for _ in range(20):
-                    self.assertIn(b": created", process.stdout.readline())
+                wait_for(lambda: leader.get("/api/v1/jobs/j0").status == 200, "the first job")
                 leader.kill9()
                 out, err = process.communicate(timeout=2 * DEADLINE_S)
             finally:

@@ -166,7 +166,7 @@ class Parameters(CtlCase):
             with self.subTest(command):
                 name = command[0]
                 self.assertEqual(self.ctl("job", *command, "--dry-run", "-f", self.chain(name))[1], "")
-                self.assertIn('an output "fiel"', "".join(self.ctl("job", *command, "--dry-run", "-f", self.chain(name, used="fiel"), code=REFUSED)))
+                self.assertIn('no output "fiel"', "".join(self.ctl("job", *command, "--dry-run", "-f", self.chain(name, used="fiel"), code=REFUSED)))
                 self.ctl("job", *command, "-f", self.chain(name))
                 self.assertEqual(self.out("job", "apply", "-f", self.chain(name)).count("unchanged"), 3)
                 self.assertIn("uses the output", "".join(self.ctl("job", *command, "-f", self.chain(name, "path"), code=REFUSED)))

@@ -146,7 +146,7 @@ class Teams(CtlCase):
         self.node.create(**job("old"))
         self.team("web", max_jobs=2)
         apply = ("job", "apply", "-f", self.file("new.json", json.dumps([job("a"), job("b")])), "--prune", "--tag", "team=web", "--yes")
-        self.assertRegex(self.admin(*apply, code=REFUSED)[1], r'job "old" is in no file.*\n.*chronosctl job delete')
+        self.assertRegex(self.admin(*apply, code=REFUSED)[1], "new jobs come before old ones are pruned.*delete one")
         self.admin("job", "delete", "old")
         self.admin(*apply)
 

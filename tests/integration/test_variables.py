@@ -155,7 +155,7 @@ jobs:
   - {name: a, schedule: "@manually", command: "echo $X | tr a-z A-Z", env: {X: "${var:PORT} ${var:PW}"}}
 """)
         self.assertEqual(self.ctl("job", "apply", "-f", jobs, "--dry-run")[1], "")
-        self.assertIn('variable "PORT" would be created\n  value: 8080\nvariable', self.out("job", "diff", "-f", jobs, code=DIFFERENT))
+        self.assertIn('variable "PORT" would be created\n    value: 8080\n\n+ variable', self.out("job", "diff", "-f", jobs, code=DIFFERENT))
         self.assertEqual(self.node.get("/api/v1/variables").json["variables"], [])
         self.assertIn('variable "PORT" created', self.out("job", "apply", "-f", jobs))
         self.assertEqual(self.out("job", "apply", "-f", jobs).count("unchanged"), 3)
@@ -168,7 +168,7 @@ jobs:
         self.assertEqual(self.out("job", "apply", "-f", str(exported)).count("unchanged"), 3)
 
         other = self.file("other.yaml", Path(jobs).read_text().replace("s3cret", "new").replace("8080", "8081"))
-        self.assertIn("its secrets may differ", self.ctl("job", "import", "-f", other, code=REFUSED)[1])
+        self.assertIn("its secrets differ", self.ctl("job", "import", "-f", other, code=REFUSED)[1])
         self.ctl("job", "import", "-f", other, "--on-conflict", "replace")
         self.assertEqual(run(self.node, "a")["output"], "8081 NEW\n")
         self.node.delete("/api/v1/jobs/a")

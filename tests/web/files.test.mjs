@@ -1,7 +1,7 @@
 // YAML as chronosctl reads it, and what files of jobs hold.
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {readItems, toJson, without} from "../../core/node/web/page/files.js";
+import {readItems, toJson} from "../../core/node/web/page/files.js";
 import {readYaml} from "../../core/node/web/page/read-yaml.js";
 import {yaml} from "../../core/node/web/page/yaml.js";
 
@@ -51,9 +51,4 @@ test("items of files", () => {
   assert.throws(() => items("name: a", "name: a"), /a appears twice/);
   assert.throws(() => items("schedule: x"), /have none/);
   assert.equal(toJson(items("name: a\nenv: {V: 1.10, W: 2}")[0].json), '{"name":"a","env":{"V":1.10,"W":2}}');
-});
-
-test("a trial leaves out what the file makes first", () => {
-  const job = {name: "a", exclude: ["x", "y"], depends_on: [{job: "x", on: "any"}]};
-  assert.deepEqual(without(job, new Set(["x"])), {name: "a", exclude: ["y"], depends_on: [], schedule: "@manually"});
 });

@@ -18,6 +18,8 @@ OWN_HANDLER = {
     **dict.fromkeys(PINGS, "a report of a run, in the format of other services; its `rid` finds the run"),
     "POST /schedules/validate": "it changes nothing",
     "POST /jobs:import": "each line is a request of its own, with its own audit entry",
+    "POST /plans": "it changes nothing",
+    "POST /plans:apply": "each change is a request of its own; a repetition changes nothing",
     "POST /host-jobs/import": "it fetches the job from the host, and then sends a request of its own",
     "POST /session": "nobody has signed in yet, so a key has no owner",
     "DELETE /session": "the session ends, so a repetition is 401",

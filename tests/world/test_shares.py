@@ -14,7 +14,7 @@ RUNS = ("open_runs", "run_bytes")
 # The shares that stop each creating route.
 CREATING = {
     "createJob": ("jobs", "document_bytes", "audit_bytes", "idempotency_keys"),
-    "importJobs": ("jobs", "document_bytes"),
+    **dict.fromkeys(("importJobs", "applyPlan"), ("jobs", "document_bytes")),
     **dict.fromkeys(("putJob", "patchJob", "rollbackJob"), ("document_bytes",)),
     **dict.fromkeys(("triggerJob", "replayRun", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
     "backfillJob": ("backfills",),
@@ -30,7 +30,7 @@ REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls",
             "deleteCalendar", "deleteLock", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
 OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveRun", "dismissProblem", "resumeRollout",
-          "giveUpHost", "forceHandover", "validateSchedule", "testExecutor")
+          "giveUpHost", "forceHandover", "validateSchedule", "testExecutor", "makePlan")
 STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables",
           "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
 
@@ -76,6 +76,9 @@ class Team(Samples):
     def importJobs(self):
         return "jobs:import", json.dumps(self.createJob()[1])
 
+    def applyPlan(self):
+        return "plans:apply", {"jobs": [self.createJob()[1]]}
+
     def triggerJob(self):
         return f"jobs/{self.job(command='sleep 100000')}/trigger", None
 
@@ -101,6 +104,8 @@ class Shares(TestCase):
         answer = team.send(self.methods[route], *getattr(team, route)(), **headers)
         if route == "importJobs":
             return None if b'"created"' in answer.body.splitlines()[0] else answer.body.decode()
+        if route == "applyPlan":
+            return None if answer.status == 200 else answer.json["plan"]["refused"][0]["problem"]["detail"]
         self.assertIn(answer.status, (200, 201, 202, 204, 429), answer)
         return answer.json["detail"] if answer.status == 429 else None
 

@@ -353,8 +353,8 @@ class ShortRounds(Steps):
         other = {"name": "other", "depends_on": ["dump"], "command": "echo other"}
         self.assertEqual(self.ctl("job", "apply", "-f", file("dump", "load"))[1], "")
         self.assertEqual(self.ctl("job", "apply", "-f", file("dump", "load", other), "--dry-run")[1], "")
-        self.assertIn("chronosctl job update load --name import", self.ctl("job", "diff", "-f", file("dump", "import"), code=DIFFERENT)[1])
-        self.assertIn("chronosctl job update dump --name export", self.ctl("job", "diff", "-f", file("export", "load"), code=DIFFERENT)[1])
+        self.assertIn("add previous_name: load", self.out("job", "diff", "-f", file("dump", "import"), code=DIFFERENT))
+        self.assertIn("add previous_name: dump", self.out("job", "diff", "-f", file("export", "load"), code=DIFFERENT))
         self.assertIn('job "load" is in no file, and keeps running', self.ctl("job", "apply", "-f", file("dump", "import"))[1])
 
 

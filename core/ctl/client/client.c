@@ -644,7 +644,7 @@ static bool is_key_refused(const struct response *response)
 enum status client_call(struct client *client, const struct request *request, struct response *ret, struct error *err)
 {
     struct response response = {.status = 0};
-    int64_t deadline_ms = clock_monotonic_ms() + client->timeout_ms, wait_ms;
+    int64_t deadline_ms = clock_monotonic_ms() + client->timeout_ms + request->more_ms, wait_ms;
     client->key_header[0] = '\0';
     client->is_doubtful = false;
     client->limited = 0;

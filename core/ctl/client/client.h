@@ -36,6 +36,7 @@ struct request {
     /* NULL: not used. With `piece`: gets piece_arg at least once a second and after a signal; true ends the request
      * with an error. */
     bool (*is_over)(void *arg);
+    int64_t more_ms; /* that the request may take beyond the timeout */
     bool repeatable; /* a POST that may arrive twice without harm: it is repeated like a PUT */
     /* A POST that must take effect only once: it gets an Idempotency-Key, and is then repeated like a PUT, also after a
      * lost response. */

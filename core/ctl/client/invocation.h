@@ -10,7 +10,14 @@
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/table.h"
 
-enum format { FORMAT_TABLE, FORMAT_JSON, FORMAT_YAML, FORMAT_NAME, FORMAT_CSV /* run list alone */ };
+enum format {
+    FORMAT_TABLE,
+    FORMAT_JSON,
+    FORMAT_YAML,
+    FORMAT_NAME,
+    FORMAT_CSV /* run list alone */,
+    FORMAT_MARKDOWN /* plans alone */
+};
 
 enum { OUT_BYTES_MAX = 512 << 20 };
 

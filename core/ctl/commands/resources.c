@@ -20,7 +20,7 @@ enum { BODY_MAX = 4 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
 
 enum kind resource_kind(const struct invocation *invocation)
 {
-    enum kind kind = KIND_CALENDAR;
+    enum kind kind = 0;
     while (strcmp(kinds[kind].noun, invocation->arguments.command->group) != 0)
         kind++;
     return kind;

@@ -1,4 +1,5 @@
 /* status: whether anything is wrong. */
+#include "ctl/client/listing.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
@@ -6,7 +7,37 @@
 
 enum { STATUS_PROBLEMS = 10 };
 
-static int show_values(struct invocation *invocation, struct overview *overview)
+/* NULL: no answer, as from an older server. */
+static cJSON *read_drift(struct invocation *invocation)
+{
+    struct response response;
+    struct error ignored;
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = "/api/v1/drift"}, &response,
+                    &ignored))
+        return NULL;
+    cJSON *answer = response.status == 200 ? cJSON_ParseWithLength(response.body.data, response.body.size) : NULL;
+    response_deinit(&response);
+    return answer;
+}
+
+static void append_drift(struct invocation *invocation, const cJSON *answer)
+{
+    static const struct column columns[] = {
+        {"KIND", .member = "kind"},     {"NAME", .member = "name"},
+        {"SOURCE", .member = "source"}, {"EDITED", .member = "edited_at", .write = cell_time},
+        {"BY", .member = "edited_by"},  END_OF_COLUMNS};
+    cJSON *rows = json_get(answer, "drift");
+    const long long count = json_get_int(answer, "count", 0);
+    if (count == 0)
+        return;
+    while (cJSON_GetArraySize(rows) > STATUS_PROBLEMS)
+        cJSON_DeleteItemFromArray(rows, STATUS_PROBLEMS);
+    buffer_appendf(&invocation->out, "\nDrift: %lld %s edited by hand; the next apply of the source undoes that.\n",
+                   count, count == 1 ? "document was" : "documents were");
+    (void)listing_show(invocation, (struct layout){.columns = columns}, rows); /* the output notes a failure */
+}
+
+static int show_values(struct invocation *invocation, struct overview *overview, cJSON *drift)
 {
     static const char *const same[] = {"counts",       "attention",       "notifiers", "lost_hosts",
                                        "paused_hosts", "paused_rollouts", "unusual",   "deadlines"};
@@ -21,6 +52,8 @@ static int show_values(struct invocation *invocation, struct overview *overview)
                                     cJSON_DetachItemFromObjectCaseSensitive(overview->attention, same[i]));
     cJSON *problems = cJSON_DetachItemFromObjectCaseSensitive(overview->problems, "problems");
     (void)cJSON_AddItemToObject(all, "problems", problems != NULL ? problems : cJSON_CreateArray());
+    cJSON *drifted = cJSON_DetachItemFromObjectCaseSensitive(drift, "drift");
+    (void)cJSON_AddItemToObject(all, "drift", drifted != NULL ? drifted : cJSON_CreateArray());
     int code = invocation_show(invocation, all);
     cJSON_Delete(all);
     return code;
@@ -45,12 +78,16 @@ static int run_status(struct invocation *invocation)
     int code = overview_read(invocation, STATUS_PROBLEMS, &overview, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    if (invocation->format == FORMAT_TABLE)
+    cJSON *drift = read_drift(invocation);
+    if (invocation->format == FORMAT_TABLE) {
         overview_append(invocation, &overview, &invocation->out);
-    else if (invocation->format == FORMAT_NAME)
+        append_drift(invocation, drift);
+    } else if (invocation->format == FORMAT_NAME) {
         append_names(invocation, json_get(overview.attention, "attention"));
-    else
-        code = show_values(invocation, &overview);
+    } else {
+        code = show_values(invocation, &overview, drift);
+    }
+    cJSON_Delete(drift);
     if (code == EXIT_CODE_OK && checks &&
         (overview_count_problems(&overview) > 0 || json_get_string(overview.cluster, "leader_id") == NULL))
         code = EXIT_CODE_RUN_FAILED;

@@ -3,17 +3,16 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
-#include "lib/base/json_members.h"
 #include "lib/base/secret_reference.h"
 
 /* The server shows this instead of a secret. */
 static const char mask[] = "********";
 
 static const char *const runtime_members[] = {
-    "id",      "version", "created_at", "updated_at", "updated_by",      "next_run",      "last_run", "last_status",
-    "running", "held",    "warnings",   "ping_url",   "disabled_reason", "state",         "holders",  "quarantined",
-    "health",  "join",    "waiters",    "open_runs",  "call_counts",     "other_holders", "copies",   "handover",
-    NULL};
+    "id",         "version", "created_at", "updated_at", "updated_by",      "next_run",      "last_run", "last_status",
+    "running",    "held",    "warnings",   "ping_url",   "disabled_reason", "state",         "holders",  "quarantined",
+    "health",     "join",    "waiters",    "open_runs",  "call_counts",     "other_holders", "copies",   "handover",
+    "managed_by", NULL};
 
 /* Free text, where stars are normal text. */
 static const char *const text_members[] = {"name", "description", "tags", "held", "params", "each", NULL};
@@ -30,13 +29,6 @@ void job_strip(cJSON *job)
 {
     for (size_t i = 0; runtime_members[i] != NULL; i++)
         cJSON_DeleteItemFromObjectCaseSensitive(job, runtime_members[i]);
-}
-
-bool job_is_equal(cJSON *wanted, cJSON *present)
-{
-    job_strip(wanted);
-    job_strip(present);
-    return json_equal(wanted, present);
 }
 
 /* A mask follows "=", ":" or "://", perhaps in quotes; elsewhere stars are normal text. */
@@ -78,22 +70,6 @@ static const cJSON *beside(const cJSON *other, const cJSON *member, int index)
                                   : NULL;
 }
 
-/* --- values given for secrets --- */
-
-static bool gives_secret(const cJSON *file, const cJSON *shown)
-{
-    const cJSON *member;
-    int index = 0;
-    if (is_masked(shown))
-        return file != NULL && !(cJSON_IsString(file) && strcmp(file->valuestring, shown->valuestring) == 0);
-    if (!cJSON_IsObject(shown) && !cJSON_IsArray(shown))
-        return false;
-    cJSON_ArrayForEach(member, shown)
-        if (gives_secret(beside(file, member, index++), member))
-            return true;
-    return false;
-}
-
 /* Finds the config in the file's job, which may use a shorthand: that is the only member that the server's document
  * lacks. It may be a text, which stands for one option. */
 static const cJSON *config_of(const cJSON *file, const cJSON *shown)
@@ -106,25 +82,6 @@ static const cJSON *config_of(const cJSON *file, const cJSON *shown)
             !is_one_of(member->string, text_members) && json_get(shown, member->string) == NULL)
             return member;
     return NULL;
-}
-
-/* Only the server knows which option a text stands for, so this compares it with each option that is shown. */
-static bool text_gives_secret(const char *text, const cJSON *shown)
-{
-    const cJSON *option;
-    bool any = false;
-    cJSON_ArrayForEach(option, shown) {
-        if (cJSON_IsString(option) && strcmp(option->valuestring, text) == 0)
-            return false;
-        any = any || is_masked(option);
-    }
-    return any;
-}
-
-bool job_gives_secret(const cJSON *file, const cJSON *shown)
-{
-    const cJSON *given = config_of(file, shown), *config = json_get(shown, "config");
-    return cJSON_IsString(given) ? text_gives_secret(given->valuestring, config) : gives_secret(given, config);
 }
 
 /* --- masks without a stored secret --- */

@@ -7,13 +7,13 @@
 /* In the order in which files are applied: jobs refer to the kinds before them. Files and exports have the kinds before
  * KIND_IN_FILES. */
 enum kind {
+    KIND_TEAM, /* an export has none */
     KIND_CALENDAR,
     KIND_LOCK,
     KIND_VARIABLE,
     KIND_NOTIFIER,
     KIND_JOB,
     KIND_PAUSE,
-    KIND_TEAM,
     KIND_TOKEN,
     KIND_SESSION,
     KIND_IN_FILES = KIND_PAUSE, /* number of kinds that files have: all before the pauses */

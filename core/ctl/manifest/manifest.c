@@ -87,7 +87,7 @@ static enum status add_list(struct manifest *manifest, enum kind kind, const cha
 /* KIND_IN_FILES: it is the name of no list. */
 static enum kind kind_of_list(const char *name)
 {
-    enum kind kind = KIND_CALENDAR;
+    enum kind kind = 0;
     while (kind < KIND_IN_FILES && strcmp(kinds[kind].list, name) != 0)
         kind++;
     return kind;
@@ -106,8 +106,8 @@ static enum status add_envelope(struct manifest *manifest, const char *file, con
         if (kind == KIND_IN_FILES)
             return error_set(
                 err, STATUS_MALFORMED,
-                "%s: unexpected key \"%s\" beside lists of jobs, calendars, locks, variables or notifiers%s", place,
-                member->string, cJSON_IsObject(member) ? "; " YAML_SHARED_ADVICE : "");
+                "%s: unexpected key \"%s\" beside lists of jobs, calendars, locks, variables, notifiers or teams%s",
+                place, member->string, cJSON_IsObject(member) ? "; " YAML_SHARED_ADVICE : "");
         if (!cJSON_IsArray(member) && !cJSON_IsNull(member)) /* "locks:" without members is null in YAML */
             return error_set(err, STATUS_MALFORMED, "%s: \"%s\" is a list of %s", place, member->string,
                              kinds[kind].list);

@@ -1,5 +1,5 @@
 /* Files of jobs: YAML, JSON or NDJSON. A file contains one job, a list of jobs, an object with the lists `jobs`,
- * `calendars`, `locks`, `variables` and `notifiers`, or several documents of these kinds. */
+ * `calendars`, `locks`, `variables`, `notifiers` and `teams`, or several documents of these kinds. */
 #ifndef CHRONOS_CTL_MANIFEST_MANIFEST_H
 #define CHRONOS_CTL_MANIFEST_MANIFEST_H
 
@@ -25,13 +25,8 @@ struct manifest_item {
     const cJSON *json; /* borrowed from the manifest's documents */
     const char *file;  /* the file's name; borrowed from the caller of manifest_add */
     char *label;       /* `jobs.yaml:12: job "x"`, for messages */
-    /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
-    bool is_coming;
-    bool is_changing; /* the same if the server has another version of it */
-    bool is_refused;  /* the server does not have it, and would not create it */
-    bool is_new;      /* job apply has created it, or would */
-    bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
-    char *cycle;      /* "a -> b -> a" for the jobs of a cycle that manifest_sort has followed; otherwise NULL */
+    bool has_cycle;    /* a job in or below a cycle of depends_on, after the files were applied */
+    char *cycle;       /* "a -> b -> a" for the jobs of a cycle that manifest_sort has followed; otherwise NULL */
 };
 
 struct manifest {
@@ -80,24 +75,5 @@ typedef cJSON *(*manifest_lookup)(void *arg, const char *name);
 /* Puts each item after those that it refers to, also through the jobs of `lookup` (may be NULL). Needs `names`.
  * TOO_LARGE, NO_MEMORY. */
 must_use enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, void *arg, struct error *err);
-
-/* References that the server cannot validate in a dry run. */
-enum manifest_cut {
-    MANIFEST_CUT_COMING = 1,   /* to items that are still to come */
-    MANIFEST_CUT_CHANGING = 2, /* to calendars that are still to change */
-    MANIFEST_CUT_PARENTS = 4,  /* all of depends_on */
-    MANIFEST_CUT_REFUSED = 8,  /* to items that the server has refused */
-};
-bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts);
-/* The first refused item that `item` needs; NULL: none. */
-const struct manifest_item *manifest_find_refused(const struct manifest *manifest, const struct manifest_item *item);
-/* A copy of the item without these references; NULL: it has none. Free it. NO_MEMORY. */
-must_use enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item,
-                                             unsigned cuts, cJSON **ret, struct error *err);
-/* Deletes the warnings of a dry run about variables that are still to come. `warnings` may be NULL. */
-void manifest_drop_warnings(const struct manifest *manifest, cJSON *warnings);
-/* Puts the references of the item, as the file has them, into `stored`, the server's answer for such a copy. False: out
- * of memory. */
-bool manifest_restore_references(const struct manifest_item *item, cJSON *stored);
 
 #endif

@@ -87,11 +87,8 @@ size_t table_row_count(const struct table *table)
     return table->cell_count / table->column_count;
 }
 
-static const char *const colours[] = {[CELL_PLAIN] = "\x1b[0m",
-                                      [CELL_GOOD] = "\x1b[32m",
-                                      [CELL_BAD] = "\x1b[31m",
-                                      [CELL_BUSY] = "\x1b[36m",
-                                      [CELL_FAINT] = "\x1b[2m"};
+static const char *const colours[] = {[CELL_PLAIN] = "\x1b[0m", [CELL_GOOD] = "\x1b[32m", [CELL_BAD] = "\x1b[31m",
+                                      [CELL_BUSY] = "\x1b[36m", [CELL_FAINT] = "\x1b[2m", [CELL_WARNING] = "\x1b[33m"};
 
 void style_append(struct buffer *out, enum cell_style style, bool colour, const char *text, size_t size)
 {

@@ -10,7 +10,7 @@
 
 enum { TABLE_COLUMNS_MAX = 16, CELL_TEXT_MAX = 1 << 20, TABLE_BYTES_MAX = 256 << 20 };
 
-enum cell_style { CELL_PLAIN, CELL_GOOD, CELL_BAD, CELL_BUSY, CELL_FAINT };
+enum cell_style { CELL_PLAIN, CELL_GOOD, CELL_BAD, CELL_BUSY, CELL_FAINT, CELL_WARNING };
 
 struct table_cell {
     size_t offset, size, width;

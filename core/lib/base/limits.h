@@ -53,6 +53,11 @@ enum {
     API_CHECKS_MAX = 1024, /* jobs that wait for the check of their executor; beyond it OVERLOADED */
     SEARCHES_MAX = 16,     /* that one node answers at once; beyond it OVERLOADED */
 
+    /* Plans. Owner: request. */
+    PLAN_DOCUMENTS_MAX = 100000, /* of one plan, and as many that it prunes; beyond it TOO_LARGE */
+    PLAN_BODIES_MAX = 48,        /* the request of a plan may have so many times server.http.max_body_bytes */
+    SOURCE_NAME_MAX = 128,       /* bytes of the source of a document, and of its revision */
+
     /* Jobs. Owner: job. */
     JOB_NAME_MAX = 128, /* bytes; shown in tables, metrics and logs */
     JOB_DESCRIPTION_MAX = 4096,

@@ -257,7 +257,21 @@ static const struct request_reject no_memory = {STATUS_OVERLOADED, 503, "out of 
 
 static uint64_t body_limit(const struct connection *connection)
 {
-    return connection->body_part > 0 ? HTTP_CUT_BODY_MAX : connection->server->config.limits.max_body_bytes;
+    return connection->body_part > 0 ? HTTP_CUT_BODY_MAX
+                                     : connection->server->config.limits.max_body_bytes * connection->body_factor;
+}
+
+char *http_body_take(struct http_server *server, const struct http_request *request)
+{
+    struct connection *connection = server_find(server, request->token, CONNECTION_WAITING);
+    struct buffer copy;
+    if (connection != NULL && request->body.size > 0 && connection->body.data == request->body.data) {
+        server->bodies_bytes -= connection->body.size;
+        return buffer_steal(&connection->body, NULL);
+    }
+    buffer_init(&copy, request->body.size + 1);
+    buffer_append(&copy, request->body.data, request->body.size);
+    return buffer_steal(&copy, NULL);
 }
 
 static bool begin_body(struct connection *connection, const struct request_head *head, struct bytes block,
@@ -308,6 +322,8 @@ static bool take_head(struct connection *connection, struct bytes block, size_t 
         make_request_id(connection);
     bool has_body = head->is_chunked || head->content_length > 0;
     connection->body_part = has_body && server->config.kept_part != NULL ? server->config.kept_part(&head->request) : 0;
+    connection->body_factor =
+        has_body && server->config.body_factor != NULL ? server->config.body_factor(&head->request) : 1;
     if (head->content_length > body_limit(connection)) {
         connection_refuse(connection, &body_too_large);
         return false;

@@ -126,6 +126,8 @@ struct http_server_config {
     /* Called like `admit`. Not 0: the body may have HTTP_CUT_BODY_MAX bytes, of which the server keeps at least this
      * many at the beginning and at the end. May be NULL. */
     size_t (*kept_part)(const struct http_request *request);
+    /* Called like `admit`: the body may have so many times max_body_bytes. NULL: 1. */
+    uint32_t (*body_factor)(const struct http_request *request);
     /* Appends headers for every response, such as "X-Chronos-Node: a\r\nX-Chronos-Applied-Index: 7\r\n"; may be
      * NULL. */
     void (*common_headers)(void *arg, struct buffer *out);
@@ -154,6 +156,8 @@ void http_server_stats(const struct http_server *server, struct http_stats *ret)
 
 /* Send exactly one response for each token. For a stale token the response is dropped and body_owned freed. */
 void http_respond(struct http_server *server, struct http_token token, const struct http_response *response);
+/* For the handler: takes the body, which is copied only if it is small. Release it with free(). NULL: out of memory. */
+char *http_body_take(struct http_server *server, const struct http_request *request);
 /* True while the client is connected and waits for the response. */
 bool http_token_live(const struct http_server *server, struct http_token token);
 

@@ -95,6 +95,7 @@ struct connection {
     struct chunk_decoder chunks;
     uint64_t body_expected, body_started_ms;
     uint64_t body_left_out; /* discarded so far */
+    uint32_t body_factor;   /* see the function of this name */
     size_t body_part;       /* see `kept_part`; 0: the whole body is kept */
 
     bool is_pipe, is_reading, is_admitted, is_loopback, has_address, is_peer_done, is_shutdown_sent;

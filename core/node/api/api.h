@@ -40,7 +40,8 @@ void api_handle(void *api, const struct http_request *request);
 void api_passed(void *api, uint64_t node, uint64_t id, struct bytes message);
 /* True if the sender of this request may send a body. api_handle checks the request again. */
 bool api_admit(void *api, const struct http_request *request);
-size_t api_kept_part(const struct http_request *request); /* `kept_part` of the server */
+size_t api_kept_part(const struct http_request *request);     /* `kept_part` of the server */
+uint32_t api_body_factor(const struct http_request *request); /* `body_factor` of the server */
 /* From this call on requests need one of these tokens; NULL: no token is needed. Takes ownership and frees the tokens
  * set before. */
 void api_set_tokens(struct api *api, struct tokens *tokens);

@@ -227,7 +227,8 @@ const struct config_key config_keys[] = {
      AT(server.max_body_bytes),
      .minimum = 1 * KIB,
      .maximum = 1 * GIB,
-     .help = "Largest request body. A larger one gets status 413, except that of a ping."},
+     .help =
+         "Largest request body. A larger one gets status 413, except that of a ping. A plan may have 48 times as much."},
     {.path = "server.shutdown_timeout",
      .type = &config_type_duration,
      AT(server.shutdown_timeout_ms),

@@ -280,6 +280,7 @@ static enum status open_server(struct node *node, struct error *err)
         .admit = config->auth.enabled ? api_admit : NULL,
         .admit_arg = node->api,
         .kept_part = api_kept_part,
+        .body_factor = api_body_factor,
         .problem = api_problem,
         .problem_arg = node->api,
         .common_headers = api_common_headers,

@@ -44,6 +44,15 @@ struct job_document {
     struct job_warnings warnings;
 };
 
+/* The documents of a plan, with which the job changes. */
+struct job_set {
+    /* NULL: the plan does not change a calendar of this name. */
+    const struct calendar *(*find_calendar)(const struct job_set *set, const char *name);
+    /* Whether the plan checks or deletes a job of this name. */
+    bool (*has_job)(const struct job_set *set, const char *name);
+    bool is_blind; /* the caller may change nothing, so the result must not depend on what it cannot read */
+};
+
 struct long_depends;
 struct job_defaults {
     const struct config *config;
@@ -58,6 +67,7 @@ struct job_defaults {
     struct long_depends *long_depends; /* see links.h; NULL: every list is looked up at once */
     const struct job_files *files;     /* in place of `state`; NULL on a node */
     bool is_of_line;                   /* a node makes a new watched job */
+    const struct job_set *set;         /* NULL: the job changes alone */
     bool is_dry_run;                   /* variables may still be missing */
     const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

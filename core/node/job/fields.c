@@ -214,6 +214,8 @@ const struct job_field job_fields[] = {
      .help = "A success that breaks one of these [expectations](expect.md) is a failure."},
     {.name = "changing", OWN("list of names"), .level = 3, .is_transient = true,
      .help = "Not stored: jobs that [change together](parameters.md#changing-a-name) with this one."},
+    {.name = "previous_name", OWN("text"), .is_transient = true,
+     .help = "Not stored: a [plan](plans.md#renaming) renames the job of this name, which keeps its history."},
 
     {.parent = "/retry_policy", .name = "max_attempts", NUMBER(1, ATTEMPTS_MAX), AT(retry.max_attempts),
      .standard = "scheduler.default_retry_policy.max_attempts",
@@ -335,6 +337,8 @@ const struct job_field job_fields[] = {
     {.name = "next_job", ANSWER, .help = "Likewise the job of its line after a change."},
     {.name = "handover", ANSWER,
      .help = "While the job waits for hosts to give up their copies: which hosts these are. Not in lists."},
+    {.name = "managed_by", ANSWER, .is_transient = true,
+     .help = "The [source](plans.md#sources) of the job, and its last edit by hand. Not in lists."},
     {.name = "warnings", ANSWER, .is_transient = true,
      .help = "After a change: settings of the job that are allowed, but often a mistake."},
 };

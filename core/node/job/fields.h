@@ -63,7 +63,7 @@ struct job_field {
 /* In the order of the stored document. */
 extern const struct job_field job_fields[];
 extern const uint32_t job_field_count;
-enum { JOB_FIELDS_MAX = 96 }; /* rows and aliases */
+enum { JOB_FIELDS_MAX = 112 }; /* rows and aliases */
 
 enum job_name_list {
     JOB_NAMES_WRITABLE,

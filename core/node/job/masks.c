@@ -4,6 +4,7 @@
 
 #include "exec/attempt/params.h"
 #include "lib/base/json_get.h"
+#include "lib/base/json_members.h"
 
 /* A quote inside a JSON string is escaped, so the first match is the member itself. The keys before it in a normalised
  * document are fixed. */
@@ -66,6 +67,31 @@ bool masks_apply(const struct plugin_registry *registry, cJSON *document, enum p
         return true;
     cJSON_Delete(masked);
     return false;
+}
+
+/* Stars that `stored` has, too, are plain text. */
+static void fill_masks(cJSON *masked, const cJSON *stored)
+{
+    const cJSON *beside = stored != NULL ? stored->child : NULL;
+    if (cJSON_IsString(masked) && !json_equal(masked, stored))
+        for (char *at = masked->valuestring; (at = strstr(at, PLUGIN_SECRET_MASK)) != NULL;)
+            memset(at, '0', sizeof PLUGIN_SECRET_MASK - 1);
+    for (cJSON *member = masked->child; member != NULL; member = member->next) {
+        fill_masks(member, beside);
+        beside = beside != NULL ? beside->next : NULL;
+    }
+}
+
+bool masks_blind(const struct plugin_registry *registry, cJSON *document)
+{
+    if (json_get(document, "config") == NULL)
+        return true;
+    cJSON *stored = cJSON_Duplicate(json_get(document, "config"), true);
+    const bool done = stored != NULL && masks_apply(registry, document, PLUGIN_READER_VIEWER);
+    if (done)
+        fill_masks(json_get(document, "config"), stored);
+    cJSON_Delete(stored);
+    return done;
 }
 
 /* The position after the object that begins at `at`; NULL: it has no end. */

@@ -14,6 +14,9 @@ must_use enum status masks_append(const struct plugin_registry *registry, struct
 /* Masks the secrets in the "config" of a parsed document. If the executor is not loaded, every text of its config is
  * masked, because its secrets are unknown. False: out of memory; then show nothing. */
 bool masks_apply(const struct plugin_registry *registry, cJSON *document, enum plugin_reader reader);
+/* Replaces the secrets by a text that is the same for all, and that checks accept as a value. No comparison with the
+ * result tells anything about a secret. False: out of memory. */
+must_use bool masks_blind(const struct plugin_registry *registry, cJSON *document);
 
 /* Checks the overrides of one run: INVALID if they would send a masked value to another server. */
 must_use enum status masks_check_overrides(const struct plugin_component *executor, const cJSON *config,

@@ -13,6 +13,7 @@ struct search {
     uint64_t serial;
     const struct job_document *after;
     const cJSON *input;
+    const struct job_set *set; /* NULL: none */
     const struct scope *scope; /* NULL: all jobs */
     struct job_warnings *warnings;
     struct lineage below;
@@ -56,13 +57,18 @@ static bool is_in_scope(struct search *s, uint64_t serial)
     return s->scope == NULL || scope_has_job(&s->view, serial, s->scope);
 }
 
+static bool is_changing(const struct search *s, const char *name)
+{
+    return references_is_changing(s->input, name) || (s->set != NULL && s->set->has_job(s->set, name));
+}
+
 /* The job may have the value by another path. All these searches together have the limit of one. */
 static bool keeps(struct search *s, uint64_t user, const char *use)
 {
     struct lineage above;
     struct job_spec spec;
     if (!lineage_read(&s->below, user, &spec) || value_names_have(spec.rules.param_names, use) ||
-        (references_is_changing(s->input, spec.name) && is_in_scope(s, user)))
+        (is_changing(s, spec.name) && is_in_scope(s, user)))
         return true;
     begin_above(s, &above, true);
     above.followed = s->below.followed;
@@ -152,8 +158,12 @@ bool reference_users_check(const struct job_defaults *defaults, const struct job
                            const cJSON *input, const struct job_document *after, struct job_warnings *warnings,
                            struct field_errors *errors)
 {
-    struct search s = {
-        .serial = before->serial, .after = after, .input = input, .scope = defaults->scope, .warnings = warnings};
+    struct search s = {.serial = before->serial,
+                       .after = after,
+                       .input = input,
+                       .set = defaults->set,
+                       .scope = defaults->scope,
+                       .warnings = warnings};
     struct error err;
     if (!may_break(&before->rules, depends, after))
         return true;

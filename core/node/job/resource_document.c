@@ -14,8 +14,9 @@
 #include "state/level.h"
 
 static const char *const nothing[] = {NULL};
-const char *const resource_answer_names[] = {"name",  "id",      "version", "created_at", "updated_at",    "updated_by",
-                                             "state", "holders", "waiters", "health",     "other_holders", NULL};
+const char *const resource_answer_names[] = {"name",          "id",         "version", "created_at", "updated_at",
+                                             "updated_by",    "state",      "holders", "waiters",    "health",
+                                             "other_holders", "managed_by", NULL};
 
 void resource_check_name(const struct fields *fields, const char *name)
 {
@@ -189,7 +190,8 @@ void variable_document_read(cJSON *input, const char *name, bool was_secret, str
                             struct field_errors *errors)
 {
     static const char *const known[] = {"value", "secret", "tags", NULL};
-    static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
+    static const char *const of_answers[] = {"name",       "version", "created_at", "updated_at",
+                                             "updated_by", "key",     "managed_by", NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     cJSON *value = json_get(input, "value");

@@ -52,7 +52,11 @@ static void check_use(const struct reading *r, enum resource_kind kind, const ch
                                   .scope = r->defaults->scope,
                                   .tags = field_get(r->fields, "tags"),
                                   .stored = r->stored};
-    const bool is_known = kind == RESOURCE_CALENDAR   ? scheduler_calendar(scheduler, name) != NULL
+    const struct job_set *set = r->defaults->set;              /* then job_use_check decides, from the draft */
+    if (set != NULL && set->is_blind && kind == RESOURCE_LOCK) /* a refusal would name the lock of another scope */
+        return;
+    const bool is_known = set != NULL                 ? true
+                          : kind == RESOURCE_CALENDAR ? scheduler_calendar(scheduler, name) != NULL
                           : kind == RESOURCE_NOTIFIER ? scheduler_has_notifier(scheduler, name)
                                                       : true;
     struct error err;
@@ -258,6 +262,17 @@ static void find_in_files(const struct job_files *files, const struct job_rules 
         ret->only_count = 0;
 }
 
+static uint32_t find_planned(const struct job_defaults *defaults, struct bytes names, const struct calendar *out[])
+{
+    uint32_t count = 0;
+    for (const char *name = NULL; (name = texts_next(names, name)) != NULL && count < JOB_CALENDARS_MAX;) {
+        const struct calendar *planned = defaults->set->find_calendar(defaults->set, name);
+        out[count] = planned != NULL ? planned : scheduler_calendar(defaults->scheduler, name);
+        count += out[count] != NULL;
+    }
+    return count;
+}
+
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                            struct schedule *schedule, const struct job_spec *spec)
 {
@@ -266,6 +281,10 @@ void rules_check_due_times(const struct fields *document, const cJSON *stored, c
     rules_find_calendars(defaults->scheduler, rules, &found);
     if (defaults->files != NULL)
         find_in_files(defaults->files, rules, &found);
+    if (defaults->set != NULL) {
+        found.exclude_count = find_planned(defaults, rules->exclude, found.exclude);
+        found.only_count = find_planned(defaults, rules->only, found.only);
+    }
     const struct calendar_rules calendars = calendar_rules_of(&found);
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;
     if (schedule_after_ms(schedule) > 0)

@@ -86,9 +86,13 @@ static void write_changes(struct json_writer *w, const struct place *place, cons
     }
 }
 
+void version_write_changes(struct json_writer *w, const struct version *before, const struct version *after)
+{
+    write_changes(w, &(struct place){before->document, after->document, before->shown, after->shown}, "");
+}
+
 void version_write(struct json_writer *w, const struct version *before, const struct version *version)
 {
-    const struct place whole = {before->document, version->document, before->shown, version->shown};
     json_object_begin(w);
     json_member_int(w, "version", version->row.version);
     json_member_time(w, "updated_at", version->row.updated_ms);
@@ -99,7 +103,7 @@ void version_write(struct json_writer *w, const struct version *before, const st
     } else {
         json_array_begin(w);
         if (before->document != NULL)
-            write_changes(w, &whole, "");
+            version_write_changes(w, before, version);
         json_array_end(w);
     }
     json_object_end(w);

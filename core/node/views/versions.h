@@ -17,6 +17,8 @@ struct version {
 must_use enum status version_read(const struct plugin_registry *registry, enum plugin_reader reader,
                                   const struct job_row *row, struct version *ret, struct error *err);
 void version_deinit(struct version *version);
+/* Writes {field, from, to} for each difference of the documents, with the values that are shown, into an open array. */
+void version_write_changes(struct json_writer *w, const struct version *before, const struct version *after);
 /* `before` without a document: the previous version is unknown. */
 void version_write(struct json_writer *w, const struct version *before, const struct version *version);
 /* Writes the newest version as GET /jobs/{job}/versions shows it, with what it has changed. */

@@ -138,7 +138,10 @@ def edit(world, job, name, value):
 @operation(2, 1, draw_edit)
 def apply(world, job, name, value):
     change(world, job, job.name, {**job.fields, name: value})
-    must(6, attempt(world, "job", "apply", "-f", world.write_file()))
+    source = ("--source", "laws", "--revision", world.step) if world.step % 2 else ()  # later edits are drift, and renames move it
+    must(6, attempt(world, "job", "apply", "-f", world.write_file(), *source))
+    if source:
+        must(6, [f"after apply, there is drift: {drift}" for drift in world.get("/drift")["drift"] if drift["kind"] == "job"])
 
 
 @operation(1.5, 1, a_job())

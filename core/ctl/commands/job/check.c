@@ -7,8 +7,8 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/manifest/send.h"
 #include "ctl/migrate/jobs.h"
+#include "ctl/plan/plan.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -23,6 +23,7 @@ enum { LINE_BYTES_MAX = 64 * 1024 };
 struct checking {
     struct invocation *invocation;
     struct manifest manifest;
+    struct plan plan;
     cJSON *status, *nodes; /* of the cluster */
     const char *asked;     /* the node that answers */
     cJSON *results;
@@ -52,49 +53,14 @@ __attribute__((format(printf, 3, 4))) static void add(cJSON *result, const char 
 
 /* --- what the server says about the document --- */
 
-static int send_dry_run(struct checking *checking, const struct manifest_item *item, const char *method,
-                        const char *path, cJSON **ret)
+static int ask_server(struct checking *checking)
 {
-    const struct item_request what = {.manifest = &checking->manifest,
-                                      .item = item,
-                                      .request = {.method = method, .path = path, .repeatable = true},
-                                      .dry_run = true};
-    return manifest_send_json(checking->invocation, &what, ret, NULL, NULL);
-}
-
-/* The server gives no warnings for a job that would not change, so this one gets another description. */
-static int send_stored_job(struct checking *checking, const struct manifest_item *item, const char *path, cJSON **ret)
-{
-    struct manifest_item changed = *item;
-    cJSON *json = cJSON_Duplicate(item->json, true);
-    cJSON_DeleteItemFromObjectCaseSensitive(json, "description");
-    if (cJSON_AddStringToObject(json, "description", "chronosctl job check") != NULL)
-        changed.json = json;
-    int code = send_dry_run(checking, &changed, "PUT", path, ret);
-    cJSON_Delete(json);
-    return code;
-}
-
-static int ask_server(struct checking *checking, struct manifest_item *item, cJSON **ret)
-{
-    struct buffer path;
-    struct response response;
-    struct error err;
-    api_path(&path, kinds[item->kind].list, json_get_string(item->json, "name"), NULL);
-    const struct request request = {.method = "GET", .path = path.data};
-    if (client_call(checking->invocation->client, &request, &response, &err) != STATUS_OK) {
-        buffer_deinit(&path);
-        return complain_error(item->label, &err);
-    }
-    bool is_new = response.status == 404;
-    int code = item->kind != KIND_JOB ? send_dry_run(checking, item, "PUT", path.data, ret)
-               : is_new               ? send_dry_run(checking, item, "POST", "/api/v1/jobs", ret)
-                                      : send_stored_job(checking, item, path.data, ret);
-    item->is_coming = is_new;
-    item->is_changing = !is_new;
-    response_deinit(&response);
-    buffer_deinit(&path);
-    return code;
+    int code = plan_init(&checking->plan, checking->invocation, &checking->manifest);
+    if (code == EXIT_CODE_OK)
+        code = plan_set(&checking->plan, "recheck", cJSON_CreateTrue());
+    if (code == EXIT_CODE_OK)
+        code = plan_set(&checking->plan, "show", cJSON_CreateString("documents"));
+    return code == EXIT_CODE_OK ? plan_send(&checking->plan, false) : code;
 }
 
 /* With tags in its placement, the job may be meant for nodes with other rules. */
@@ -107,7 +73,6 @@ static bool is_problem(const cJSON *job, const char *warning)
 static void check_document(const struct checking *checking, const cJSON *written, cJSON *job, cJSON *result)
 {
     const cJSON *warning, *pause;
-    manifest_drop_warnings(&checking->manifest, json_get(job, "warnings"));
     cJSON_ArrayForEach(warning, json_get(job, "warnings"))
         if (cJSON_IsString(warning))
             add(result, is_problem(job, warning->valuestring) ? "problems" : "warnings", "%s", warning->valuestring);
@@ -115,7 +80,6 @@ static void check_document(const struct checking *checking, const cJSON *written
         add(result, "problems",
             "migrate has disabled it, so nothing would run it; do what its warning says and enable it, or remove its tag \"" MIGRATE_TAG
             "\"");
-    /* A dry run leaves out dependencies on jobs that do not exist yet. */
     const cJSON *parents = json_get(written, "depends_on");
     if (is_text(json_get(job, "schedule"), "@manually") && !cJSON_IsString(parents) && cJSON_GetArraySize(parents) == 0)
         add(result, "warnings", "it runs only when you trigger it");
@@ -419,16 +383,21 @@ static int show_result(struct invocation *invocation, const cJSON *result)
     return invocation_print(invocation);
 }
 
-static int check_item(struct checking *checking, struct manifest_item *item)
+static int check_item(struct checking *checking, const struct plan_entry *entry)
 {
-    cJSON *job = NULL;
-    int code = ask_server(checking, item, &job);
+    const struct manifest_item *item = entry->item;
+    cJSON *job = json_get(entry->json, "document");
+    int code = job != NULL ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
+    if (item == NULL)
+        return EXIT_CODE_OK;
+    plan_report_problem(&checking->plan, entry);
+    if (job == NULL && !plan_entry_is(entry, "refuse"))
+        complain(item->label, "not checked, because the files are too large; check fewer at once");
     cJSON *result = item->kind == KIND_JOB ? add_result(checking->results, json_get_string(item->json, "name")) : NULL;
     if (result != NULL && code == EXIT_CODE_OK)
         code = check_job(checking, item, job, result);
     else if (result != NULL)
         add(result, "problems", "the server does not accept it");
-    cJSON_Delete(job);
     int shown = result != NULL ? show_result(checking->invocation, result) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK || item->kind != KIND_JOB)
         return code;
@@ -441,8 +410,8 @@ static int check_items(struct checking *checking)
     cJSON *answer = cJSON_CreateObject();
     int code = EXIT_CODE_OK;
     checking->results = cJSON_AddArrayToObject(answer, "jobs");
-    for (size_t i = 0; i < checking->manifest.count && code != EXIT_CODE_UNREACHABLE; i++) {
-        int one = check_item(checking, &checking->manifest.items[i]);
+    for (size_t i = 0; i < checking->plan.count && code != EXIT_CODE_UNREACHABLE; i++) {
+        int one = check_item(checking, &checking->plan.entries[i]);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
     }
     int shown = invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML
@@ -475,7 +444,7 @@ static int run_job_check(struct invocation *invocation)
     int code = read_manifest(invocation, KIND_JOB, true, &checking.manifest);
     if (code != EXIT_CODE_OK)
         return code;
-    code = manifest_sort_for_server(invocation, &checking.manifest);
+    code = ask_server(&checking);
     if (code == EXIT_CODE_OK)
         code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/cluster/status"},
                          &checking.status, NULL);
@@ -487,6 +456,7 @@ static int run_job_check(struct invocation *invocation)
         code = check_items(&checking);
     cJSON_Delete(checking.nodes);
     cJSON_Delete(checking.status);
+    plan_deinit(&checking.plan);
     manifest_deinit(&checking.manifest);
     return code;
 }

@@ -1,153 +1,119 @@
-/* job diff: of files, shows what job apply would change; of a job, compares two of its versions
- * (ctl/commands/versions.c). */
+/* job diff: of files, shows their plan; of a job, compares two of its versions (ctl/commands/versions.c). */
 #include <string.h>
 #include <unistd.h>
 
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/apply.h"
-#include "ctl/manifest/job_match.h"
-#include "ctl/terminal/differences.h"
-#include "ctl/terminal/show.h"
+#include "ctl/plan/plan.h"
+#include "ctl/terminal/repeats.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
 
-enum { LINE_TEXT_MAX = 8 << 20, OPERANDS_MAX = 3 };
+enum { OPERANDS_MAX = 3 };
 
-/* A new job has a default for each field; only those that the file sets are of interest. The server's document is shown
- * and not the file's, because it masks secrets. A file may write the options of the executor in several ways. */
-static void keep_given(cJSON *wanted, const cJSON *file)
+static void append_names(const struct plan *plan)
 {
-    for (cJSON *member = wanted->child, *next; member != NULL; member = next) {
-        next = member->next;
-        if (strcmp(member->string, "name") == 0 ||
-            (json_get(file, member->string) == NULL && strcmp(member->string, "config") != 0))
-            cJSON_Delete(cJSON_DetachItemViaPointer(wanted, member));
+    for (size_t i = 0; i < plan->count; i++) {
+        const char *name = json_get_text(plan->entries[i].json, "name");
+        if (!plan_entry_is_change(&plan->entries[i]))
+            continue;
+        text_append_safe(&plan->invocation->out, name, strlen(name), TEXT_ONE_LINE);
+        buffer_append_char(&plan->invocation->out, '\n');
     }
 }
 
-bool plan_add(cJSON *plan, const struct manifest_item *item, cJSON *present, cJSON *wanted)
+/* Errors come last, where a terminal shows them. */
+static int show_plan(const struct plan *plan)
 {
-    cJSON *entry = cJSON_CreateObject(), *nothing = cJSON_CreateObject();
-    const char *name = json_get_string(item->json, "name");
-    /* The server says in a dry run that a masked value differs. */
-    bool has_secret = json_has_true(wanted, "secrets_differ");
-    cJSON_DeleteItemFromObjectCaseSensitive(wanted, "secrets_differ");
-    job_strip(wanted);
-    if (present != NULL)
-        job_strip(present);
+    struct invocation *invocation = plan->invocation;
+    const enum format format = invocation->format;
+    int code = EXIT_CODE_OK;
+    if (format == FORMAT_TABLE)
+        plan_append_text(plan);
+    else if (format == FORMAT_MARKDOWN)
+        plan_append_markdown(plan);
+    else if (format == FORMAT_NAME)
+        append_names(plan);
     else
-        keep_given(wanted, item->json);
-    cJSON *changes = cJSON_AddStringToObject(entry, "kind", kinds[item->kind].noun) != NULL &&
-                             cJSON_AddStringToObject(entry, "name", name != NULL ? name : "") != NULL &&
-                             cJSON_AddStringToObject(entry, "action", present != NULL ? "update" : "create") != NULL
-                         ? cJSON_AddArrayToObject(entry, "changes")
-                         : NULL;
-    bool has_config = json_get(wanted, "config") != NULL;
-    bool done = changes != NULL && (!has_config || cJSON_AddObjectToObject(nothing, "config") != NULL) &&
-                (!has_secret || cJSON_AddTrueToObject(entry, "secrets_differ") != NULL) &&
-                differences_add(changes, "", present != NULL ? present : nothing, wanted) &&
-                cJSON_AddItemToArray(plan, entry);
-    cJSON_Delete(nothing);
-    if (!done)
-        cJSON_Delete(entry);
-    return done;
-}
-
-/* --- text --- */
-
-static void append_line(struct buffer *out, const char *indent, const struct buffer *line)
-{
-    buffer_append_string(out, indent);
-    text_append_safe(out, line->data != NULL ? line->data : "", line->size, TEXT_ONE_LINE);
-    buffer_append_char(out, '\n');
-}
-
-static void append_entry(struct buffer *out, const cJSON *entry)
-{
-    const cJSON *change, *changes = json_get(entry, "changes");
-    bool is_new = strcmp(json_get_string(entry, "action"), "create") == 0;
-    struct buffer line;
-    buffer_init(&line, LINE_TEXT_MAX);
-    buffer_appendf(&line, "%s \"%s\" would be %s", json_get_string(entry, "kind"), json_get_string(entry, "name"),
-                   is_new ? "created" : "updated");
-    append_line(out, "", &line);
-    cJSON_ArrayForEach(change, changes) {
-        buffer_clear(&line);
-        buffer_appendf(&line, "%s: ", difference_field(change));
-        if (!is_new) {
-            difference_append_value(&line, json_get(change, "from"));
-            buffer_append_string(&line, " -> ");
-        }
-        difference_append_value(&line, json_get(change, "to"));
-        append_line(out, "  ", &line);
+        code = invocation_show(invocation, plan->json);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    repeats_begin();
+    for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++) {
+        plan_report_problem(plan, entry);
+        if (format != FORMAT_TABLE || !plan_entry_is_change(entry))
+            plan_report_warnings(entry);
     }
-    if (json_has_true(entry, "secrets_differ") || (!is_new && cJSON_GetArraySize(changes) == 0))
-        buffer_append_string(out, "  the value of a secret\n");
-    if (line.failed != STATUS_OK && out->failed == STATUS_OK)
-        out->failed = line.failed;
-    buffer_deinit(&line);
+    repeats_end();
+    if (plan_count_changes(plan) + plan_count(plan, "refuse") == 0 && (format == FORMAT_TABLE || format == FORMAT_NAME))
+        complain(NULL, "job apply would change nothing%s",
+                 json_has_true(plan->json, "secrets_compared") ? "" : "; secrets not compared");
+    return code;
 }
 
-/* `is_whole`: every item could be compared. */
-static int show_plan(struct invocation *invocation, const cJSON *answer, bool is_whole)
+static int judge(const struct plan *plan, const char *fail_on)
 {
-    const cJSON *entry, *plan = json_get(answer, "changes");
-    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
-        return invocation_show(invocation, answer);
-    cJSON_ArrayForEach(entry, plan) {
-        const char *name = json_get_string(entry, "name");
-        if (invocation->format == FORMAT_NAME) {
-            text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
-            buffer_append_char(&invocation->out, '\n');
-        } else {
-            append_entry(&invocation->out, entry);
-        }
-    }
-    if (cJSON_GetArraySize(plan) == 0 && is_whole)
-        complain(NULL, "job apply would change nothing");
-    return EXIT_CODE_OK;
+    if (plan_count(plan, "refuse") > 0)
+        return EXIT_CODE_REFUSED;
+    if (fail_on == NULL)
+        return plan_count_changes(plan) > 0 ? EXIT_CODE_DIFFERENT : EXIT_CODE_OK;
+    if (strcmp(fail_on, "error") == 0 || plan_count(plan, "warnings") == 0)
+        return EXIT_CODE_OK;
+    complain(NULL, "a change has a warning (--fail-on)");
+    return EXIT_CODE_REFUSED;
 }
 
 static int diff_files(struct invocation *invocation)
 {
+    const char *fail_on = arguments_text(&invocation->arguments, "fail-on"),
+               *saved = arguments_text(&invocation->arguments, "save");
     struct manifest manifest;
+    struct plan plan;
+    if (fail_on != NULL && strcmp(fail_on, "error") != 0 && strcmp(fail_on, "warning") != 0)
+        return complain_usage("--fail-on %s: it is error or warning", fail_on);
     int code = read_manifest(invocation, KIND_JOB, true, &manifest);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON *answer = cJSON_CreateObject(), *plan = cJSON_AddArrayToObject(answer, "changes");
-    if (plan != NULL) {
-        code = apply_manifest(invocation, &manifest, plan);
-        int shown = show_plan(invocation, answer, code == EXIT_CODE_OK); /* also after a failure: the rest is true */
-        code = code == EXIT_CODE_OK ? shown : code;
-        code = code == EXIT_CODE_OK && plan->child != NULL ? EXIT_CODE_DIFFERENT : code;
-    } else
-        code = complain_no_memory();
-    cJSON_Delete(answer);
+    if ((code = plan_init(&plan, invocation, &manifest)) == EXIT_CODE_OK &&
+        (code = plan_read_flags(&plan)) == EXIT_CODE_OK && (code = plan_send(&plan, false)) == EXIT_CODE_OK)
+        code = show_plan(&plan);
+    if (code == EXIT_CODE_OK && saved != NULL && plan_count(&plan, "refuse") == 0 &&
+        (code = plan_pin(&plan)) == EXIT_CODE_OK)
+        code = plan_save(&plan, saved);
+    if (code == EXIT_CODE_OK)
+        code = judge(&plan, fail_on);
+    plan_deinit(&plan);
     manifest_deinit(&manifest);
     return code;
 }
 
+static const struct flag diff_flags[] = {
+    JOB_FILES_FLAG,
+    PLAN_FLAGS,
+    {"fail-on", 0, FLAG_TEXT, "LEVEL", "error or warning: exit with 1 for that, and with 0 for mere differences"},
+    {"save", 0, FLAG_TEXT, "FILE", "save the plan with the files' content, for job apply --plan"},
+    END_OF_FLAGS,
+};
+
 static int run_job_diff(struct invocation *invocation)
 {
     struct arguments *arguments = &invocation->arguments;
-    bool has_file = arguments_has(arguments, "file");
-    if (has_file)
+    if (arguments_has(arguments, "file")) {
         arguments_take_operands(arguments, "file");
-    else if (arguments->operand_count > OPERANDS_MAX)
-        return complain_usage("job diff compares two versions of a job, or files with -f");
-    if (!has_file && arguments->operand_count == 0)
-        return complain_usage("job diff needs -f FILE (-f - for standard input), or a job whose versions to compare");
-    if (has_file)
         return diff_files(invocation);
+    }
+    if (arguments->operand_count > OPERANDS_MAX)
+        return complain_usage("job diff compares two versions of a job, or files with -f");
+    if (arguments->operand_count == 0)
+        return complain_usage("job diff needs -f FILE (-f - for standard input), or a job whose versions to compare");
+    for (const struct flag *flag = diff_flags; flag->name != NULL; flag++)
+        if (arguments_has(arguments, flag->name))
+            return complain_usage("--%s has no meaning without -f FILE", flag->name);
     int code = diff_versions(invocation);
     if (code != EXIT_CODE_OK && access(arguments->operands[0], F_OK) == 0)
         complain(NULL, "to compare a file with the server: chronosctl job diff -f %s", arguments->operands[0]);
     return code;
 }
-
-/* --- flags and help --- */
-
-static const struct flag diff_flags[] = {JOB_FILES_FLAG, END_OF_FLAGS};
 
 const struct command command_job_diff = {
     .group = "job",
@@ -158,10 +124,12 @@ const struct command command_job_diff = {
     .run = run_job_diff,
     .summary = "Compare two versions of a job, or files with the server",
     .details =
-        "With -f, shows what job apply would change; the exit code is 6 if there is anything. With a job, shows its latest\n"
-        "change, or compares a version with the current job or with another version.\n"
+        "With -f, shows what job apply would change, and what follows from that; the exit code is 6 if there is anything.\n"
+        "A viewer's token is enough. With a job, shows its latest change, or compares a version with the current job or\n"
+        "with another version.\n"
         "\n"
         "Examples:\n"
         "  chronosctl job diff -f jobs.yaml\n"
+        "  chronosctl job diff -f jobs/ --source backend --prune -o markdown --fail-on warning\n"
         "  chronosctl job diff nightly 3\n",
 };

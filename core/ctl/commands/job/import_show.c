@@ -16,7 +16,7 @@ static const char *const would_words[] = {
     [FATE_SKIP] = "would be skipped", [FATE_UNCHANGED] = "unchanged",     [FATE_FAIL] = "failed",
 };
 
-const char *import_fate_word(enum import_fate fate, bool would)
+static const char *import_fate_word(enum import_fate fate, bool would)
 {
     return would ? would_words[fate] : fate_words[fate];
 }
@@ -61,17 +61,6 @@ static void append_item(struct import *import, size_t at)
 static bool is_text(const struct import *import)
 {
     return import->invocation->format == FORMAT_TABLE || import->invocation->format == FORMAT_NAME;
-}
-
-void import_show_item(struct import *import, size_t at, bool more_follow)
-{
-    if (!is_text(import))
-        return;
-    if (import->invocation->out_is_terminal)
-        import_clear_progress(import);
-    append_item(import, at);
-    if (!more_follow && invocation_print(import->invocation) != EXIT_CODE_OK)
-        import->invocation->out.failed = STATUS_OK; /* the error was reported; the import continues */
 }
 
 static void count_fates(const struct import *import, size_t counts[FATE_COUNT])
@@ -172,7 +161,7 @@ static void tell_of_ping_urls(const struct import *import)
                  import->would ? "would get" : "got");
 }
 
-int import_show_end(struct import *import)
+int import_show(struct import *import)
 {
     size_t counts[FATE_COUNT], count = import->manifest.count;
     bool mixed = count > 0 && import->manifest.items[0].kind != KIND_JOB; /* jobs come last */
@@ -181,14 +170,11 @@ int import_show_end(struct import *import)
     if (import->would && !dry_run && counts[FATE_FAIL] > 0)
         complain(NULL, "nothing was imported, because the check failed for %zu of %zu %s", counts[FATE_FAIL], count,
                  mixed ? "items" : "jobs");
-    else if (counts[FATE_NOT_DONE] > 0)
-        complain(NULL, "%zu %s were not processed; run the same command again: what exists already counts as unchanged",
-                 counts[FATE_NOT_DONE], mixed ? "items" : "jobs");
     if (dry_run || !import->would)
         tell_of_ping_urls(import);
     if (!is_text(import))
         return show_document(import);
-    for (size_t i = 0; i < import->manifest.count && dry_run; i++)
+    for (size_t i = 0; i < import->manifest.count && (dry_run || !import->would); i++)
         append_item(import, i);
     if (import->invocation->format == FORMAT_TABLE && count > 0 && (dry_run || !import->would))
         append_sum(import, counts, import->would, &import->invocation->out);

@@ -91,6 +91,8 @@ int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *i
         }
         if (ping != NULL) /* the work of the job needs it */
             buffer_appendf(&line, ", reports to %s%s", ping[0] == '/' ? client_server(invocation->client) : "", ping);
+        if (json_get_string(item, "remark") != NULL)
+            buffer_appendf(&line, "; %s", json_get_string(item, "remark"));
     }
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');

@@ -128,6 +128,18 @@ static void append_deadline(struct invocation *invocation, const cJSON *deadline
     }
 }
 
+/* "infra at 4f2a9c1; edited by ana 2027-01-01T06:00:00.000Z (2h ago)" */
+static void append_managed_by(struct invocation *invocation, const cJSON *managed, struct buffer *out)
+{
+    const char *revision = json_get_string(managed, "revision"), *by = json_get_string(managed, "edited_by");
+    buffer_appendf(out, "%s%s%s", json_get_text(managed, "source"), revision != NULL ? " at " : "",
+                   revision != NULL ? revision : "");
+    if (json_get_string(managed, "edited_at") == NULL)
+        return;
+    buffer_appendf(out, "; edited by %s ", by != NULL ? by : "hand");
+    append_exact_time(invocation, json_get_string(managed, "edited_at"), out);
+}
+
 void append_member(struct invocation *invocation, const cJSON *member)
 {
     struct buffer text, *out = &invocation->out;
@@ -162,6 +174,8 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_usage(member, &text);
     else if (strcmp(member->string, "deadline") == 0 && json_get_string(member, "state") != NULL)
         append_deadline(invocation, member, &text);
+    else if (strcmp(member->string, "managed_by") == 0)
+        append_managed_by(invocation, member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
     else if (string != NULL)

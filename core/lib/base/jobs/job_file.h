@@ -30,6 +30,8 @@ must_use bool job_file_sort_depends(cJSON *job);
 
 /* The prefix of the server's message for a cycle in depends_on. */
 #define JOB_FILE_CYCLE "makes a cycle"
+/* The beginning of a plan's warning. */
+#define JOB_FILE_ENABLES "this enables the job"
 bool job_file_is_cycle(const cJSON *problem);
 
 /* The ping_url of `answer`, if `before` (may be NULL) has none with this key; otherwise NULL. */

@@ -5,6 +5,9 @@
 
 #include "lib/base/array.h"
 #include "lib/base/jobs/job_file.h"
+#include "lib/base/limits.h"
+
+enum { CYCLE_NAMES_SHOWN = 8 };
 
 void job_graph_init(struct job_graph *graph)
 {
@@ -109,4 +112,24 @@ struct job_node *job_graph_sort(struct job_graph *graph)
         if (!node->search.is_entered)
             end = append_with_parents(node, end);
     return first;
+}
+
+struct job_node *job_graph_toward_cycle(const struct job_node *node)
+{
+    uint32_t at = 0;
+    while (!node->parents[at]->has_cycle)
+        at++;
+    return node->parents[at];
+}
+
+void job_graph_describe_cycle(const struct job_node *start, struct buffer *out)
+{
+    const struct job_node *above[CYCLE_NAMES_SHOWN], *node = job_graph_toward_cycle(start);
+    size_t count = 0;
+    for (; node != start && count < CYCLE_NAMES_SHOWN; node = job_graph_toward_cycle(node))
+        above[count++] = node;
+    buffer_appendf(out, "%.*s%s", JOB_NAME_MAX, start->name, node != start ? " -> ..." : "");
+    while (count > 0)
+        buffer_appendf(out, " -> %.*s", JOB_NAME_MAX, above[--count]->name);
+    buffer_appendf(out, " -> %.*s", JOB_NAME_MAX, start->name);
 }

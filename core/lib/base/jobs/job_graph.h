@@ -8,6 +8,7 @@
 
 #include <cjson/cJSON.h>
 
+#include "lib/base/buffer.h"
 #include "lib/base/map.h"
 
 struct job_node {
@@ -41,5 +42,9 @@ struct job_node *job_graph_find(const struct job_graph *graph, const char *name)
 must_use struct job_node *job_graph_define(struct job_graph *graph, const char *name, const cJSON *depends_on);
 /* Returns the first job. Jobs keep their order as far as possible. Call it once. */
 struct job_node *job_graph_sort(struct job_graph *graph);
+/* For a job with has_cycle: a parent that has it, too. */
+struct job_node *job_graph_toward_cycle(const struct job_node *node);
+/* For a job in a cycle. Appends "a -> b -> a": each job starts the next. A long path is cut. */
+void job_graph_describe_cycle(const struct job_node *start, struct buffer *out);
 
 #endif

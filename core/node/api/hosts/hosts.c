@@ -223,7 +223,8 @@ static void merge_tags(struct change *change, const struct buffer *before, struc
     cJSON_Delete(merged);
 }
 
-static void encode_patch(struct change *change, struct host_row *host, int64_t changes)
+/* False: the host stays as it is. */
+static bool encode_patch(struct change *change, struct host_row *host, int64_t changes)
 {
     struct buffer before, after, tags, scopes;
     describe(host, &before);
@@ -249,10 +250,12 @@ static void encode_patch(struct change *change, struct host_row *host, int64_t c
     if (tags.failed != STATUS_OK || scopes.failed != STATUS_OK)
         change->command->failed = STATUS_NO_MEMORY;
     change_audit_texts(change, &(struct audit_target){.type = "host", .name = host->name}, &before, &after);
+    const bool differs = before.failed || after.failed || !texts_equal(buffer_bytes(&before), buffer_bytes(&after));
     buffer_deinit(&before);
     buffer_deinit(&after);
     buffer_deinit(&tags);
     buffer_deinit(&scopes);
+    return differs;
 }
 
 static enum status build_patch(struct change *change, struct state_view *view, struct error *err)
@@ -265,9 +268,9 @@ static enum status build_patch(struct change *change, struct state_view *view, s
     if ((changes & ~HOST_SETS_DRAINING) != 0 && change->caller->role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
     enum status status = find_wanted(change, view, &host, err);
-    if (status == STATUS_OK)
-        encode_patch(change, &host, changes);
-    return status;
+    if (status || encode_patch(change, &host, changes) || change->is_dry_run || change->command->failed)
+        return status;
+    return change_skip(change, (uint32_t)host.version);
 }
 
 static enum status answer_host(struct change *change, struct state_view *view, struct error *err)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/api/request/executor_check.h"
+#include "node/job/masks.h"
 
 enum status edit_read(struct change *change, const struct http_request *request, struct error *err)
 {
@@ -49,7 +50,8 @@ struct job_defaults edit_defaults(const struct edit *edit)
                                  .now_ms = edit->change.now_ms,
                                  .job = &edit->job,
                                  .scope = &edit->change.caller->scope,
-                                 .is_dry_run = edit->change.is_dry_run,
+                                 .set = edit->change.part != NULL ? edit->change.part->set : NULL,
+                                 .is_dry_run = edit->change.is_dry_run && edit->change.part == NULL,
                                  .state = edit_state(edit)};
 }
 
@@ -82,6 +84,9 @@ enum status edit_read_present(struct edit *edit, struct buffer *text, struct job
     if (status)
         return status;
     status = check_present(edit, ret, err);
+    if (status == STATUS_OK && change_is_blind(&edit->change) &&
+        !masks_blind(edit->change.api->config.registry, ret->document))
+        status = error_no_memory(err);
     if (status) {
         job_current_deinit(ret);
         return status;
@@ -218,7 +223,7 @@ static enum status ask_on_pool(struct edit *edit, const char *executor, struct p
                                struct error *err)
 {
     struct change *change = &edit->change;
-    const char *team = change->is_dry_run ? edit->check.team : NULL;
+    const char *team = change->is_dry_run && !change_is_blind(change) ? edit->check.team : NULL;
     enum status status = is_again ? change_count_try(change, err) : STATUS_OK;
     if (status == STATUS_OK)
         status = check_start_here(change->operation, executor, params, edit->name, team, on_checked, err);
@@ -233,7 +238,10 @@ enum status edit_ask_executor(struct edit *edit, const struct job_current *prese
     const struct runner *runner = edit->change.api->config.runner;
     const bool is_again = edit->check.agreed;
     struct error reason;
+    const struct bytes body = edit->change.request.body;
     if (executor == NULL || edit_is_agreed(edit, present)) /* NULL: it reports by ping */
+        return STATUS_OK;
+    if (change_is_blind(&edit->change) && strstr(body.data, PLUGIN_SECRET_MASK) != NULL) /* it lacks the secret */
         return STATUS_OK;
     edit->check.agreed = executor->ops.executor.validate == NULL;
     edit->check.version = present != NULL ? present->row.version : 0;

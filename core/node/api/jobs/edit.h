@@ -9,6 +9,7 @@
 
 #include "node/api/jobs/audit.h"
 #include "node/api/request/change.h"
+#include "node/api/request/plan_part.h"
 #include "node/api/runs/wait.h"
 #include "node/job/document.h"
 #include "state/resources/team.h"
@@ -44,6 +45,7 @@ struct edit {
     struct bytes reference; /* id or name from the path, with a NUL; empty: the path has none */
     bool cancel, force;
     bool is_brief;          /* see subrequest_set_brief */
+    bool is_same;           /* the job would stay as it is */
     bool keeps_cron_line;   /* of a deletion */
     struct id copy;         /* the job takes over the copies with this id; zero: none */
     bool allows_past;       /* the job may have times that have passed */
@@ -104,7 +106,7 @@ static inline bool edit_starts_run(enum edit_kind kind)
 
 static inline const struct state *edit_state(const struct edit *edit)
 {
-    return cluster_state(edit->change.api->config.cluster);
+    return change_state(&edit->change);
 }
 
 /* --- edit.c; functions with a status may defer the change --- */

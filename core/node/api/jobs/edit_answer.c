@@ -139,7 +139,10 @@ enum status edit_answer_job(struct change *change, struct state_view *unused, st
     enum status status = state_view_begin(edit_state(edit), &view, err);
     if (status)
         return status;
-    status = write_job(edit, &view, err);
+    if (id_is_zero(&edit->job)) /* the first request has changed nothing */
+        status = job_lookup(&view, edit->reference, &edit->job, err);
+    if (status == STATUS_OK)
+        status = write_job(edit, &view, err);
     state_view_end(&view);
     return status;
 }
@@ -180,7 +183,7 @@ static bool add_depends(cJSON *json, const struct edit *edit)
     struct error ignored;
     if (edit->depends.size == 0)
         return true;
-    if (state_view_begin(cluster_state(edit->change.api->config.cluster), &view, &ignored) != STATUS_OK)
+    if (state_view_begin(edit_state(edit), &view, &ignored) != STATUS_OK)
         return false;
     cJSON *list = depends_list(&view, buffer_bytes(&edit->depends));
     state_view_end(&view);
@@ -193,7 +196,7 @@ static bool show_names(const struct edit *edit, struct buffer *body)
     struct error ignored;
     if (edit->depends.size == 0 && edit->kind != EDIT_REPLAY)
         return true;
-    if (state_view_begin(cluster_state(edit->change.api->config.cluster), &view, &ignored) != STATUS_OK)
+    if (state_view_begin(edit_state(edit), &view, &ignored) != STATUS_OK)
         return false;
     references_show_names(&view, body, 0);
     state_view_end(&view);
@@ -246,7 +249,7 @@ enum status edit_preview(struct edit *edit, const struct job_current *before, st
         return error_no_memory(err);
     if (is_same)
         change_set_etag(&edit->change, before->row.version);
-    else if (!job_warnings_empty(&edit->warnings))
+    if ((!is_same || edit->change.part != NULL) && !job_warnings_empty(&edit->warnings))
         job_warnings_append(&edit->warnings, body);
     return STATUS_OK;
 }

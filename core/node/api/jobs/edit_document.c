@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
+#include "lib/base/json_members.h"
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
@@ -25,6 +26,7 @@
 #include "node/job/reference_users.h"
 #include "node/job/version.h"
 #include "node/job/watched/fields.h"
+#include "node/views/managed.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calls.h"
@@ -68,7 +70,7 @@ static bool is_passed_on(const struct edit *edit, const struct http_request *req
 {
     struct api *api = edit->change.api;
     char executor[EXECUTOR_TEXT_SIZE];
-    if (api->is_passed || api->config.runner == NULL) /* NULL: a unit test */
+    if (api->is_passed || api->config.runner == NULL || change_is_blind(&edit->change)) /* NULL: a unit test */
         return false;
     find_executor(edit, executor);
     return executor[0] != '\0' && !runner_offers(api->config.runner, executor) &&
@@ -126,7 +128,7 @@ static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *
     struct job_defaults defaults = edit_defaults(edit);
     struct field_errors *errors = edit->change.body.errors;
     enum status code = STATUS_NO_MEMORY;
-    defaults.long_depends = &edit->long_depends;
+    defaults.long_depends = change_is_drafted(&edit->change) ? NULL : &edit->long_depends; /* a scan has no draft */
     const bool is_valid = edit->allows_past ? job_finished_parse(input, stored, &defaults, ret, &code, errors)
                                             : job_document_parse(input, stored, &defaults, ret, &code, errors);
     if (!is_valid && edit->long_depends.is_wanted)
@@ -160,6 +162,19 @@ static bool has_new_schedule(const struct job_spec *before, const struct job_spe
     return differs;
 }
 
+/* The plan adds its other jobs. The census knows only teams that have max_jobs already. */
+static enum status count_for_plan(const struct edit *edit, const struct team *team, struct error *err)
+{
+    const struct indexes *indexes = &edit->change.api->indexes;
+    const struct team *stored = teams_get(&indexes->teams, team->name);
+    struct plan_part *part = edit->change.part;
+    if (stored != NULL && stored->max_jobs > 0 && !team_census_count(indexes->team_census, stored, &part->team.count))
+        return error_set(err, STATUS_BUSY, "the jobs of the team \"%s\" are being counted", team->name);
+    part->team.max_jobs = team->max_jobs;
+    memcpy(part->team.name, team->name, sizeof part->team.name);
+    return STATUS_OK;
+}
+
 /* `is_new`: the job enters the team. A job that was in its team before a limit came can still be changed in other ways.
  */
 static enum status check_team_limits(const struct edit *edit, const struct job_current *present,
@@ -177,7 +192,10 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
         return error_set_field(
             err, STATUS_FORBIDDEN, "/autonomous",
             "the team \"%s\" has max_running, which only the cluster can keep; turn off \"autonomous\"", team->name);
-    return is_new ? team_check_size(edit->change.api, team, err) : STATUS_OK;
+    if (!is_new || team->max_jobs == 0)
+        return STATUS_OK;
+    return change_is_drafted(&edit->change) ? count_for_plan(edit, team, err)
+                                            : team_check_size(edit->change.api, team, err);
 }
 
 static void warn_of_place(struct edit *edit, const struct job_current *present, const struct job_document *job,
@@ -185,14 +203,14 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
 {
     const struct job_defaults defaults = edit_defaults(edit);
     if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
-        ping_warn_of_move(&edit->change.api->indexes.teams, present->document, team, &edit->warnings);
+        ping_warn_of_move(change_teams(&edit->change), present->document, team, &edit->warnings);
     if (present != NULL)
-        team_warn_of_move(edit->change.api, present->document, team, &edit->warnings);
+        team_warn_of_move(change_teams(&edit->change), present->document, team, &edit->warnings);
     if (edit->check.refusal[0] != '\0')
         job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
-    withheld_warn(&defaults, &edit->change.api->indexes.teams, job, &edit->warnings);
+    withheld_warn(&defaults, change_teams(&edit->change), job, &edit->warnings);
     if (present != NULL)
-        withheld_warn_below(&defaults, &edit->change.api->indexes.teams, present->row.serial, job, &edit->warnings);
+        withheld_warn_below(&defaults, change_teams(&edit->change), present->row.serial, job, &edit->warnings);
     hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);
@@ -217,12 +235,13 @@ static enum status check_team(struct edit *edit, const struct job_current *prese
                               struct error *err)
 {
     struct api *api = edit->change.api;
-    const struct team_entrant entrant = {edit->change.caller, buffer_bytes(&job->text),
-                                         present != NULL ? present->document : NULL};
+    const struct team_entrant entrant = {change_teams(&edit->change),
+                                         change_is_blind(&edit->change) ? NULL : &edit->change.caller->scope,
+                                         buffer_bytes(&job->text), present != NULL ? present->document : NULL};
     const struct team *team = NULL;
     bool is_new = false;
     team_census_unreserve(api->indexes.team_census, &edit->reservation);
-    enum status status = team_check_entry(api, &entrant, &team, &is_new, err);
+    enum status status = team_check_entry(&entrant, &team, &is_new, err);
     if (status == STATUS_OK)
         status = check_team_limits(edit, present, job, team, is_new, err);
     if (status == STATUS_BUSY)
@@ -264,7 +283,7 @@ static enum status check_name_free(const struct edit *edit, const struct job_cur
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     const bool is_own = present != NULL && id_compare(&present->id, &other) == 0;
-    return is_own ? STATUS_OK : edit_set_name_taken(edit, err);
+    return is_own || change_is_blind(&edit->change) ? STATUS_OK : edit_set_name_taken(edit, err);
 }
 
 /* The secret part of ping_url stays through all edits. `present` NULL: a new job. */
@@ -283,6 +302,11 @@ static enum status preview(struct edit *edit, const struct job_current *present,
     if (status)
         return status;
     find_ping_key(edit, present, job);
+    if (edit->change.part != NULL) {
+        struct plan_part *part = edit->change.part;
+        part->job = edit->job;
+        plan_part_keep(part, buffer_bytes(&job->text), &job->spec, buffer_bytes(&edit->depends));
+    }
     return edit_preview(edit, present, err);
 }
 
@@ -334,6 +358,19 @@ static void encode_put(struct edit *edit, struct job_put *put, const struct job_
         command_add_field(change->command, COMMAND_FIELD_PACKED, empty);
 }
 
+/* After a restore, any new version replaces them. */
+static bool has_newer_copies(const struct edit *edit)
+{
+    struct job_copies copies;
+    struct state_view view;
+    struct error ignored; /* then the job gets a new version, which does no harm */
+    if (state_view_begin(edit_state(edit), &view, &ignored) != STATUS_OK)
+        return true;
+    const enum status status = state_get_job_copies(&view, &edit->job, &copies, &ignored);
+    state_view_end(&view);
+    return status != STATUS_OK || copies.counts[COPY_NEWER] > 0;
+}
+
 /* `present` NULL: a new job. */
 static enum status write_put(struct edit *edit, const struct job_current *present, const struct job_document *job,
                              struct error *err)
@@ -351,6 +388,8 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
             ping_key_make(edit->ping_key);
         put.spec.rules.ping_key = texts_one(edit->ping_key);
     }
+    if (edit->is_same && !has_newer_copies(edit))
+        return change_skip(&edit->change, present->row.version);
     if (present != NULL) {
         put.expected_version = present->row.version;
         put.resets_mark = moves_due_times(&present->spec, &job->spec);
@@ -504,38 +543,89 @@ static enum status keep_watched_enabled(struct edit *edit, const struct job_curr
     return edit_reject_fields(edit, false, STATUS_INVALID, err);
 }
 
+struct likeness {
+    bool is_same;    /* document and depends_on */
+    bool looks_same; /* for a blind caller: apart from secrets */
+};
+
+static enum status compare(const struct edit *edit, const struct job_current *present, const struct job_document *job,
+                           struct likeness *ret, struct error *err)
+{
+    cJSON *document = NULL;
+    *ret = (struct likeness){false, false};
+    if (edit_depends_differ(edit, present))
+        return STATUS_OK;
+    enum status status = json_parse(job->text.data, job->text.size, &document, err);
+    ret->is_same = ret->looks_same = json_equal(document, present->document);
+    if (status == STATUS_OK && !ret->is_same && change_is_blind(&edit->change)) {
+        status = masks_blind(edit->change.api->config.registry, document) ? STATUS_OK : error_no_memory(err);
+        ret->looks_same = json_equal(document, present->document);
+    }
+    cJSON_Delete(document);
+    return status;
+}
+
+static enum status warn_of_source(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct state_view view;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = managed_warn(&view, MANAGED_JOB, present->spec.name, &edit->warnings, err);
+    state_view_end(&view);
+    return status;
+}
+
+static enum status check_and_store(struct edit *edit, const struct job_current *present, cJSON *input,
+                                   struct job_document *job, struct error *err)
+{
+    const struct api_config *config = &edit->change.api->config;
+    struct likeness likeness;
+    enum status status = compare(edit, present, job, &likeness, err);
+    if (status == STATUS_OK && job->spec.rules.watched)
+        status = keep_watched_enabled(edit, present, input, job, err);
+    else if (status == STATUS_OK && edit->kind == EDIT_PATCH)
+        status =
+            removals_warn(edit_state(edit), &(struct job_before){present->document, buffer_bytes(&present->depends)},
+                          edit->change.json, job, &edit->warnings, err);
+    else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
+        job_finished_keep(present, likeness.looks_same, moves_due_times(&present->spec, &job->spec), job,
+                          &edit->warnings);
+    edit->is_same = likeness.is_same && job->spec.enabled == present->row.enabled;
+    if (status == STATUS_OK && edit->is_same && change_is_drafted(&edit->change) && !edit->change.part->rechecks) {
+        change_set_etag(&edit->change, present->row.version); /* most jobs of a plan end here */
+        buffer_append_string(edit->change.out, "{}");
+        return check_rights(edit, job, present->document, err);
+    }
+    if (status == STATUS_OK && !likeness.looks_same && change_is_by_hand(&edit->change))
+        status = warn_of_source(edit, present, err);
+    if (status == STATUS_OK && present->spec.rules.set_count > 0)
+        status = removals_warn_of_problems(edit_state(edit), present->row.serial, &edit->change.caller->scope, job,
+                                           &edit->warnings, err);
+    if (status == STATUS_OK)
+        status = check_rights(edit, job, present->document, err);
+    if (status == STATUS_OK)
+        status = keep_written(edit, job, err);
+    if (status == STATUS_OK)
+        status = protection_check_edit(edit, present, job, err);
+    if (status == STATUS_OK)
+        status = check_users(edit, present, input, job, err);
+    if (status == STATUS_OK)
+        status = job_calls_check(scheduler_job_calls(config->scheduler, present->row.serial), present->document, job,
+                                 &edit->warnings, err);
+    if (status == STATUS_OK)
+        status = store(edit, present, job, err);
+    return status;
+}
+
 /* `input`: the whole new document. */
 static enum status replace(struct edit *edit, const struct job_current *present, cJSON *input, struct error *err)
 {
-    const struct api_config *config = &edit->change.api->config;
     struct job_document job;
     enum status status = parse_document(edit, input, present->document, &job, err);
     if (status)
         return status;
-    if (job.spec.rules.watched)
-        status = keep_watched_enabled(edit, present, input, &job, err);
-    else if (edit->kind == EDIT_PATCH)
-        status =
-            removals_warn(edit_state(edit), &(struct job_before){present->document, buffer_bytes(&present->depends)},
-                          edit->change.json, &job, &edit->warnings, err);
-    else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
-        job_finished_keep(present, moves_due_times(&present->spec, &job.spec), &job, &edit->warnings);
-    if (status == STATUS_OK && present->spec.rules.set_count > 0)
-        status = removals_warn_of_problems(edit_state(edit), present->row.serial, &edit->change.caller->scope, &job,
-                                           &edit->warnings, err);
-    if (status == STATUS_OK)
-        status = check_rights(edit, &job, present->document, err);
-    if (status == STATUS_OK)
-        status = keep_written(edit, &job, err);
-    if (status == STATUS_OK)
-        status = protection_check_edit(edit, present, &job, err);
-    if (status == STATUS_OK)
-        status = check_users(edit, present, input, &job, err);
-    if (status == STATUS_OK)
-        status = job_calls_check(scheduler_job_calls(config->scheduler, present->row.serial), present->document, &job,
-                                 &edit->warnings, err);
-    if (status == STATUS_OK)
-        status = store(edit, present, &job, err);
+    status = check_and_store(edit, present, input, &job, err);
     job_document_deinit(&job);
     return status;
 }

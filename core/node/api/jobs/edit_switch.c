@@ -64,13 +64,18 @@ static enum status write_switch(struct edit *edit, const struct job_current *pre
                                 .enabled = edit->kind == EDIT_ENABLE,
                                 .mark_ms = edit->change.now_ms,
                                 .id = edit->job};
+    /* A disable acknowledges that the job has stopped by itself. */
+    const enum disabled_reason reason = present->row.disabled_reason;
+    edit->written.enabled = enable.enabled;
+    if (enable.enabled == present->row.enabled &&
+        (enable.enabled || reason == DISABLED_USER || reason == DISABLED_NONE || reason == DISABLED_QUARANTINED))
+        return change_skip(&edit->change, present->row.version);
     if (!enable.enabled) {
         const enum status status = edit_find_due(edit, present->row.serial, &decision, &enable.due, err);
         if (status)
             return status;
     }
     job_enable_encode(&enable, edit->change.command);
-    edit->written.enabled = enable.enabled;
     const struct job_change audited = edit_audited(edit, present->spec.name);
     edit->change.audit = job_audit_switch(&audited, present->row.enabled, enable.enabled);
     return STATUS_OK;

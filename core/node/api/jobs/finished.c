@@ -1,9 +1,7 @@
 #include "node/api/jobs/finished.h"
 
 #include "lib/base/json_get.h"
-#include "lib/base/json_members.h"
 #include "node/job/field_errors.h"
-#include "state/rows/members.h"
 
 /* --- times that have passed --- */
 
@@ -54,28 +52,15 @@ bool job_finished_parse(cJSON *input, const cJSON *stored, const struct job_defa
 
 /* --- jobs that have stopped by themselves --- */
 
-/* True also without memory for the comparison: the job then stays as it is. */
-static bool is_unchanged(const struct job_current *present, const struct job_document *job)
-{
-    struct error ignored;
-    cJSON *document = NULL;
-    if (!texts_equal(buffer_bytes(&job->depends), buffer_bytes(&present->depends)))
-        return false;
-    const bool same = json_parse(job->text.data, job->text.size, &document, &ignored) != STATUS_OK ||
-                      json_equal(document, present->document);
-    cJSON_Delete(document);
-    return same;
-}
-
-void job_finished_keep(const struct job_current *present, bool moves_due_times, struct job_document *job,
-                       struct job_warnings *warnings)
+void job_finished_keep(const struct job_current *present, bool is_unchanged, bool moves_due_times,
+                       struct job_document *job, struct job_warnings *warnings)
 {
     const enum disabled_reason reason = present->row.disabled_reason;
     if (present->row.enabled || reason == DISABLED_NONE || reason == DISABLED_USER)
         return;
     const bool is_over = reason == DISABLED_ENDED || reason == DISABLED_MAX_RUNS;
     const bool has_same_runs = !moves_due_times && job->spec.rules.max_runs == present->spec.rules.max_runs;
-    if (is_over ? !has_same_runs : !is_unchanged(present, job))
+    if (is_over ? !has_same_runs : !is_unchanged)
         return;
     job->spec.enabled = false;
     job_warnings_add(warnings, "/enabled", "the job stays disabled (%s); enable it to start it again",

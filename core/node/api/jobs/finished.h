@@ -13,7 +13,7 @@ bool job_finished_parse(cJSON *input, const cJSON *stored, const struct job_defa
 /* For a PUT without `enabled`: disables `job`, the new version of `present`, if Chronos has disabled the job and the
  * new version does not remove the cause. After its last time or run that needs other times or another max_runs; after
  * failures any change does. `moves_due_times`: the new version has other times. */
-void job_finished_keep(const struct job_current *present, bool moves_due_times, struct job_document *job,
-                       struct job_warnings *warnings);
+void job_finished_keep(const struct job_current *present, bool is_unchanged, bool moves_due_times,
+                       struct job_document *job, struct job_warnings *warnings);
 
 #endif

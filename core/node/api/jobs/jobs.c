@@ -17,6 +17,7 @@
 #include "node/job/masks.h"
 #include "node/job/references.h"
 #include "node/views/join.h"
+#include "node/views/managed.h"
 #include "node/views/quarantine.h"
 #include "state/jobs/selection.h"
 #include "state/scheduler/calls.h"
@@ -221,7 +222,12 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     const uint64_t serial = row->serial;
     const bool has_health = serial != 0 && !caller->is_old_chronosctl;
     const bool is_autonomous = view != NULL && says_autonomous(row->document);
+    const struct bytes stored_name = document_member_text(row->document, "name");
+    char name[JOB_NAME_TEXT_SIZE];
+    (void)snprintf(name, sizeof name, "%.*s", (int)stored_name.size, (const char *)stored_name.data); /* fits */
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
+    if (status == STATUS_OK && has_health && view != NULL && name[0] != '\0')
+        status = managed_append(view, MANAGED_JOB, name, out, err);
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)

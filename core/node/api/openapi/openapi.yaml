@@ -254,6 +254,22 @@ routes:
       show: boolean - true adds the job to each line
     body: application/x-ndjson
     "200": application/x-ndjson
+  POST /api/v1/plans:
+    id: makePlan
+    summary: Check a set of documents, and say what applying it would change; it stores nothing
+    body: PlanRequest
+    "200": Plan
+    refuses: 409
+  POST /api/v1/plans:apply:
+    id: applyPlan
+    summary: Check a set of documents, and store it if none is refused; an error has the plan, with what is done
+    body: PlanRequest
+    "200": Plan
+    refuses: 404 409 412 504
+  GET /api/v1/drift:
+    id: listDrift
+    summary: List what a source manages and somebody has edited since its last apply
+    "200": DriftList
   GET /api/v1/jobs/{job}:
     id: getJob
     summary: Read a job
@@ -1172,6 +1188,7 @@ types:
     errors?: list 1..20 of FieldError
     needs?: force|include_lost|all - the member of a retry that lifts this conflict
     sign_in?: list of token|password|oidc - ways to sign in, with status 401
+    plan?: Plan - of an apply that was refused or has stopped
     request_id: text
   FieldError:
     field: text - JSON pointer of the field
@@ -1442,6 +1459,77 @@ types:
     field: text - JSON pointer
     from: any
     to: any
+
+  # --- plans ---
+  PlanRequest:
+    jobs?: list of NewJob
+    calendars?: list of map of any - each a NewCalendar with its name
+    locks?: list of map of any - each a NewLock with its name
+    variables?: list of map of any - each a NewVariable with its name
+    notifiers?: list of map of any - each a NewNotifier with its name
+    teams?: list of map of any - each a NewTeam with its name
+    source?: text 1..SOURCE_NAME_MAX - who manages the documents, such as a repository
+    revision?: text 1..SOURCE_NAME_MAX - of the source
+    disown?: boolean - true ends the management by a source
+    prune?: boolean - true deletes what the source manages, or the jobs with prune_tags, unless the request has it
+    prune_tags?: map 1..JOB_TAGS_MAX of text
+    on_conflict?: replace|skip|fail - what to do with a document that exists and differs; default replace
+    allow_past?: boolean - true accepts jobs without future due times
+    recheck?: boolean - true checks unchanged documents, too, as if they were new
+    show?: changes|all|documents - all lists what is unchanged; documents adds each whole document; default changes
+    stamps?: list of text - of an earlier plan; the request is refused if it would change anything else
+  Plan:
+    summary: PlanSummary
+    secrets_compared: boolean - false for a token that may not edit
+    is_cut?: boolean - fields of some entries are left out, because the answer would be too large
+    effects_left_out?: integer - changes whose effects were not examined, because there are too many
+    refused: list of PlanEntry
+    changes: list of PlanEntry - in the order of the writes
+    unchanged: list of PlanEntry - by default only those with a warning or a secret that was not compared
+    stamps?: list of text - what the plan rests on; absent in the answer to an apply
+  PlanSummary:
+    create: integer
+    update: integer
+    delete: integer
+    unchanged: integer
+    skip: integer
+    refuse: integer
+    warnings: integer - of the changes, with their effects
+    done?: integer - changes that an apply has made
+  PlanKind: job|calendar|lock|variable|notifier|team
+  PlanEntry:
+    kind: PlanKind
+    name: text
+    action: create|update|delete|unchanged|skip|refuse
+    index?: integer - position in its list of the request; absent if it is pruned
+    previous_name?: text - the job is renamed
+    id?: JobId
+    changes?: list of Change - a secret that changes has the same mask on both sides
+    effects?: list of Effect
+    result?: done|not_done|failed|unknown - in the answer to an apply
+    secrets_differ?: boolean
+    secrets_not_compared?: boolean
+    new_ping_url?: boolean - the job gets a ping URL
+    warnings?: list of text
+    next_run?: time
+    ping_url?: text
+    problem?: map of any - a Problem
+    document?: map of any - as its own route shows it
+  ManagedBy:
+    source: text
+    revision: text or null
+    edited_at: time or null - of the last edit that did not come from the source, until its next apply
+    edited_by: text or null
+  Drift:
+    kind: PlanKind
+    name: text
+    source: text
+    revision: text or null
+    edited_at: time
+    edited_by: text or null
+  DriftList:
+    drift: list of Drift - the first 1000
+    count: integer
 
   # --- backfills ---
   BackfillId: text matching ^backfill_[0-9a-z]{26}$
@@ -2087,6 +2175,8 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+    managed_by?: ManagedBy
+    warnings?: list of text - in the answer to a change
   Weekly:
     days?: text - such as MON-FRI; default every day
     from: text matching ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
@@ -2113,6 +2203,8 @@ types:
     created_at?: time or null
     updated_at?: time or null
     updated_by?: text or null
+    managed_by?: ManagedBy
+    warnings?: list of text - in the answer to a change
   LockPage:
     locks: list of Lock
     next_cursor: text or null
@@ -2171,6 +2263,7 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+    managed_by?: ManagedBy
   NotifierPage:
     notifiers: list of Notifier
     next_cursor: text or null
@@ -2191,6 +2284,7 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+    managed_by?: ManagedBy
   VariablePage:
     variables: list of Variable
     next_cursor: text or null
@@ -2252,6 +2346,7 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+    managed_by?: ManagedBy
   TeamPage:
     teams: list of Team
     next_cursor: text or null
@@ -2647,6 +2742,7 @@ types:
 # Types of the fields that node/job/fields.c describes in words.
 job_fields:
   name: text 1..JOB_NAME_MAX matching ^(?!job_|exec_)[A-Za-z0-9_][A-Za-z0-9._-]*$
+  previous_name?: text 1..JOB_NAME_MAX
   description?: text 0..JOB_DESCRIPTION_MAX
   schedule?: text 1..JOB_SCHEDULE_TEXT_MAX or list 1..JOB_SCHEDULES_MAX of text 1..JOB_SCHEDULE_TEXT_MAX
   timezone?: text 1..
@@ -2692,6 +2788,7 @@ job_answers:
   created_at: time
   updated_at: time
   updated_by: text or null
+  managed_by: ManagedBy
   next_run: time or null
   last_run: time or null
   last_status: RunStatus or null
@@ -2827,6 +2924,9 @@ examples:
     errors: [{field: /schedule, message: "minute: 61 is out of range 0-59"}], request_id: req_01m83ng1rd8z9ny7jtd79w4bbd}
   NewJob: {name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, command: make -C /srv/report}
   JobPatch: {timeout: 10m}
+  PlanRequest: {jobs: [{name: report, schedule: "0 9 * * 1-5", command: make -C /srv/report}], source: infra, revision: 4f2a9c1}
+  Plan: {summary: {create: 0, update: 1, delete: 0, unchanged: 0, skip: 0, refuse: 0, warnings: 0}, secrets_compared: true, refused: [],
+    changes: [{kind: job, name: report, action: update, index: 0, changes: [{field: /timeout, from: 5m, to: 10m}], effects: []}], unchanged: []}
   Job: {id: job_01m83nfykj065bdd188gn904xm, name: report, description: "", timeout: 5m, concurrency: forbid, tags: {team: web},
     schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
     executor: shell, config: {command: make -C /srv/report}, next_run: "2026-12-24T08:00:00.000Z"}

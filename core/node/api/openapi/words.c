@@ -90,6 +90,7 @@ static const struct {
 } limits[] = {LIMIT(APPROVAL_COMMENT_MAX),
               LIMIT(ATTEMPTS_KEPT),
               LIMIT(EXPECT_TEXT_MAX),
+              LIMIT(SOURCE_NAME_MAX),
               LIMIT(EXPECT_TEXTS_MAX),
               LIMIT(HOST_PATTERNS_MAX),
               LIMIT(BACKFILL_PARALLEL_MAX),

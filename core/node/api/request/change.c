@@ -9,6 +9,7 @@
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/etag.h"
 #include "node/api/request/idempotency.h"
+#include "node/api/request/plan_part.h"
 #include "node/api/request/route.h"
 #include "state/level.h"
 
@@ -49,7 +50,7 @@ static enum status call_step(struct change *change, change_step step, struct err
     struct state_view view;
     if (change->type->has_own_views)
         return step(change, NULL, err);
-    enum status status = state_view_begin(cluster_state(change->api->config.cluster), &view, err);
+    enum status status = state_view_begin(change_state(change), &view, err);
     if (status)
         return status;
     status = step(change, &view, err);
@@ -216,6 +217,9 @@ static enum status propose(struct change *change, operation_step step, struct er
 {
     const bool is_report = change->has_met_full_disk || (change->match.route->flags & ROUTE_WHILE_DRAINING) != 0;
     const enum proposal_class class = is_report ? PROPOSE_REPORT : PROPOSE_CLIENT;
+    if (change->part != NULL && change->part->source.source[0] != '\0' && change->request.method != METHOD_DELETE &&
+        !change->command->failed)
+        source_add_field(change->command, &change->part->source);
     if (change->has_key && !change->is_partial) {
         change->key.http_status = (uint16_t)change->http_status;
         command_add_idempotency(change->command, &change->key);
@@ -233,7 +237,7 @@ static void on_key_stored(struct operation *operation, const struct outcome *out
     answer(operation->data);
 }
 
-/* If only partial commands have taken effect, an entry of its own stores the key. */
+/* If only partial commands have taken effect, or none was needed, an entry of its own stores the key. */
 static void finish(struct change *change)
 {
     struct error ignored; /* as in on_key_stored */
@@ -495,6 +499,17 @@ enum status change_retry(struct change *change, struct error *err)
         return status;
     const bool lags = change->result.index > change->api->applied_index;
     return change_defer(change, lags ? change_confirm : attempt);
+}
+
+enum status change_skip(struct change *change, uint32_t version)
+{
+    if (!change->is_confirmed)
+        return change_defer(change, change_confirm);
+    buffer_clear(change->command);
+    change->use_count = 0;
+    change->result = (struct apply_result){.version = version};
+    change->owes_key = change->has_key;
+    return STATUS_OK;
 }
 
 static void on_scanned(struct operation *operation, enum status status, const struct error *err)

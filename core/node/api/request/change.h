@@ -9,6 +9,7 @@
 
 #include "lib/base/loop/budget.h"
 #include "node/api/request/audit_entry.h"
+#include "node/api/request/plan_part.h"
 #include "node/api/request/scan.h"
 #include "node/job/read_member.h"
 
@@ -79,7 +80,8 @@ struct change {
     const char *if_match;        /* "": none */
     bool only_creates;           /* If-None-Match: * */
     bool is_dry_run;
-    bool is_confirmed; /* the state has everything that was committed before the request */
+    struct plan_part *part; /* NULL: the request is no part of a plan */
+    bool is_confirmed;      /* the state has everything that was committed before the request */
     bool has_key;
     struct idempotency key;
     const char *action; /* this and the next start as in the type */
@@ -121,6 +123,17 @@ bool change_takes_key(const struct route *route);
 
 /* --- for steps --- */
 
+/* Those of the node, or the draft of a plan. */
+const struct state *change_state(const struct change *change);
+const struct teams *change_teams(const struct change *change);
+/* a plan checks it */
+static inline bool change_is_drafted(const struct change *change)
+{
+    return change->part != NULL && change->part->draft != NULL;
+}
+bool change_is_blind(const struct change *change);   /* see struct job_set */
+bool change_is_by_hand(const struct change *change); /* it is drift, if the document has a source */
+
 /* VERSION_MISMATCH with a message if the request's If-Match names other versions. */
 must_use enum status change_check_version(const struct change *change, int64_t version, struct error *err);
 bool change_names_version(const struct change *change); /* If-Match is given, and is not "*" */
@@ -152,6 +165,9 @@ void change_move_answer(struct change *change, struct buffer *text);
 
 /* --- deferring: the step returns the result of one of these at once --- */
 
+/* For `build`, if the command would change nothing: the answer has this version, and there is no command and no audit
+ * entry. It defers until the state is current. */
+must_use enum status change_skip(struct change *change, uint32_t version);
 /* Runs `read` on the thread pool, with the change as its data. Then `build` runs again, or `answer` if that asked. */
 must_use enum status change_scan(struct change *change, scan_read read);
 /* For a `read` of the state and the body that is usually short, and asks budget_is_spent. Runs it at once, and defers

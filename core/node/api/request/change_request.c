@@ -6,7 +6,9 @@
 
 #include "node/api/request/etag.h"
 #include "node/api/request/idempotency.h"
+#include "node/api/request/plan_part.h"
 #include "node/api/request/query.h"
+#include "state/draft.h"
 #include "state/level.h"
 
 enum { IF_MATCH_MAX = 255, PEER_SIZE = 16 };
@@ -46,6 +48,8 @@ struct change *change_new(struct api *api, const struct http_request *request, c
     change->api = api;
     change->caller = &api->caller;
     change->is_confirmed = api->is_confirmed;
+    change->part = subrequest_part(&api->subrequests, request->token);
+    change->is_dry_run = change_is_drafted(change);
     change->action = type->action;
     change->http_status = type->http_status;
     change->body.prefix = "";
@@ -118,6 +122,41 @@ enum status change_keep_secret(struct change *change, const char *secret, struct
     if (change->secret == NULL)
         return error_no_memory(err);
     return STATUS_OK;
+}
+
+/* --- as a part of a plan --- */
+
+void plan_part_keep(struct plan_part *part, struct bytes document, const struct job_spec *spec, struct bytes depends)
+{
+    buffer_clear(&part->document);
+    buffer_append(&part->document, document.data, document.size);
+    if (spec == NULL)
+        return;
+    buffer_clear(&part->spec);
+    job_spec_encode(spec, &part->spec);
+    buffer_clear(&part->depends);
+    buffer_append(&part->depends, depends.data, depends.size);
+}
+
+bool change_is_blind(const struct change *change)
+{
+    return change->part != NULL && change->part->set->is_blind;
+}
+
+bool change_is_by_hand(const struct change *change)
+{
+    return change->part == NULL || change->part->is_by_hand;
+}
+
+const struct state *change_state(const struct change *change)
+{
+    const struct state *state = cluster_state(change->api->config.cluster);
+    return change_is_drafted(change) ? draft_over(change->part->draft, state) : state;
+}
+
+const struct teams *change_teams(const struct change *change)
+{
+    return change->part != NULL && change->part->teams != NULL ? change->part->teams : &change->api->indexes.teams;
 }
 
 /* --- If-Match --- */

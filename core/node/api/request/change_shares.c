@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "node/api/request/plan_part.h"
 #include "node/api/request/request_internal.h"
 #include "node/api/request/share_use.h"
 #include "state/level.h"
@@ -87,8 +88,13 @@ static enum status take(struct change *change, struct share_hold *use, struct er
     }
     if (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
         return STATUS_OK;
+    int64_t amount = use->amount;
+    if (change_is_drafted(change)) {
+        change->part->uses[kind] = amount;
+        amount += change->part->planned[kind];
+    }
     const enum status status =
-        share_take_stored(change->api, change->caller, kind, use->amount, change->shares_index, use, err);
+        share_take_stored(change->api, change->caller, kind, amount, change->shares_index, use, err);
     if (status == STATUS_TOO_MANY && kind == SHARE_AUDIT_RUN_BYTES && is_routine(&change->audit)) {
         share_note_unrecorded(change->api, change->caller, kind); /* a refusal would stop its work for weeks */
         leave_unrecorded(change);

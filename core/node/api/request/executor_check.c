@@ -9,6 +9,7 @@
 
 #include "lib/base/limits.h"
 #include "node/api/request/operation.h"
+#include "node/api/request/plan_part.h"
 #include "node/api/request/request_internal.h"
 #include "node/runner/check_here.h"
 
@@ -149,6 +150,7 @@ enum status check_start_here(struct operation *operation, const char *executor, 
                              const char *job_name, const char *team, check_answered answered, struct error *err)
 {
     struct api *api = operation->api;
+    const struct plan_part *part = subrequest_part(&api->subrequests, operation->token);
     struct check *check = malloc(sizeof *check);
     if (check == NULL)
         return error_no_memory(err);
@@ -157,7 +159,7 @@ enum status check_start_here(struct operation *operation, const char *executor, 
                             .executor = executor,
                             .job_name = job_name,
                             .team = team,
-                            .is_alone = !subrequest_has(operation->token),
+                            .is_alone = !subrequest_has(operation->token) || (part != NULL && part->is_small),
                             .params = *params};
     const enum status status = share_take(api, &operation->caller, SHARE_CHECKS, 1, &check->hold, err);
     if (status) {

@@ -72,6 +72,8 @@ enum route_flags {
     X(notifier_routes)                                                                                                 \
     X(variable_routes)                                                                                                 \
     X(team_routes)                                                                                                     \
+    X(plan_routes)                                                                                                     \
+    X(drift_routes)                                                                                                    \
     X(token_routes)                                                                                                    \
     X(session_routes)                                                                                                  \
     X(session_list_routes)                                                                                             \

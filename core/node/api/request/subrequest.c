@@ -10,7 +10,7 @@ bool subrequest_expect(struct subrequests *subrequests, subrequest_answered answ
     while (subrequests->askers[at].answered != NULL)
         at++;
     struct subrequest_asker *asker = &subrequests->askers[at];
-    *asker = (struct subrequest_asker){answered, arg, asker->generation + 1, false};
+    *asker = (struct subrequest_asker){answered, arg, asker->generation + 1, false, NULL};
     *ret = (struct http_token){FIRST_SLOT + at, asker->generation};
     subrequests->used++;
     return true;
@@ -37,6 +37,17 @@ bool subrequest_is_brief(struct subrequests *subrequests, struct http_token toke
 {
     const struct subrequest_asker *asker = subrequest_has(token) ? asker_of(subrequests, token) : NULL;
     return asker != NULL && asker->is_brief;
+}
+
+void subrequest_set_part(struct subrequests *subrequests, struct http_token token, struct plan_part *part)
+{
+    asker_of(subrequests, token)->part = part;
+}
+
+struct plan_part *subrequest_part(struct subrequests *subrequests, struct http_token token)
+{
+    const struct subrequest_asker *asker = subrequest_has(token) ? asker_of(subrequests, token) : NULL;
+    return asker != NULL ? asker->part : NULL;
 }
 
 void subrequest_forget(struct subrequests *subrequests, struct http_token token)

@@ -16,6 +16,7 @@ struct subrequests {
         void *arg;
         uint32_t generation;
         bool is_brief;
+        struct plan_part *part;
     } askers[SUBREQUESTS_MAX];
 };
 
@@ -25,6 +26,9 @@ must_use bool subrequest_expect(struct subrequests *subrequests, subrequest_answ
 /* The asker needs only the headers of a dry run, and of the job only its warnings and ping_url. */
 void subrequest_set_brief(struct subrequests *subrequests, struct http_token token);
 bool subrequest_is_brief(struct subrequests *subrequests, struct http_token token); /* accepts any token */
+void subrequest_set_part(struct subrequests *subrequests, struct http_token token, struct plan_part *part);
+/* Accepts any token. NULL: the request is no part of a plan. */
+struct plan_part *subrequest_part(struct subrequests *subrequests, struct http_token token);
 void subrequest_forget(struct subrequests *subrequests,
                        struct http_token token); /* the asker wants no answer any more */
 bool subrequest_has(struct http_token token);    /* whether the token is one of these */

@@ -25,17 +25,23 @@ static const struct team *team_of_document(const struct teams *teams, const cJSO
 }
 
 /* Also a team that the job matches without being in it counts: its tokens reach the job. */
-enum status team_check_author(const struct api *api, const struct scope *scope, const cJSON *document,
-                              struct error *err)
+static enum status check_author(const struct teams *teams, const struct scope *scope, const cJSON *document,
+                                struct error *err)
 {
     char text[SCOPE_TEXT_SIZE];
-    for (uint32_t i = 0; i < api->indexes.teams.count && name_of(document) != NULL; i++) {
-        const struct team *team = &api->indexes.teams.items[i];
+    for (uint32_t i = 0; i < teams->count && name_of(document) != NULL; i++) {
+        const struct team *team = &teams->items[i];
         if (team_matches(team, name_of(document), tags_of(document)) && !scopes_are_nested(scope, &team->scope))
             return error_set(err, STATUS_FORBIDDEN, "by its name and tags it belongs to another team, which has %s",
                              scope_text(&team->scope, text));
     }
     return STATUS_OK;
+}
+
+enum status team_check_author(const struct api *api, const struct scope *scope, const cJSON *document,
+                              struct error *err)
+{
+    return check_author(&api->indexes.teams, scope, document, err);
 }
 
 /* A team within the caller's has limits of its own, so moving a job there would free it from those of his. */
@@ -52,19 +58,19 @@ static enum status check_move(const struct team *own, const struct team *team, c
                      team->name, own->name);
 }
 
-enum status team_check_entry(const struct api *api, const struct team_entrant *entrant, const struct team **ret_team,
-                             bool *ret_is_new, struct error *err)
+enum status team_check_entry(const struct team_entrant *entrant, const struct team **ret_team, bool *ret_is_new,
+                             struct error *err)
 {
+    const struct teams *teams = entrant->teams;
     cJSON *document = NULL;
     enum status status =
-        api->indexes.teams.count > 0 ? json_parse(entrant->text.data, entrant->text.size, &document, err) : STATUS_OK;
-    const struct team *team = team_of_document(&api->indexes.teams, document);
-    const struct team *before = team_of_document(&api->indexes.teams, entrant->stored);
-    if (status == STATUS_OK)
-        status = team_check_author(api, &entrant->caller->scope, document, err);
+        teams->count > 0 ? json_parse(entrant->text.data, entrant->text.size, &document, err) : STATUS_OK;
+    const struct team *team = team_of_document(teams, document), *before = team_of_document(teams, entrant->stored);
+    if (status == STATUS_OK && entrant->scope != NULL)
+        status = check_author(teams, entrant->scope, document, err);
     cJSON_Delete(document);
-    if (status == STATUS_OK)
-        status = check_move(teams_of_scope(&api->indexes.teams, &entrant->caller->scope), team, before, err);
+    if (status == STATUS_OK && entrant->scope != NULL)
+        status = check_move(teams_of_scope(teams, entrant->scope), team, before, err);
     if (status == STATUS_OK) {
         *ret_team = team;
         *ret_is_new = team != NULL && team != before;
@@ -72,10 +78,10 @@ enum status team_check_entry(const struct api *api, const struct team_entrant *e
     return status;
 }
 
-void team_warn_of_move(const struct api *api, const cJSON *stored, const struct team *team,
+void team_warn_of_move(const struct teams *teams, const cJSON *stored, const struct team *team,
                        struct job_warnings *warnings)
 {
-    const struct team *before = team_of_document(&api->indexes.teams, stored);
+    const struct team *before = team_of_document(teams, stored);
     if (before != NULL && before != team)
         job_warnings_add(warnings, "",
                          "the job leaves the team \"%s\"; its dependencies, history and versions move with it",
@@ -134,11 +140,16 @@ enum status team_check_size(const struct api *api, const struct team *team, stru
         return STATUS_OK;
     if (!team_census_count(api->indexes.team_census, team, &count))
         return error_set(err, STATUS_BUSY, "the jobs of the team \"%s\" are being counted", team->name);
-    if (count < team->max_jobs)
+    return team_check_count(team->name, count, team->max_jobs, err);
+}
+
+enum status team_check_count(const char *team, uint32_t count, uint32_t max_jobs, struct error *err)
+{
+    if (count < max_jobs)
         return STATUS_OK;
     return error_set(err, STATUS_FORBIDDEN,
-                     "the team \"%s\" has %u job%s and max_jobs is %u; delete one, or ask an administrator", team->name,
-                     count, count == 1 ? "" : "s", team->max_jobs);
+                     "the team \"%s\" has %u job%s and max_jobs is %u; delete one, or ask an administrator", team,
+                     count, count == 1 ? "" : "s", max_jobs);
 }
 
 static bool node_has_tag(const struct config *config, const char *tag)

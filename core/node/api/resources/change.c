@@ -5,7 +5,9 @@
 
 #include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
+#include "node/job/masks.h"
 #include "node/job/resource_scope.h"
+#include "node/views/managed.h"
 #include "state/level.h"
 
 static struct resource_edit *edit_of(struct change *change)
@@ -132,6 +134,12 @@ static enum status preview(struct resource_edit *edit, const struct resource *pr
     struct change *change = &edit->change;
     const struct bytes document = buffer_bytes(&edit->written);
     enum status status = STATUS_OK;
+    if (change->part != NULL) {
+        plan_part_keep(change->part, document, NULL, document);
+        change->part->is_read_only = edit->is_read_only;
+    }
+    if (edit->action == RESOURCE_REMOVE) /* a plan asks */
+        return STATUS_OK;
     if (edit->type->show != NULL)
         status = edit->type->show(change->api, document, PLUGIN_READER_KNOWN, change->out, err);
     else
@@ -243,7 +251,7 @@ static enum status build_with_tags(struct resource_edit *edit, struct state_view
     const enum status status = resource_check_rights(edit, view, present, err);
     if (status)
         return status;
-    if (edit->is_read_only)
+    if (edit->is_read_only && !change_is_blind(&edit->change))
         return build_read_only(edit, view, present, err);
     if (edit->changes_tags && resource_tags(edit->change.json) != NULL)
         edit->reviews |= REVIEW_TAGS;
@@ -273,15 +281,39 @@ static enum status build_from(struct resource_edit *edit, struct state_view *vie
         return status;
     if (edit->written.failed)
         return error_set(err, edit->written.failed, "the change does not fit into memory");
+    if (change_is_drafted(change))
+        edit->reviews &= ~(unsigned)REVIEW_UNUSED; /* the plan looks at its draft */
     if (change->command->size > 0 && (edit->reviews & ~edit->passed) != 0)
         return review(edit);
     if (edit->type->has_tags && change->command->size > 0)
         change_use(change, SHARE_DOCUMENT_BYTES,
                    (int64_t)edit->written.size - (present != NULL ? (int64_t)present->row.document.size : 0));
+    const bool is_same = is_unchanged(edit, present);
+    if (present != NULL && !is_same && edit->action == RESOURCE_REPLACE && change_is_by_hand(change) &&
+        (status = managed_warn(view, resource_managed_kind(edit->type), edit->name, &edit->warnings, err)))
+        return status;
     if (change->is_dry_run)
         return preview(edit, present, err);
+    if (is_same && edit->action == RESOURCE_REPLACE && !edit->needs_version) {
+        edit->version = present->row.version;
+        return change_skip(change, (uint32_t)edit->version);
+    }
     describe(edit, present);
     return STATUS_OK;
+}
+
+/* A notifier is the only resource whose secrets are in its document as they are. */
+static enum status copy_present(const struct resource_edit *edit, struct bytes stored, struct buffer *out,
+                                struct error *err)
+{
+    cJSON *json = NULL;
+    if (!change_is_blind(&edit->change) || edit->type->kind != RESOURCE_NOTIFIER)
+        buffer_append(out, stored.data, stored.size);
+    else if (json_parse(stored.data, stored.size, &json, err) == STATUS_OK &&
+             masks_blind(edit->change.api->config.registry, json))
+        json_print(out, json);
+    cJSON_Delete(json);
+    return out->size > 0 && !out->failed ? STATUS_OK : error_no_memory(err);
 }
 
 enum status resource_build(struct change *change, struct state_view *view, struct error *err)
@@ -300,10 +332,11 @@ enum status resource_build(struct change *change, struct state_view *view, struc
     if (status)
         return status;
     buffer_init(&document, ENTRY_SIZE_MAX); /* a copy, because the type's `build` may read the view */
-    buffer_append(&document, present.row.document.data, present.row.document.size);
+    status = copy_present(edit, present.row.document, &document, err);
     present.row.document = buffer_bytes(&document);
     present.row.updated_by = (struct bytes){NULL, 0};
-    status = build_from(edit, view, &present, err);
+    if (status == STATUS_OK)
+        status = build_from(edit, view, &present, err);
     buffer_deinit(&document);
     return status;
 }

@@ -85,6 +85,9 @@ static enum status ask_executor(struct resource_edit *edit, int64_t version, str
     const char *executor = job->executor->id;
     if ((edit->is_agreed && edit->agreed_version == version) || job->executor->ops.executor.validate == NULL)
         return STATUS_OK;
+    if (change_is_blind(change) &&
+        strstr(change->request.body.data, PLUGIN_SECRET_MASK) != NULL) /* it lacks the secret */
+        return STATUS_OK;
     edit->agreed_version = version;
     memcpy(edit->job_name, job->spec.name, sizeof edit->job_name); /* some options are for notifiers alone */
     if (runner_validates_quickly(runner, executor)) {
@@ -124,11 +127,13 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
     struct caller caller = *edit->change.caller;
     caller.scope = (struct scope){.tags_size = 0}; /* resource_check_rights has checked it */
     enum status status = job_rights_check(edit->change.api, &caller, buffer_bytes(&document->text), stored, err);
-    const struct team_entrant entrant = {edit->change.caller, buffer_bytes(&document->text), stored};
+    const struct team_entrant entrant = {change_teams(&edit->change),
+                                         change_is_blind(&edit->change) ? NULL : &edit->change.caller->scope,
+                                         buffer_bytes(&document->text), stored};
     const struct team *team;
     bool is_new;
     if (status == STATUS_OK)
-        status = team_check_entry(edit->change.api, &entrant, &team, &is_new, err);
+        status = team_check_entry(&entrant, &team, &is_new, err);
     if (status)
         return status;
     int64_t version = present != NULL ? present->row.version : 0;
@@ -146,6 +151,10 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
         .document = buffer_bytes(&edit->written)};
     put.spec.id = put.id;
     job_put_encode(&put, edit->change.command);
+    if (edit->change.part != NULL) {
+        edit->change.part->job = put.id;
+        plan_part_keep(edit->change.part, put.document, &put.spec, (struct bytes){NULL, 0});
+    }
     return STATUS_OK;
 }
 
@@ -173,14 +182,18 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
                                           .feature_level = cluster_feature_level_agreed(config->cluster),
                                           .now_ms = edit->change.now_ms,
                                           .scope = &edit->change.caller->scope,
-                                          .is_dry_run = edit->change.is_dry_run,
-                                          .state = cluster_state(config->cluster)};
+                                          .is_dry_run = edit->change.is_dry_run && edit->change.part == NULL,
+                                          .state = change_state(&edit->change)};
     struct notifier_document document;
+    struct job_health health = {.state = HEALTH_OK};
     enum status status = STATUS_OK;
     cJSON *stored = NULL;
     if (edit->action == RESOURCE_REMOVE)
         return delete_notifier(edit, view, present, err);
     if (present != NULL)
+        status = notifier_health_read(view, edit->name, &health, err);
+    edit->needs_version = health_needs_attention(health.state); /* saving it again ends its failure */
+    if (present != NULL && status == STATUS_OK)
         status = json_parse(present->row.document.data, present->row.document.size, &stored, err);
     if (status)
         return status;

@@ -10,6 +10,7 @@
 #include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/scan.h"
+#include "node/views/managed.h"
 #include "state/tables.h"
 
 enum { TAIL_MAX = 128 * 1024 };
@@ -70,6 +71,8 @@ enum status resource_write(const struct api *api, struct state_view *view, const
         buffer_append(out, document.data, document.size);
     if (status == STATUS_OK && !out->failed && type->add != NULL) /* last: it may read the view, and ends the loan */
         status = type->add(&w, view, name, (struct bytes){out->data + begin, out->size - begin}, reader, err);
+    if (status == STATUS_OK && !reader->is_old_chronosctl && name[0] != '\0')
+        status = managed_append(view, resource_managed_kind(type), name, &tail, err);
     json_object_end(&w);
     if (status == STATUS_OK && (out->failed || tail.failed))
         status = error_set(err, STATUS_TOO_LARGE, "the answer is too large; ask for fewer rows with limit=");

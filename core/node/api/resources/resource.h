@@ -5,6 +5,7 @@
 #define CHRONOS_NODE_API_RESOURCES_RESOURCE_H
 
 #include "node/api/request/change.h"
+#include "node/api/request/plan_part.h"
 #include "node/job/warnings.h"
 #include "node/views/lock_users.h"
 
@@ -42,6 +43,7 @@ struct resource_edit {
     struct job_warnings warnings;  /* that `build` adds to the answer */
     int64_t version, created_ms;
     char job_name[JOB_NAME_TEXT_SIZE]; /* of a notifier, for the executor's check */
+    bool needs_version;                /* a put has an effect even if the document stays */
     bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */
     int64_t agreed_version;
     /* Of a type with tags, for the current attempt: */
@@ -95,6 +97,11 @@ must_use enum status resource_write(const struct api *api, struct state_view *vi
 /* Calls `get` of the type. NOT_FOUND also if the resource does not exist for this scope. */
 must_use enum status resource_find(const struct resource_type *type, struct state_view *view, const char *name,
                                    const struct scope *scope, struct resource *ret, struct error *err);
+/* The first value of the key of its source (state/sources/sources.h). */
+static inline unsigned resource_managed_kind(const struct resource_type *type)
+{
+    return MANAGED_RESOURCE(type->kind);
+}
 /* NOT_FOUND with a message. */
 enum status resource_missing(const struct resource_type *type, const char *name, struct error *err);
 /* False: too long for a name. */

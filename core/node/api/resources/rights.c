@@ -128,7 +128,7 @@ enum status resource_check_rights(struct resource_edit *edit, struct state_view 
     else if (edit->is_read_only)
         status = resource_set_shared(edit, err);
     cJSON_Delete(stored);
-    if (status || present != NULL || !is_scoped(edit))
+    if (status || present != NULL || !is_scoped(edit) || change_is_blind(&edit->change))
         return status;
     return check_name_free(edit, view, err);
 }

@@ -92,7 +92,7 @@ static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
                          "here; add it on each node of the team, and restart the node",
                          team.user);
     if (is_read && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY)
-        withheld_warn_of_team(view, &edit->change.api->indexes.teams, &team, &edit->warnings);
+        withheld_warn_of_team(view, change_teams(&edit->change), &team, &edit->warnings);
     if (is_read && team.max_running > 0)
         warn_of_autonomous(edit, view, &team);
     if (is_read && team.node_tag_count > 0 && !has_member(edit->change.api, view, &team))
@@ -114,7 +114,7 @@ static enum status build_team(struct resource_edit *edit, struct state_view *vie
     if (cluster_feature_level(edit->change.api->config.cluster) < LEVEL_ROUNDS)
         return error_set(err, STATUS_INVALID, "a team " JOB_NEEDS_LEVEL_3);
     if (edit->action != RESOURCE_REMOVE)
-        team_document(edit->change.json, edit->name, &edit->change.api->indexes.teams,
+        team_document(edit->change.json, edit->name, change_teams(&edit->change),
                       cluster_feature_level(edit->change.api->config.cluster), &edit->written,
                       edit->change.body.errors);
     if (edit->change.body.errors->count > 0)

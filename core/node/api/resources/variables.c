@@ -101,7 +101,9 @@ static enum status write_variable(struct resource_edit *edit, const struct resou
     variable_document_read(edit->change.json, edit->name, before.is_secret, &wanted, errors);
     if (errors->count > 0)
         return STATUS_INVALID;
-    status = write_wanted(edit, present, &wanted, err);
+    const bool is_hidden = before.is_secret && change_is_blind(&edit->change);
+    wanted.keeps_value &= !is_hidden;
+    status = write_wanted(edit, is_hidden ? NULL : present, &wanted, err);
     if (status == STATUS_NOT_FOUND) /* of the key */
         field_errors_add(errors, "/secret", "%s; see docs/operation/secrets.md", err->message);
     return errors->count > 0 ? STATUS_INVALID : status;

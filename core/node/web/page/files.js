@@ -1,7 +1,7 @@
-// What files of jobs hold: jobs, and the calendars, locks, variables and notifiers that they share.
+// What files of jobs hold: jobs, and the calendars, locks, variables, notifiers and teams that they share.
 import {readYaml} from "./read-yaml.js";
 
-const LISTS = ["calendars", "locks", "variables", "notifiers", "jobs"]; // each can name those before it
+const LISTS = ["teams", "calendars", "locks", "variables", "notifiers", "jobs"]; // each can name those before it
 const EXACT = "\0number:";
 
 /** JSON with numbers as the file has them: a version such as 1.10 is no 1.1. */
@@ -54,16 +54,4 @@ export function readItems(files) {
   const twice = names.find((name, i) => names.indexOf(name) < i);
   if (twice) throw new Error(`${twice.split("/")[1]} appears twice`);
   return items;
-}
-
-const nameOf = (reference) => (typeof reference === "string" ? reference : reference?.job);
-
-/** A job without what the same file makes: a trial does not know that yet. */
-export function without(job, names) {
-  const cut = Object.fromEntries(
-    ["exclude", "only", "notify", "depends_on"]
-      .filter((field) => Array.isArray(job[field]) && job[field].some((one) => names.has(nameOf(one))))
-      .map((field) => [field, job[field].filter((one) => !names.has(nameOf(one)))]),
-  );
-  return {...job, ...cut, ...(cut.depends_on && !job.schedule && {schedule: "@manually"})};
 }

@@ -13,6 +13,7 @@
 #include "state/runs/apply/approval.h"
 #include "state/runs/apply/unstarted.h"
 #include "state/runs/recall.h"
+#include "state/sources/sources.h"
 #include "state/trends/apply_internal.h"
 #include "state/watched/watched.h"
 
@@ -288,6 +289,8 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
         status = publish_new_job(a, &put->spec, &marks);
     if (!status)
         status = settle_counts(a, NULL, &put->spec);
+    if (!status)
+        status = source_follow_put(a, MANAGED_JOB, put->spec.name, false);
     return status || !brings_depends(a) ? status : set_depends(a, row.serial);
 }
 
@@ -320,6 +323,8 @@ static enum status rename_job(struct apply *a, const struct job *job, const char
     enum status status = delete_name(a, job->spec.name);
     if (!status && has_rule(a, RULE_NAMES_FOLLOW))
         status = pauses_follow_name(a, job->spec.name, name);
+    if (!status)
+        status = source_follow_rename(a, job->spec.name, name);
     return status ? status : put_name(a, name, &job->spec.id);
 }
 
@@ -427,6 +432,19 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
 
+/* A put that only enables or disables the job is no drift. */
+static enum status edit_and_follow_source(struct apply *a, struct job_put *put, struct decision_reader *due,
+                                          struct job *job)
+{
+    struct job_row before;
+    enum status status = apply_need(a, KEY(&jobs_table, &put->id), &before);
+    if (status)
+        return status;
+    const bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
+    status = edit_job(a, put, due, job);
+    return status ? status : source_follow_put(a, MANAGED_JOB, put->spec.name, is_edit);
+}
+
 static enum status replace_job(struct apply *a, struct job_put *put, struct decision_reader *due)
 {
     struct job job;
@@ -453,7 +471,7 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
     if (!status && !a->result->status && put->spec.rules.watched)
         status =
             apply_put(a, KEY(&watched_edits_table, put->spec.rules.watched), &(struct watched_edit){.job = put->id});
-    return status || a->result->status ? status : edit_job(a, put, due, &job);
+    return status || a->result->status ? status : edit_and_follow_source(a, put, due, &job);
 }
 
 enum status put_watched_job(struct apply *a, struct job_put *put)
@@ -599,6 +617,8 @@ static enum status remove_job(struct apply *a, struct job *job)
     enum status status = job->marks.active > 0 ? keep_version(a, job) : STATUS_OK;
     if (!status)
         status = delete_name(a, job->spec.name);
+    if (!status)
+        status = source_forget(a, MANAGED_JOB, job->spec.name);
     if (!status)
         status = forget_rules(a, &job->spec);
     if (!status)

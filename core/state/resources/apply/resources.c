@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/sources/sources.h"
 
 static bool is_known(const struct apply *a, enum resource_kind kind)
 {
@@ -68,7 +69,8 @@ enum status apply_resource_put(struct apply *a)
                                 .updated_by = {principal, principal[0] != '\0' ? strlen(principal) + 1 : 0},
                                 .document = put.document};
     a->result->version = (uint32_t)row.version;
-    return apply_put_published(a, CHANGE_RESOURCE, key, &row);
+    status = apply_put_published(a, CHANGE_RESOURCE, key, &row);
+    return status ? status : source_follow_put(a, MANAGED_RESOURCE(put.kind), put.name, !is_new);
 }
 
 enum status apply_resource_delete(struct apply *a)
@@ -93,5 +95,6 @@ enum status apply_resource_delete(struct apply *a)
         return status;
     if (is_used)
         return apply_refuse(a, STATUS_CONFLICT);
-    return apply_delete_published(a, CHANGE_RESOURCE, key);
+    status = apply_delete_published(a, CHANGE_RESOURCE, key);
+    return status ? status : source_forget(a, MANAGED_RESOURCE(command.kind), command.name);
 }

@@ -123,7 +123,7 @@ static const struct sample {
     const char *action; /* NULL: no row */
 } samples[] = {
     {"/api/v1/jobs", METHOD_POST, "/api/v1/jobs", EVERY_HOUR, "job.create"},
-    {"/api/v1/jobs/:job", METHOD_PUT, A, EVERY_HOUR, "job.update"},
+    {"/api/v1/jobs/:job", METHOD_PUT, A, "{\"name\":\"a\",\"schedule\":\"@daily\",\"command\":\"true\"}", "job.update"},
     {"/api/v1/jobs/:job", METHOD_PATCH, A, "{\"timeout\":\"5s\"}", "job.update"},
     {"/api/v1/jobs/:job/disable", METHOD_POST, A "/disable", NULL, "job.disable"},
     {"/api/v1/jobs/:job/enable", METHOD_POST, A "/enable", NULL, "job.enable"},
@@ -157,6 +157,8 @@ static const struct sample {
     {"/api/v1/schedules/validate", METHOD_POST, "/api/v1/schedules/validate", "{\"schedule\":\"@hourly\"}", NULL},
     /* tests/integration/test_audit.py asks real nodes for these */
     {"/api/v1/jobs:import", METHOD_POST, NULL, NULL, NULL}, /* each line is a request of its own */
+    {"/api/v1/plans", METHOD_POST, NULL, NULL, NULL},       /* these two: tests/world/test_plans.py */
+    {"/api/v1/plans:apply", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executors/:executor/test", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/join", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/transfer-leadership", METHOD_POST, NULL, NULL, NULL},

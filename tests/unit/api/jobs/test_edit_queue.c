@@ -94,7 +94,7 @@ static void no_more_than_fit(void **state)
     expect(503, "OVERLOADED");
     play();
     assert_int_equal(world.answer.count, 1 + 1 + EDIT_QUEUE_MAX);
-    expect_stored("\"version\":258");
+    expect_stored("\"version\":2,"); /* the others have changed nothing */
 }
 
 static void let_time_pass(uint64_t ms)

@@ -294,8 +294,8 @@ static void fields_of_requests_are_there(void **state)
         if (route->method == METHOD_GET || is_without_query(route) ||
             is_route(route, METHOD_PUT, "/api/v1/notifiers/:notifier") ||
             is_route(route, METHOD_DELETE, "/api/v1/cluster/nodes/:node") ||
-            is_route(route, METHOD_POST, "/api/v1/cluster/snapshot") ||
-            is_route(route, METHOD_POST, "/api/v1/jobs:import")) /* its lines are bodies of other routes */
+            is_route(route, METHOD_POST, "/api/v1/cluster/snapshot") || is_route(route, METHOD_POST, "/api/v1/plans") ||
+            is_route(route, METHOD_POST, "/api/v1/jobs:import")) /* these have the bodies of other routes */
             continue;
         caught = (struct caught){.is_on = true};
         ask(route->method, path, NULL, "{\"zzz\":1}");

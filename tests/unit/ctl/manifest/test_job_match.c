@@ -57,54 +57,11 @@ static void test_masks_that_keep_a_stored_secret(void **state)
                   "retry_policy/token", 1);
 }
 
-static bool gives(const char *file, const char *shown)
-{
-    cJSON *one = parsed(file), *two = parsed(shown);
-    bool given = job_gives_secret(one, two);
-    cJSON_Delete(one);
-    cJSON_Delete(two);
-    return given;
-}
-
-static void test_values_given_for_secrets(void **state)
-{
-    const char *shown = "{\"name\":\"x\",\"config\":{\"url\":\"u\",\"auth\":{\"token\":\"********\"}}}";
-    (void)state;
-    assert_true(gives("{\"name\":\"x\",\"config\":{\"auth\":{\"token\":\"t\"}}}", shown));
-    assert_true(gives("{\"name\":\"x\",\"webhook\":{\"auth\":{\"token\":\"t\"}}}", shown));
-    assert_false(gives("{\"name\":\"x\",\"webhook\":{\"auth\":{\"token\":\"********\"}}}", shown));
-    assert_false(gives("{\"name\":\"x\",\"webhook\":{\"url\":\"v\"}}", shown));
-    shown = "{\"name\":\"x\",\"config\":{\"url\":\"https://********@h/\"}}";
-    assert_true(gives("{\"name\":\"x\",\"webhook\":{\"url\":\"https://u:p@h/\"}}", shown));
-    assert_false(gives("{\"name\":\"x\",\"webhook\":{\"url\":\"https://********@h/\"}}", shown));
-    assert_true(gives("{\"name\":\"x\",\"webhook\":\"https://u:p@h/\"}", shown));
-    assert_false(gives("{\"name\":\"x\",\"webhook\":\"https://********@h/\"}", shown));
-}
-
-static void test_equal_but_for_what_the_server_adds(void **state)
-{
-    cJSON *wanted = parsed("{\"name\":\"x\",\"tags\":{\"a\":\"1\"},\"enabled\":true}");
-    cJSON *present =
-        parsed("{\"id\":\"job_1\",\"enabled\":true,\"name\":\"x\",\"version\":3,\"created_at\":\"c\",\"updated_at\":"
-               "\"u\",\"updated_by\":null,\"last_run\":null,\"last_status\":null,\"running\":0,\"next_run\":null,"
-               "\"held\":\"h\",\"tags\":{\"a\":\"1\"}}");
-    cJSON *other = parsed("{\"name\":\"x\",\"tags\":{\"a\":\"2\"},\"enabled\":true}");
-    (void)state;
-    assert_true(job_is_equal(wanted, present));
-    assert_int_equal(cJSON_GetArraySize(present), 3);
-    assert_false(job_is_equal(wanted, other));
-    cJSON_Delete(wanted);
-    cJSON_Delete(present);
-    cJSON_Delete(other);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_masks_without_a_secret_behind_them),
         cmocka_unit_test(test_masks_that_keep_a_stored_secret),
-        cmocka_unit_test(test_values_given_for_secrets),
-        cmocka_unit_test(test_equal_but_for_what_the_server_adds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -198,27 +198,6 @@ static void test_each_item_follows_those_that_it_refers_to(void **state)
     manifest_deinit(&manifest);
 }
 
-static void test_references_to_what_is_coming_are_cut(void **state)
-{
-    struct manifest manifest;
-    struct buffer out;
-    struct error err;
-    cJSON *rest;
-    (void)state;
-    read_mixed(mixed, &manifest);
-    struct manifest_item *job = &manifest.items[5];
-    assert_int_equal(manifest_cut_references(&manifest, job, MANIFEST_CUT_COMING, &rest, &err), STATUS_OK);
-    assert_null(rest);
-    manifest.items[0].is_coming = manifest.items[3].is_coming = true; /* holidays and a */
-    assert_int_equal(manifest_cut_references(&manifest, job, MANIFEST_CUT_COMING, &rest, &err), STATUS_OK);
-    buffer_init(&out, 1 << 16);
-    json_print(&out, rest);
-    assert_string_equal(out.data, "{\"name\":\"c\",\"depends_on\":[\"b\",\"other\"]}");
-    buffer_deinit(&out);
-    cJSON_Delete(rest);
-    manifest_deinit(&manifest);
-}
-
 /* --- flags as a document --- */
 
 enum { WORDS_MAX = 48 };
@@ -350,13 +329,9 @@ static void test_flags_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forms),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_files),
-        cmocka_unit_test(test_each_item_follows_those_that_it_refers_to),
-        cmocka_unit_test(test_references_to_what_is_coming_are_cut),
-        cmocka_unit_test(test_missing_file),
-        cmocka_unit_test(test_flags),
+        cmocka_unit_test(test_forms),         cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_files),         cmocka_unit_test(test_each_item_follows_those_that_it_refers_to),
+        cmocka_unit_test(test_missing_file),  cmocka_unit_test(test_flags),
         cmocka_unit_test(test_flags_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

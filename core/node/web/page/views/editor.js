@@ -7,6 +7,7 @@ import {PIPELINE_FIELDS, PipelineFields} from "../parts/declarations.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
 import {Placement} from "../parts/placement.js";
+import {BeforeSave} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {asFile, cloned, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents} from "../document.js";
 import {CONTROLS, NAME_LISTS} from "../fields.js";
@@ -351,7 +352,7 @@ function Yaml({job, written, setJob}) {
   );
 }
 
-function Preview({job, written, setJob, meaning, now}) {
+function Preview({name, job, isEdited, written, setJob, meaning, now}) {
   const times = job.ping?.every || (after(job) && !hasSchedule(job)) ? null : meaning;
   return h("div", {className: "preview"},
     h("section", {"aria-live": "polite"},
@@ -366,6 +367,7 @@ function Preview({job, written, setJob, meaning, now}) {
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
       after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
     ),
+    isEdited && h(BeforeSave, {name, job}),
     h(Yaml, {job, written, setJob}),
   );
 }
@@ -487,7 +489,7 @@ export function Editor({name, query, now}) {
           h("a", {className: "button", href: name || original ? `#/jobs/${name || original}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
         ),
       ),
-      h(Preview, {job, written: edit?.written, setJob, meaning, now}),
+      h(Preview, {name, job, isEdited: Boolean(edit), written: edit?.written, setJob, meaning, now}),
     ),
   );
 }

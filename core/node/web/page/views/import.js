@@ -1,116 +1,121 @@
 // Jobs, and what they share, from files. What the files change is shown before it is stored.
-import {Fragment, h, useEffect, useState} from "../h.js";
-import {isRaced, plan, store, tryItem} from "../apply.js";
-import {asFile, differences} from "../document.js";
+import {Fragment, h, useState} from "../h.js";
+import {together} from "../api.js";
 import {readItems, toJson} from "../files.js";
-import {capital} from "../words.js";
-import {yaml} from "../yaml.js";
+import {capital, number} from "../words.js";
 import {Field} from "../parts/form.js";
-import {Change} from "../parts/table.js";
 import {Action, Button, Check, explain, Mark} from "../parts/parts.js";
 import {wholeUrl} from "../parts/ping.js";
+import {askPlan, Fields, Remarks} from "../parts/plan.js";
 
 const SHOWN = 50;
 
-/** What of a job or another item is different in the file. */
-function Differences({item}) {
-  const [answer, setAnswer] = useState({list: null, error: null});
-  useEffect(() => {
-    const {tried = item.json} = item;
-    const cut = Object.fromEntries(Object.keys(tried).filter((name) => tried[name] !== item.json[name]).map((name) => [name, item.json[name]]));
-    tryItem({...item, json: tried}).then(
-      ({after}) => setAnswer({list: differences(asFile(item.before), asFile({...after, ...cut})), error: null}),
-      (error) => setAnswer({list: null, error}),
-    );
-  }, [item]);
-  if (answer.error) return h("p", {className: "problem"}, explain(answer.error));
-  if (answer.list?.length === 0) return h("p", {className: "quiet"}, "Only a secret gets another value.");
-  return h(Fragment, null, answer.list?.map((one) => h(Change, {key: one.field, ...one})));
-}
-
-// How many: one, or several; before the items are stored, and afterwards.
-const RESULTS = {
-  created: {planned: ["is new", "are new"], done: ["is created", "are created"]},
-  replaced: {planned: ["changes", "change"], done: ["is changed", "are changed"]},
-  failed: {planned: ["is refused", "are refused"], done: ["was refused", "were refused"]},
+// How many: one, or several; before the documents are stored, and afterwards.
+const ACTIONS = {
+  create: {planned: ["is new", "are new"], done: ["is created", "are created"]},
+  update: {planned: ["changes", "change"], done: ["is changed", "are changed"]},
+  refuse: {planned: ["is refused", "are refused"]},
   unchanged: {planned: ["stays as it is", "stay as they are"], done: ["is as it was", "are as they were"]},
 };
-const stage = (isDone) => (isDone ? "done" : "planned");
+const wordsOf = (action, isDone) => ACTIONS[action][isDone ? "done" : "planned"];
 
-const counted = (items, isDone) =>
-  Object.entries(RESULTS)
-    .map(([result, words]) => [items.filter((item) => item.result === result).length, words[stage(isDone)]])
-    .filter(([n]) => n)
-    .map(([n, [one, many]]) => `${n.toLocaleString("en-GB")} ${n === 1 ? one : many}`)
+const counted = (summary, isDone) =>
+  Object.keys(ACTIONS)
+    .map((action) => [action, summary[action] + (action === "unchanged" ? summary.skip : 0)])
+    .filter(([, n]) => n > 0)
+    .map(([action, n]) => `${number(n)} ${wordsOf(action, isDone)[n === 1 ? 0 : 1]}`)
     .join(", ");
 
-function Item({item, isDone}) {
-  const {list, json, result, problem, ping_url: url, warnings = []} = item;
-  const place = list === "jobs" ? "#/jobs" : `#/settings/${list}`;
+function Entry({entry}) {
+  const {kind, name, action, problem, ping_url: url} = entry;
+  const isDone = entry.result === "done";
+  const place = kind === "job" ? "#/jobs" : `#/settings/${kind}s`;
   return h("li", null,
     h("p", null,
-      result === "failed" && h(Mark, {of: "bad"}),
-      h("strong", null, isDone && result !== "failed" ? h("a", {href: `${place}/${encodeURIComponent(json.name)}`}, json.name) : json.name),
-      h("span", {className: "quiet"}, ` ${list === "jobs" ? "" : `(${list.slice(0, -1)}) `}${RESULTS[result][stage(isDone)][0]}`),
+      problem && h(Mark, {of: "bad"}),
+      h("strong", null, isDone ? h("a", {href: `${place}/${encodeURIComponent(name)}`}, name) : name),
+      h("span", {className: "quiet"}, ` ${kind === "job" ? "" : `(${kind}) `}${wordsOf(action, isDone)[0]}`),
     ),
-    problem && h("p", {className: "problem"}, isRaced(item) ? "Somebody has changed it since the comparison." : explain(problem)),
-    warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
+    problem && h("p", {className: "problem"}, explain(problem)),
     isDone && url && h("p", null, "Give its sender the new ping URL: ", h("code", null, wholeUrl(url))),
-    !isDone && result === "replaced" && h(Differences, {item}),
-    !isDone && result === "created" && h("details", null, h("summary", null, "With these values"), h("pre", {className: "code"}, yaml(asFile(JSON.parse(toJson(json)))))),
+    !isDone && action === "update" && h(Fields, {entry}),
+    !isDone && action === "create" && h("details", null, h("summary", null, "With these values"), h(Fields, {entry})),
+    h(Remarks, {entry}),
   );
 }
 
-function Results({items, isDone}) {
-  const shown = items.filter(({result}) => result !== "unchanged").sort((a, b) => Number(b.result === "failed") - Number(a.result === "failed"));
+function Entries({plan, isDone}) {
+  const all = [...plan.refused, ...plan.changes];
   return h("section", {className: "form", role: "status"},
-    h("p", {className: "sentence"}, counted(items, isDone)),
-    h("ul", {className: "versions"}, shown.slice(0, SHOWN).map((item) => h(Item, {key: `${item.list}/${item.json.name}`, item, isDone}))),
-    shown.length > SHOWN && h("p", {className: "quiet"}, `and ${shown.length - SHOWN} more`),
+    h("p", {className: "sentence"}, counted(plan.summary, isDone)),
+    plan.refused.length > 0 && h("p", null, "The files are stored together or not at all. Correct them, and choose them again."),
+    h("ul", {className: "versions"}, all.slice(0, SHOWN).map((entry) => h(Entry, {key: `${entry.kind}/${entry.index}`, entry}))),
+    all.length > SHOWN && h("p", {className: "quiet"}, `and ${number(all.length - SHOWN)} more`),
   );
 }
 
 /** What the button will do: "Create 3, change 1" */
-function promise(todo) {
-  const fresh = todo.filter(({result}) => result === "created").length;
-  const words = [fresh > 0 && `create ${fresh}`, todo.length > fresh && `change ${todo.length - fresh}`].filter(Boolean);
-  return words.length > 0 ? capital(words.join(", ")) : "Store them";
+function promise({create = 0, update = 0} = {}) {
+  return capital([create > 0 && `create ${create}`, update > 0 && `change ${update}`].filter(Boolean).join(", ") || "store them");
 }
 
-const NOTHING = {items: [], isDone: false, isBusy: false, problem: null};
+/** As in each import, the times of a job may be over. */
+function request(items, keeps, stamps) {
+  const lists = {};
+  for (const {list, json} of items) (lists[list] ??= []).push(json);
+  return toJson({...lists, allow_past: true, on_conflict: keeps ? "skip" : "replace", stamps});
+}
+
+function whyStopped(problem, hasStored) {
+  if (problem.code === "VERSION_MISMATCH" && !hasStored) return "Nothing is stored. Somebody has changed one of them since the comparison.";
+  const reason = problem.status || problem.errors ? explain(problem) : problem.message;
+  return hasStored ? capital(reason) : `Nothing is stored. ${reason}`;
+}
+
+const NOTHING = {items: null, plan: null, isDone: false, isBusy: false, problem: null, mayHaveStored: false};
 
 export function Import() {
   const [state, setState] = useState(NOTHING);
   const [keeps, setKeeps] = useState(false);
-  const {items, isDone, isBusy, problem} = state;
-  const shown = items.map((item) => (keeps && !isDone && item.result === "replaced" ? {...item, result: "unchanged"} : item));
-  const todo = shown.filter(({result}) => result === "created" || result === "replaced");
-  const run = (work, next) => {
-    setState({...state, isBusy: true, problem: null});
-    return work().then((all) => setState({...NOTHING, items: all, ...next}), (error) => setState({...NOTHING, problem: error}));
+  const {items, plan, isDone, isBusy, problem, mayHaveStored} = state;
+  const compare = async (getItems, keepsNow) => {
+    setState({...NOTHING, isBusy: true});
+    try {
+      const all = await getItems();
+      setState({...NOTHING, items: all, plan: await askPlan("plans", request(all, keepsNow))});
+    } catch (error) {
+      setState({...NOTHING, problem: error});
+    }
   };
-  const read = ({target}) =>
-    run(async () => {
-      const files = await Promise.all([...target.files].map(async (file) => ({name: file.name, text: await file.text()})));
-      return plan(readItems(files));
-    }, {});
-  const save = (event) => {
+  const read = ({target}) => compare(async () => readItems(await Promise.all([...target.files].map(async (file) => ({name: file.name, text: await file.text()})))), keeps);
+  const changeKeeps = (next) => {
+    setKeeps(next);
+    if (items && !isDone) compare(() => items, next);
+  };
+  const save = async (event) => {
     event.preventDefault();
-    run(() => store(todo), {isDone: true});
+    setState({...state, isBusy: true});
+    try {
+      setState({...NOTHING, isDone: true, plan: await together(() => askPlan("plans:apply", request(items, keeps, plan.stamps)))});
+    } catch (error) {
+      setState({...NOTHING, items, plan: error.plan, problem: error, mayHaveStored: !error.status || error.status >= 500 || error.plan?.summary.done > 0});
+    }
   };
+  const canStore = !isBusy && plan?.changes.length > 0 && plan.refused.length === 0;
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h("h1", null, "Jobs from files"),
-    h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables and notifiers, too."),
+    h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables, notifiers and teams, too."),
     h("form", {className: "form", onSubmit: save},
-      h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", onChange: read}),
-      h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, onChange: setKeeps}),
-      problem && h("p", {className: "field problem", role: "alert"}, `Nothing is stored. ${problem.status || problem.errors ? explain(problem) : problem.message}`),
-      isBusy && h("p", {className: "field quiet", role: "status"}, "Comparing the files with the cluster"),
-      items.length > 0 && h(Results, {items: shown, isDone}),
+      h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", disabled: isBusy, onChange: read}),
+      h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, disabled: isBusy, onChange: changeKeeps}),
+      problem && h("p", {className: "field problem", role: "alert"}, whyStopped(problem, mayHaveStored)),
+      isBusy && h("p", {className: "field quiet", role: "status"}, plan ? "Storing the files" : "Comparing the files with the cluster"),
+      plan && h(Entries, {plan, isDone}),
       h("div", {className: "actions"},
-        !isDone && h(Action, {needs: "editor", primary: true, type: "submit", disabled: isBusy || todo.length === 0}, promise(todo)),
-        isDone && items.some(isRaced) && h(Button, {primary: true, onClick: () => run(() => plan(items.map(({list, json}) => ({list, json}))), {})}, "Compare again"),
+        problem && items
+          ? h(Button, {primary: true, onClick: () => compare(() => items, keeps)}, "Compare again")
+          : !isDone && h(Action, {needs: "editor", primary: true, type: "submit", disabled: !canStore}, promise(plan?.summary)),
         h("a", {className: "button", href: "#/jobs"}, isDone ? "To the jobs" : "Cancel"),
       ),
     ),

@@ -5,6 +5,7 @@ import {about, clock, coming, count, day, isAway, kind, number, openRuns, result
 import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
+import {Drift} from "../parts/drift.js";
 import {Later} from "../parts/later.js";
 import {LateWork, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
@@ -205,6 +206,7 @@ export function Overview({now}) {
         : summary(total, health, gone, lost, data, late.length > 0),
     ),
     h(PauseNotices, {pauses, now}),
+    h(Drift, {now}),
     approvals.length > 0 && h(Approvals, {now}),
     rollouts.map((one) =>
       h("p", {key: one.execution, className: "notice"},

@@ -1,13 +1,11 @@
-"""job apply, diff and import send a large file in batches, with the results that single requests have."""
+"""job apply, diff and import with so many jobs that the node checks them as an import."""
 # ctest: once
-import http.server
 import json
 import unittest
 
 from ctl import DIFFERENT, REFUSED, CtlCase
-from harness import LocalServer
 
-COUNT = 100  # BATCH_ITEMS_MIN
+COUNT = 100  # SMALL_MAX in plans/steps.c
 PAST = "@at 2001-01-01T00:00:00Z"
 
 
@@ -15,7 +13,7 @@ def plain(count=COUNT, **more):
     return [{"name": f"j{i}", "schedule": "0 3 1 1 *", "command": "true", **more} for i in range(count)]
 
 
-class Batches(CtlCase):
+class LargeFiles(CtlCase):
     def tearDown(self):
         for name in ("grandchild", "child"):
             self.node.delete(f"/api/v1/jobs/{name}")
@@ -42,10 +40,11 @@ class Batches(CtlCase):
         jobs[9]["schedule"] = PAST
         jobs[10]["timeout"] = "soon"
         path = self.lines(jobs)
-        out, err = self.ctl("job", "apply", "-f", path, code=REFUSED)
-        self.assertEqual((out.count(" unchanged "), out.count(" updated "), self.job("j5")["version"]), (len(jobs) - 3, 1, 2))
-        self.assertRegex(err, r'(?s)job "j7": timeout.*job "j6": schedule')
-        self.assertEqual(self.job("j6")["version"], 1)
+        self.assertRegex(self.err("job", "apply", "-f", path, code=REFUSED), r'(?s)job "j7": timeout.*job "j6": schedule')
+        self.assertEqual(self.job("j5")["version"], 1)
+        jobs[9:11] = plain()[6:8]
+        out = self.out("job", "apply", "-f", self.lines(jobs))
+        self.assertEqual((out.count(" unchanged "), out.count(" updated "), self.job("j5")["version"]), (len(jobs) - 1, 1, 2))
         self.assertIn("j5", self.out("job", "diff", "-f", self.lines(plain()), code=DIFFERENT))
 
     def test_import(self):
@@ -84,52 +83,6 @@ class Batches(CtlCase):
         for query in ("&dry_run=true", ""):
             self.assertEqual(imported("d", query), ["replaced"] * 2)
         self.assertEqual(self.job("maker")["outputs"], ["d"])
-
-    def test_more_than_one_batch(self):
-        """BATCH_BYTES_MAX ends the batches of the first file, BATCH_JOBS_MAX those of the second."""
-        jobs = plain(description="x" * 500, command="true # " + "x" * 6000)
-        jobs.append({"name": "child", "depends_on": ["j1", "j99"], "command": "true"})
-        self.assertIn("101 jobs: 101 created", self.out("job", "import", "-f", self.lines(jobs)))
-        out = self.out("job", "import", "-f", self.lines(plain(2101)), "--on-conflict", "skip", "--dry-run")
-        self.assertIn("2101 jobs: 2001 would be created, 100 would be skipped", out)
-
-    def through_proxy(self, meddle):
-        """`meddle(path, forward)` returns the status and the body of the answer, or None to close the connection."""
-        node = self.node
-
-        class Proxy(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                answer = meddle(self.path, lambda: node.request(self.command, self.path, body or None, {"Content-Type": "application/json"}))
-                if answer is not None:
-                    self.send_response(answer.status)
-                    self.send_header("Content-Type", answer.headers["Content-Type"])
-                    self.send_header("Content-Length", str(len(answer.body)))
-                    self.end_headers()
-                    self.wfile.write(answer.body)
-
-            do_POST = do_PUT = do_GET
-
-        with LocalServer(Proxy) as proxy:
-            return self.out("job", "import", "-f", self.lines(plain()), server=proxy.url)
-
-    def test_lost_response(self):
-        def lose(path, forward):
-            answer = forward()
-            return None if "dry_run=false" in path else answer
-        self.assertIn("100 jobs: 100 created", self.through_proxy(lose))
-        self.assertEqual(self.job("j50")["version"], 1)
-
-    def test_server_without_batches(self):
-        asked = []
-
-        def refuse(path, forward):
-            if "jobs:import" not in path:
-                return forward()
-            asked.append(path)
-            return self.node.post("/api/v1/jobs:import?unknown=true", {})
-        self.assertIn("100 jobs: 100 created", self.through_proxy(refuse))
-        self.assertEqual(len(asked), 2)  # once in each pass
 
 
 if __name__ == "__main__":

@@ -1,0 +1,386 @@
+/* The phase that finds out what each item would do. */
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/json_get.h"
+#include "node/api/jobs/jobs.h"
+#include "node/api/plans/plan.h"
+#include "node/api/request/answer.h"
+#include "node/job/resource_scope.h"
+#include "state/draft.h"
+#include "state/jobs/selection.h"
+
+static bool begin_view(struct plan *plan, struct state_view *ret)
+{
+    struct error err;
+    const enum status status =
+        state_view_begin(draft_over(plan->draft, cluster_state(plan->api->config.cluster)), ret, &err);
+    if (status)
+        plan_stop(plan, status, "%s", err.message);
+    return status == STATUS_OK;
+}
+
+/* --- what the state has --- */
+
+/* A job that the caller cannot see counts as absent. */
+static enum status find_job(const struct plan *plan, struct state_view *view, const char *name, struct id *ret_id,
+                            struct job_row *ret, struct error *err)
+{
+    enum status status =
+        job_name_is_hidden(name) ? STATUS_NOT_FOUND : state_find_job(view, name, strlen(name), ret_id, err);
+    if (status == STATUS_OK)
+        status = state_get_job(view, ret_id, ret, err);
+    if (status == STATUS_OK && !scope_has_job(view, ret->serial, &plan_caller(plan)->scope))
+        return STATUS_NOT_FOUND;
+    return status;
+}
+
+static enum status read_stored_job(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                   struct error *err)
+{
+    struct managed managed;
+    struct job_row row, old_row;
+    struct id id, old_id;
+    enum status status = find_job(plan, view, item->name, &id, &row, err);
+    const enum status of_old = item->previous_name != NULL && or_absent(status) == STATUS_OK
+                                   ? find_job(plan, view, item->previous_name, &old_id, &old_row, err)
+                                   : STATUS_NOT_FOUND;
+    if (of_old == STATUS_OK && status == STATUS_OK)
+        return error_set_field(err, STATUS_CONFLICT, "/previous_name",
+                               "there are jobs with both names; delete one of them, or remove previous_name");
+    item->is_renamed = of_old == STATUS_OK;
+    if (of_old != STATUS_NOT_FOUND)
+        status = of_old;
+    if (status)
+        return or_absent(status);
+    if (item->is_renamed)
+        row = old_row;
+    item->job = item->is_renamed ? old_id : id;
+    item->stored.version = row.version;
+    item->stored.created_ms = row.created_ms;
+    item->stored.serial = row.serial;
+    item->stored.is_enabled = row.enabled;
+    if (row.enabled || item->disables || plan->source.source[0] == '\0' ||
+        (row.disabled_reason != DISABLED_USER && row.disabled_reason != DISABLED_NONE))
+        return STATUS_OK;
+    status = managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, err);
+    item->stays_disabled = managed.source.disables == 0;
+    return status;
+}
+
+static enum status read_stored(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                               struct error *err)
+{
+    struct resource resource = {.row = {.version = 0}};
+    if (item->kind == PLAN_JOB)
+        return read_stored_job(plan, item, view, err);
+    const enum status status =
+        resource_find(plan->types[item->kind], view, item->name, &plan_caller(plan)->scope, &resource, err);
+    if (status)
+        return or_absent(status);
+    item->job = resource.job;
+    item->stored.version = resource.row.version;
+    item->stored.created_ms = resource.row.created_ms;
+    return STATUS_OK;
+}
+
+/* --- before the dry run --- */
+
+static enum status check_team_right(const struct plan *plan, struct error *err)
+{
+    const struct caller *caller = plan_caller(plan);
+    if (caller->role == ROLE_ADMINISTRATOR || (plan->set.is_blind && scope_is_all(&caller->scope)))
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "only an administrator may create, change or delete a team");
+}
+
+/* A short form names an executor that this node has. */
+static bool lacks_executor(const struct plan *plan, const struct plan_item *item)
+{
+    char executor[EXECUTOR_TEXT_SIZE];
+    struct error ignored; /* the request reports it */
+    cJSON *job = NULL;
+    if (item->kind != PLAN_JOB || plan->api->config.runner == NULL ||
+        memmem(item->text.data, item->text.size, "\"executor\"", 10) == NULL ||
+        json_parse(item->text.data, item->text.size, &job, &ignored) != STATUS_OK)
+        return false;
+    job_document_executor(job, plan->api->config.registry, executor);
+    cJSON_Delete(job);
+    return executor[0] != '\0' && !runner_offers(plan->api->config.runner, executor);
+}
+
+/* The checks of rights compare configs with their secrets, so a blind caller gets none. It writes nothing. */
+bool plan_check_begin(struct plan_step *step, struct plan_request *ret)
+{
+    struct plan *plan = step->plan;
+    struct plan_item *item = step->item;
+    struct state_view view;
+    struct error err = {.code = STATUS_OK};
+    if (item->action != ACTION_UNCHECKED || !begin_view(plan, &view))
+        return false;
+    enum status status = read_stored(plan, item, &view, &err);
+    state_view_end(&view);
+    const bool is_there = item->stored.version > 0, deletes = item->text.size == 0;
+    if (status == STATUS_OK && item->kind == PLAN_TEAM && (deletes || !is_there))
+        status = check_team_right(plan, &err);
+    if (status)
+        plan_refuse(plan, item, &err);
+    else if (deletes ? !is_there : is_there && plan->on_conflict == CONFLICT_SKIP)
+        item->action = ACTION_SKIP;
+    if (item->action != ACTION_UNCHECKED)
+        return false;
+    step->is_passed = !deletes && lacks_executor(plan, item);
+    step->part.draft = plan->draft;
+    step->part.teams = plan->has_teams ? &plan->teams : NULL;
+    step->part.planned = plan->planned;
+    step->part.rechecks = plan->rechecks;
+    if (plan->set.is_blind || item->kind == PLAN_TEAM)
+        ret->caller.role = ROLE_ADMINISTRATOR;
+    plan_describe_request(step, ret);
+    return true;
+}
+
+/* --- a refusal --- */
+
+/* The item that a message such as `there is no job "a"` names; NULL: none. */
+static const struct plan_item *find_missed(const struct plan *plan, const char *message)
+{
+    char noun[16], name[JOB_NAME_TEXT_SIZE];
+    static_assert(JOB_NAME_MAX == 128, "the format has it");
+    if (sscanf(message, "there is no %15s \"%128[^\"]", noun, name) != 2)
+        return NULL;
+    for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT; kind++)
+        if (strcmp(noun, plan_kinds[kind].noun) == 0)
+            return kind == PLAN_JOB && plan_find(plan, kind, name) == NULL
+                       ? map_get(&plan->previous_names, name, strlen(name))
+                       : plan_find(plan, kind, name);
+    return NULL;
+}
+
+/* The draft lacks a document that the plan has. */
+static bool explain_missed(const struct plan_item *item, const struct plan_item *missed, struct buffer *out)
+{
+    if (missed->action == ACTION_REFUSE) {
+        buffer_appendf(out, "needs the %s \"%s\"; correct that first", plan_kinds[missed->kind].noun, missed->name);
+    } else if (missed->is_renamed) {
+        buffer_appendf(out, "the plan renames the job \"%s\" to \"%s\"", missed->previous_name, missed->name);
+    } else if (missed->kind == PLAN_JOB && item->node != NULL && item->node->has_cycle && missed->rank >= item->rank) {
+        buffer_append_string(out, JOB_FILE_CYCLE ": ");
+        job_graph_describe_cycle(item->node, out);
+    }
+    return out->size > 0 && !out->failed;
+}
+
+static void take_problem(struct plan_step *step, const struct http_response *response, cJSON *problem)
+{
+    struct plan *plan = step->plan;
+    struct buffer text;
+    struct error err;
+    cJSON *error;
+    if (response->status >= 500 && json_get(problem, "errors") == NULL) {
+        plan_stop(plan, response->status == 503 ? STATUS_NOT_READY : STATUS_INTERNAL, "%s \"%s\": %s",
+                  plan_kinds[step->item->kind].noun, step->item->name, json_get_text(problem, "detail"));
+        return;
+    }
+    if (step->item->kind == PLAN_TEAM && check_team_right(plan, &err) != STATUS_OK) { /* it may name other teams */
+        plan_refuse(plan, step->item, &err);
+        return;
+    }
+    buffer_init(&text, JOB_TEXT_MAX);
+    cJSON_ArrayForEach(error, json_get(problem, "errors")) {
+        const struct plan_item *missed = find_missed(plan, json_get_text(error, "message"));
+        buffer_clear(&text);
+        if (missed != NULL && explain_missed(step->item, missed, &text) &&
+            cJSON_SetValuestring(json_get(error, "message"), text.data) != NULL)
+            cJSON_DeleteItemFromObjectCaseSensitive(problem, "detail");
+    }
+    buffer_clear(&text);
+    json_print(&text, problem);
+    step->item->problem = text.failed ? NULL : plan_copy_detail(plan, buffer_bytes(&text));
+    step->item->action = ACTION_REFUSE;
+    buffer_deinit(&text);
+}
+
+/* --- warnings of the plan itself --- */
+
+enum { WHO_TEXT_SIZE = PRINCIPAL_TEXT_SIZE + TIME_TEXT_SIZE + 16 };
+
+static const char *name_editor(const char *by, int64_t at_ms, char out[WHO_TEXT_SIZE])
+{
+    char time[TIME_TEXT_SIZE];
+    time_format(at_ms, time);
+    (void)snprintf(out, WHO_TEXT_SIZE, "%s%s%sat %.10s %.5s UTC", by[0] != '\0' ? "by " : "", by,
+                   by[0] != '\0' ? " " : "", time, time + 11);
+    return out;
+}
+
+/* The oldest version in a row of disabled ones. */
+static const char *name_disabler(struct state_view *view, struct job_row row, char out[WHO_TEXT_SIZE])
+{
+    struct error ignored; /* the newer version must do */
+    do
+        (void)name_editor(row.updated_by.size > 0 ? row.updated_by.data : "", row.updated_ms, out);
+    while (state_get_version_row(view, row.serial, row.version - 1, &row, &ignored) == STATUS_OK && !row.enabled &&
+           row.disabled_reason == DISABLED_USER);
+    return out;
+}
+
+static void warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled)
+{
+    char who[WHO_TEXT_SIZE];
+    struct job_row row;
+    struct error ignored; /* the write reports it */
+    if (item->stored.is_enabled || item->disables || state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
+        return;
+    const enum disabled_reason reason = row.disabled_reason;
+    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
+    if (is_of_person && is_enabled)
+        plan_warn(item, JOB_FILE_ENABLES ", which was disabled %s", name_disabler(view, row, who));
+    else if (is_of_person)
+        plan_warn(item, "the job stays disabled, as it was %s; enable it to start it again",
+                  name_disabler(view, row, who));
+    else if (item->action == ACTION_UNCHANGED && (reason == DISABLED_FAILURES || reason == DISABLED_QUARANTINED))
+        plan_warn(item, "the job stays disabled (%s); enable it to start it again", disabled_reason_name(reason));
+}
+
+static void warn_of_source(const struct plan *plan, struct plan_item *item, struct state_view *view)
+{
+    char who[WHO_TEXT_SIZE];
+    struct managed managed;
+    struct error ignored; /* the write reports it */
+    if (plan->source.source[0] == '\0' || item->is_read_only ||
+        managed_read(view, plan_kinds[item->kind].managed, plan_stored_name(item), &managed, &ignored) != STATUS_OK)
+        return;
+    if (managed.source.source[0] != '\0' && strcmp(managed.source.source, plan->source.source) != 0)
+        plan_warn(item, "this takes it over from the source \"%s\"", managed.source.source);
+    if (managed.drift.at_ms != 0 && plan_item_is_change(item))
+        plan_warn(item, "this undoes an edit made %s", name_editor(managed.drift.by, managed.drift.at_ms, who));
+}
+
+static void warn_of_cron_line(const struct plan *plan, struct plan_item *item, struct bytes job)
+{
+    cJSON *copies = document_member_parse(job, "copies");
+    const long long hosts = json_get_int(copies, "all", 0);
+    if (document_member(job, "cron_entry").size > 0 && hosts > 0)
+        plan_warn(item, "its line %s back to cron on %lld %s, and cron runs it again; %s",
+                  plan->applies ? "goes" : "would go", hosts, hosts == 1 ? "host" : "hosts",
+                  plan->applies ? "to stop it, remove the line, or adopt it again and use job disable"
+                                : "job disable or job delete --keep-cron-line stops it");
+    cJSON_Delete(copies);
+}
+
+/* --- a success --- */
+
+static void show_stored(struct plan *plan, struct plan_item *item, struct state_view *view)
+{
+    const struct resource_reader reader = {.plugin = PLUGIN_READER_KNOWN, .scope = plan_caller(plan)->scope};
+    struct resource resource;
+    struct buffer shown;
+    struct job_row row;
+    struct error ignored; /* the answer has only the name */
+    buffer_init(&shown, API_ANSWER_MAX);
+    const enum status status = item->kind == PLAN_JOB
+                                   ? state_get_job(view, &item->job, &row, &ignored)
+                                   : plan->types[item->kind]->get(view, item->name, &resource, &ignored);
+    if (status == STATUS_OK &&
+        (item->kind == PLAN_JOB ? job_write(plan->api, plan_caller(plan), view, &item->job, &row, &shown, &ignored)
+                                : resource_write(plan->api, view, plan->types[item->kind], item->name, &resource,
+                                                 &reader, &shown, &ignored)) == STATUS_OK) {
+        if (item->action == ACTION_DELETE)
+            warn_of_cron_line(plan, item, buffer_bytes(&shown));
+        else if (!plan->set.is_blind)
+            plan_keep_shown(plan, item, buffer_bytes(&shown), plan->show == SHOW_DOCUMENTS && item->document == NULL);
+    }
+    buffer_deinit(&shown);
+}
+
+static enum status check_scope(const struct plan *plan, const struct plan_item *item, const cJSON *answer,
+                               struct error *err)
+{
+    char text[SCOPE_TEXT_SIZE];
+    const struct scope *scope = &plan_caller(plan)->scope;
+    if (!plan->set.is_blind || item->kind != PLAN_JOB || scope_has_document(scope, answer))
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "the job would be outside of the scope of your token: %s",
+                     scope_text(scope, text));
+}
+
+static enum status check_change(struct plan_step *step, const cJSON *answer, struct error *err)
+{
+    const struct plan *plan = step->plan;
+    const struct plan_item *item = step->item;
+    if (item->action == ACTION_UPDATE && plan->on_conflict == CONFLICT_FAIL)
+        return error_set(err, STATUS_EXISTS, "exists already%s",
+                         item->has_other_secret ? ", and its secrets differ" : " and is different");
+    const enum status status =
+        item->kind == PLAN_TEAM ? check_team_right(plan, err) : check_scope(plan, item, answer, err);
+    return status ? status : plan_draft_enter_team(step, err);
+}
+
+static enum plan_action judge(struct plan_step *step, struct state_view *view, const struct http_response *response,
+                              const cJSON *answer)
+{
+    struct plan_item *item = step->item;
+    const bool has_etag =
+        response->headers.size > 0 && memmem(response->headers.data, response->headers.size, "ETag:", 5) != NULL;
+    if (item->text.size == 0)
+        return ACTION_DELETE;
+    if (has_etag && !step->is_passed)
+        return ACTION_UNCHANGED;
+    const bool looks_different = plan_compare(step, view, answer);
+    if (item->stored.version == 0)
+        return ACTION_CREATE;
+    if (looks_different)
+        return ACTION_UPDATE;
+    item->has_other_secret = !has_etag && !step->plan->set.is_blind;
+    return item->has_other_secret ? ACTION_UPDATE : ACTION_UNCHANGED;
+}
+
+static void take_success(struct plan_step *step, struct state_view *view, const struct http_response *response,
+                         const cJSON *answer)
+{
+    struct plan *plan = step->plan;
+    struct plan_item *item = step->item;
+    struct error err = {.code = STATUS_OK};
+    const cJSON *warning;
+    item->is_read_only =
+        step->part.is_read_only || (item->kind == PLAN_TEAM && check_team_right(plan, &err) != STATUS_OK);
+    item->action = judge(step, view, response, answer);
+    const bool is_put = item->action == ACTION_CREATE || item->action == ACTION_UPDATE;
+    if (is_put && check_change(step, answer, &err) != STATUS_OK) {
+        plan_refuse(plan, item, &err);
+        return;
+    }
+    cJSON_ArrayForEach(warning, json_get(answer, "warnings"))
+        if ((is_put || plan->rechecks) && cJSON_IsString(warning))
+            plan_warn(item, "%s", warning->valuestring);
+    if (item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE)
+        warn_of_disabled(item, view, is_put && json_has_true(answer, "enabled"));
+    if (item->stored.version > 0)
+        warn_of_source(plan, item, view);
+    item->gets_ping_url = is_put && json_get(answer, "ping") != NULL && json_get(answer, "ping_url") == NULL;
+    if (plan->show == SHOW_DOCUMENTS && !plan->applies && (is_put || (plan->rechecks && item->text.size > 0)))
+        item->document = plan_copy_detail(plan, response->body);
+    if (item->action == ACTION_DELETE || (item->action == ACTION_UNCHANGED && plan->show != SHOW_CHANGES))
+        show_stored(plan, item, view);
+    if (plan_item_is_change(item))
+        plan_draft_change(step, view);
+}
+
+void plan_check_end(struct plan_step *step, const struct http_response *response)
+{
+    struct state_view view;
+    struct error err;
+    cJSON *answer = NULL;
+    if (response->body.size > 0 && json_parse(response->body.data, response->body.size, &answer, &err) != STATUS_OK) {
+        plan_stop(step->plan, STATUS_NO_MEMORY, "out of memory");
+    } else if (response->status >= 300) {
+        take_problem(step, response, answer);
+    } else if (begin_view(step->plan, &view)) {
+        take_success(step, &view, response, answer);
+        state_view_end(&view);
+    }
+    cJSON_Delete(answer);
+}

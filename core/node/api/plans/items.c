@@ -1,0 +1,149 @@
+/* The items of a plan. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/array.h"
+#include "node/api/plans/plan.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/problem.h"
+
+enum { PROBLEM_BYTES_MAX = 16 * 1024, DETAILS_BYTES_MAX = API_ANSWER_MAX / 2 };
+
+const struct plan_kind_words plan_kinds[PLAN_KIND_COUNT] = {
+    [PLAN_TEAM] = {"team", "teams", MANAGED_RESOURCE(RESOURCE_TEAM)},
+    [PLAN_CALENDAR] = {"calendar", "calendars", MANAGED_RESOURCE(RESOURCE_CALENDAR)},
+    [PLAN_LOCK] = {"lock", "locks", MANAGED_RESOURCE(RESOURCE_LOCK)},
+    [PLAN_VARIABLE] = {"variable", "variables", MANAGED_RESOURCE(RESOURCE_VARIABLE)},
+    [PLAN_NOTIFIER] = {"notifier", "notifiers", MANAGED_RESOURCE(RESOURCE_NOTIFIER)},
+    [PLAN_JOB] = {"job", "jobs", MANAGED_JOB},
+};
+
+/* The route of each list has its type. */
+void plan_find_types(const struct api *api, const struct resource_type *ret[PLAN_JOB])
+{
+    for (const struct route *route = api->routes; route < api->routes + api->route_count; route++)
+        for (enum plan_kind kind = 0; kind < PLAN_JOB && route->handle == resource_list; kind++)
+            if (strcmp(((const struct resource_type *)route->data)->list, plan_kinds[kind].list) == 0)
+                ret[kind] = route->data;
+}
+
+void plan_stop(struct plan *plan, enum status code, const char *format, ...)
+{
+    va_list args;
+    if (plan->error.code != STATUS_OK)
+        return;
+    plan->error.code = code;
+    va_start(args, format);
+    (void)vsnprintf(plan->error.message, sizeof plan->error.message, format, args); /* may be cut */
+    va_end(args);
+}
+
+char *plan_copy(struct plan *plan, struct bytes text)
+{
+    char *copy = strndup(text.size > 0 ? text.data : "", text.size);
+    if (copy == NULL)
+        plan_stop(plan, STATUS_NO_MEMORY, "out of memory");
+    return copy;
+}
+
+char *plan_copy_detail(struct plan *plan, struct bytes text)
+{
+    if (plan->answer_bytes + text.size > DETAILS_BYTES_MAX) {
+        plan->is_cut = true;
+        return NULL;
+    }
+    plan->answer_bytes += text.size;
+    return plan_copy(plan, text);
+}
+
+struct plan_item *plan_find(const struct plan *plan, enum plan_kind kind, const char *name)
+{
+    return map_get(&plan->names[kind], name, strlen(name));
+}
+
+/* Of two items with one name, the map keeps the first. */
+struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *name)
+{
+    struct plan_item *item =
+        ARRAY_RESERVE(&plan->items, &plan->capacity, plan->count + 1) ? calloc(1, sizeof *item) : NULL;
+    if (item != NULL) {
+        plan->items[plan->count++] = item;
+        item->kind = kind;
+        item->name = strdup(name);
+        job_warnings_init(&item->warnings);
+    }
+    if (item != NULL && item->name != NULL &&
+        (plan_find(plan, kind, name) != NULL ||
+         map_put(&plan->names[kind], item->name, strlen(name), item, NULL) == STATUS_OK))
+        return item;
+    plan_stop(plan, STATUS_NO_MEMORY, "out of memory");
+    return NULL;
+}
+
+void plan_free_items(struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        struct plan_item *item = plan->items[i];
+        free(item->name);
+        free(item->previous_name);
+        free(item->fields);
+        free(item->problem);
+        free(item->document);
+        free(item->ping_url);
+        job_warnings_deinit(&item->warnings);
+        free(item);
+    }
+    free(plan->items);
+    plan->items = NULL;
+    plan->count = plan->capacity = 0;
+    for (int kind = 0; kind < PLAN_KIND_COUNT; kind++)
+        map_deinit(&plan->names[kind]);
+    map_deinit(&plan->previous_names);
+    job_graph_deinit(&plan->graph);
+    job_graph_init(&plan->graph);
+}
+
+void plan_refuse(struct plan *plan, struct plan_item *item, const struct error *err)
+{
+    char summary[FIELD_ERRORS_SUMMARY_SIZE];
+    struct field_errors errors = {.count = 0};
+    struct buffer problem;
+    if (err->field[0] != '\0') {
+        field_errors_add(&errors, err->field, "%s", err->message);
+        field_errors_summarize(&errors, summary);
+    }
+    buffer_init(&problem, PROBLEM_BYTES_MAX);
+    problem_write(&problem, err->code, status_http(err->code), errors.count > 0 ? summary : err->message,
+                  plan->operation->request_id, &errors);
+    if (problem.failed)
+        plan_stop(plan, STATUS_NO_MEMORY, "out of memory");
+    free(item->problem);
+    item->problem = plan_copy_detail(plan, buffer_bytes(&problem));
+    item->action = ACTION_REFUSE;
+    buffer_deinit(&problem);
+}
+
+void plan_warn(struct plan_item *item, const char *format, ...)
+{
+    const size_t before = item->warnings.texts.size;
+    struct buffer text;
+    va_list args;
+    buffer_init(&text, PROBLEM_BYTES_MAX);
+    va_start(args, format);
+    buffer_vappendf(&text, format, args);
+    va_end(args);
+    if (text.size > 0)
+        job_warnings_add(&item->warnings, "", "%s", text.data);
+    item->warning_count += item->warnings.texts.size > before;
+    buffer_deinit(&text);
+}
+
+/* A job that disables itself keeps its version. */
+uint64_t plan_stamp(const struct plan_item *item)
+{
+    uint8_t facts[3 + 2 * 8] = {(uint8_t)item->kind, item->text.size == 0, item->stored.is_enabled};
+    store_le64(facts + 3, (uint64_t)item->stored.version);
+    store_le64(facts + 11, (uint64_t)item->stored.created_ms);
+    return hash64(hash64(0, facts, sizeof facts), item->name, strlen(item->name));
+}

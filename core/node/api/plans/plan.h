@@ -1,0 +1,245 @@
+/* A plan: what a set of documents would create, change and delete (docs/reference/plans.md). Its phases:
+ *
+ *   read.c, prune.c   pool   make the items, in an order in which the node accepts them
+ *   check.c           loop   makes a dry run of each item's request, on a draft that has the items before it
+ *   review.c          pool   looks at the finished draft; effects.c asks the forecast
+ *   write.c           loop   only to apply it: makes the requests, and records the source
+ *   answer.c          pool   writes the answer
+ *
+ * plan.c leads through them, and steps.c sends the requests. One phase runs at a time, so nothing needs a lock. */
+#ifndef CHRONOS_NODE_API_PLANS_PLAN_H
+#define CHRONOS_NODE_API_PLANS_PLAN_H
+
+#include "lib/base/jobs/job_graph.h"
+#include "node/api/resources/resource.h"
+#include "node/forecast/effects.h"
+#include "node/views/managed.h"
+
+/* In the order of their writes: a kind may name those before it. */
+enum plan_kind { PLAN_TEAM, PLAN_CALENDAR, PLAN_LOCK, PLAN_VARIABLE, PLAN_NOTIFIER, PLAN_JOB, PLAN_KIND_COUNT };
+extern const struct plan_kind_words {
+    const char *noun, *list;
+    unsigned managed; /* see state/sources/sources.h */
+} plan_kinds[PLAN_KIND_COUNT];
+
+enum plan_action {
+    ACTION_UNCHECKED,
+    ACTION_CREATE,
+    ACTION_UPDATE,
+    ACTION_DELETE,
+    ACTION_UNCHANGED,
+    ACTION_SKIP,
+    ACTION_REFUSE,
+    ACTION_COUNT
+};
+enum plan_result { RESULT_NOT_DONE, RESULT_DONE, RESULT_FAILED, RESULT_UNKNOWN };
+
+struct plan_item {
+    enum plan_kind kind;
+    enum plan_action action;
+    enum plan_result result;
+    uint32_t index;    /* in its list of the request */
+    uint32_t rank;     /* an item begins when all of lower ranks have ended */
+    uint32_t position; /* within its rank */
+    struct bytes text; /* borrowed from the request; empty: the item is pruned */
+    char *name, *previous_name;
+    const struct job_node *node;
+    bool has_enabled, disables; /* the document says `enabled`; it says false */
+    bool is_linked;             /* checks of other jobs may read this one */
+    bool stays_disabled;        /* although the document does not say so */
+    bool is_renamed, is_read_only;
+
+    /* What the state had at the check: */
+    struct {
+        int64_t version; /* 0: there was nothing */
+        int64_t created_ms;
+        uint64_t serial;
+        bool is_enabled;
+    } stored;
+    struct id job;    /* of a job or notifier */
+    uint32_t version; /* after the write */
+    uint64_t work;    /* of a new job: see plan_hash_work */
+
+    uint32_t edit; /* its key in `edits`; 0: none */
+
+    /* For the answer. The texts are JSON; NULL: none. */
+    struct job_warnings warnings;
+    uint32_t warning_count;
+    char *fields, *problem, *document, *ping_url;
+    int64_t next_ms;
+    bool has_other_secret, has_uncompared_secret, gets_ping_url;
+};
+
+enum plan_conflict { CONFLICT_REPLACE, CONFLICT_SKIP, CONFLICT_FAIL };
+enum plan_show { SHOW_CHANGES, SHOW_ALL, SHOW_DOCUMENTS };
+
+enum { PLAN_AT_ONCE = 192 }; /* requests, which share commits */
+
+struct plan;
+struct plan_step {
+    struct plan *plan;
+    struct plan_item *item; /* NULL: the step is free */
+    struct http_token token;
+    bool is_passed; /* this node lacks the job's executor */
+    struct plan_part part;
+};
+
+struct plan_request {
+    enum http_method method;
+    char path[sizeof "/api/v1/notifiers/" + JOB_NAME_MAX];
+    const char *query;
+    char if_match[32]; /* "": none */
+    bool only_creates;
+    struct buffer body; /* empty: the item's text */
+    struct caller caller;
+};
+
+struct plan_phase {
+    /* False: the item needs no request. */
+    bool (*begin)(struct plan_step *step, struct plan_request *ret);
+    void (*end)(struct plan_step *step, const struct http_response *response);
+    void (*done)(struct plan *plan); /* also after plan_stop */
+};
+
+struct plan {
+    struct job_set set; /* the first member, for its functions */
+    struct api *api;
+    struct operation *operation;
+    struct share_hold hold;
+    uint8_t peer[16];
+    bool has_peer, applies;
+    const struct resource_type *types[PLAN_JOB];
+
+    /* The request: */
+    char *text;
+    size_t size;
+    struct source_row source;
+    bool disowns, prunes, allows_past, rechecks;
+    struct scope prune_tags;
+    enum plan_conflict on_conflict;
+    enum plan_show show;
+    uint64_t *stamps; /* of a saved plan, sorted */
+    uint32_t stamp_count, stamp_capacity;
+    bool has_stamps;
+
+    struct plan_item **items; /* by rank */
+    uint32_t count, capacity;
+    struct map names[PLAN_KIND_COUNT]; /* name: item */
+    struct map previous_names;
+    struct job_graph graph;
+    bool prunes_resources;
+
+    /* The draft, and what the node keeps in memory beside its state: */
+    struct draft *draft;
+    struct map calendars;
+    struct teams teams;
+    bool has_teams; /* otherwise those of the node count */
+    int64_t planned[SHARE_COUNT];
+    struct map entrants; /* team: how many jobs enter it */
+
+    /* For the forecast: */
+    struct forecast_edits *edits; /* NULL: none */
+    uint32_t edit_count;
+    int64_t now_ms;
+    struct zone_loader zones;
+
+    /* The present phase: */
+    const struct plan_phase *phase;
+    struct plan_step steps[PLAN_AT_ONCE];
+    uint32_t next, running;
+    size_t running_bytes;
+    bool is_asleep;                      /* until the next answer */
+    void (*recorded)(struct plan *plan); /* see plan_record_source */
+
+    uint32_t counts[ACTION_COUNT];
+    size_t answer_bytes; /* of fields and documents so far */
+    bool is_cut;         /* some of these are left out */
+    bool is_reviewed;    /* otherwise the answer is only an error */
+    bool has_written;
+    struct error error; /* why the plan stops; `code` OK: it goes on */
+    struct buffer answer;
+};
+
+static inline const struct caller *plan_caller(const struct plan *plan)
+{
+    return &plan->operation->caller;
+}
+
+static inline const char *plan_stored_name(const struct plan_item *item)
+{
+    return item->is_renamed ? item->previous_name : item->name;
+}
+
+static inline bool plan_item_is_change(const struct plan_item *item)
+{
+    return item->action == ACTION_CREATE || item->action == ACTION_UPDATE || item->action == ACTION_DELETE;
+}
+
+/* --- items.c; any thread. After a lack of memory the plan stops --- */
+
+void plan_find_types(const struct api *api, const struct resource_type *ret[PLAN_JOB]);
+/* The first reason stays. Requests that run still end. */
+void plan_stop(struct plan *plan, enum status code, const char *format, ...) __attribute__((format(printf, 3, 4)));
+struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *name); /* NULL: no memory */
+struct plan_item *plan_find(const struct plan *plan, enum plan_kind kind, const char *name);
+void plan_free_items(struct plan *plan);
+char *plan_copy(struct plan *plan, struct bytes text);
+/* As plan_copy, but NULL if the answer has no space for it. */
+char *plan_copy_detail(struct plan *plan, struct bytes text);
+void plan_refuse(struct plan *plan, struct plan_item *item, const struct error *err);
+void plan_warn(struct plan_item *item, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Differs if the item's document has changed in the state, or the item deletes it. It tells nothing of its content. */
+uint64_t plan_stamp(const struct plan_item *item);
+
+/* --- read.c, prune.c: scans --- */
+
+must_use enum status plan_read(struct plan *plan, struct state_view *view, struct error *err);
+must_use enum status plan_add_pruned(struct plan *plan, struct state_view *view, struct error *err);
+
+/* --- steps.c --- */
+
+void plan_run_phase(struct plan *plan, const struct plan_phase *phase);
+/* The request that makes the item's change, or with a draft its dry run. */
+void plan_describe_request(const struct plan_step *step, struct plan_request *ret);
+void plan_forget_steps(struct plan *plan);
+
+/* --- check.c, write.c: the functions of their phases --- */
+
+bool plan_check_begin(struct plan_step *step, struct plan_request *ret);
+void plan_check_end(struct plan_step *step, const struct http_response *response);
+bool plan_write_begin(struct plan_step *step, struct plan_request *ret);
+void plan_write_end(struct plan_step *step, const struct http_response *response);
+/* Records the source of the documents that were not written, and then calls `done`. */
+void plan_record_source(struct plan *plan, void (*done)(struct plan *plan));
+/* Keeps what the answer says about a job or resource, from its JSON in an answer. */
+void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes shown, bool with_document);
+
+/* --- compare.c --- */
+
+/* Sets `fields` and what is known of secrets. `answer`: of the dry run. True: the caller sees a difference. */
+bool plan_compare(struct plan_step *step, struct state_view *view, const cJSON *answer);
+
+/* --- draft.c --- */
+
+void plan_draft_init(struct plan *plan);
+void plan_draft_deinit(struct plan *plan);
+/* Writes the change of an item that has passed its check. `view` is one of the draft. */
+void plan_draft_change(struct plan_step *step, struct state_view *view);
+/* Counts the job for the team that it enters. FORBIDDEN: that is full. */
+must_use enum status plan_draft_enter_team(struct plan_step *step, struct error *err);
+
+/* --- effects.c --- */
+
+/* As plan_draft_change, and before it. */
+must_use enum status plan_note_edit(const struct plan_step *step, struct state_view *view, struct error *err);
+must_use enum status plan_find_effects(struct plan *plan, struct state_view *view, struct error *err); /* a scan */
+uint32_t plan_count_warnings(const struct plan *plan, const struct plan_item *item); /* with those of its effects */
+
+/* --- review.c, answer.c: scans --- */
+
+/* Of what a stored job runs, and when. */
+uint64_t plan_hash_work(struct bytes document);
+must_use enum status plan_review(struct plan *plan, struct state_view *view, struct error *err);
+void plan_write_answer(struct plan *plan);
+
+#endif

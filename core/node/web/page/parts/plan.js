@@ -1,0 +1,55 @@
+// Plans: the node says what documents would change, and what follows from that.
+import {Fragment, h, useEffect, useState} from "../h.js";
+import {send, useAccess} from "../api.js";
+import {asFile} from "../document.js";
+import {toJson} from "../files.js";
+import {capital} from "../words.js";
+import {explain, Mark, useRested} from "./parts.js";
+import {Change} from "./table.js";
+
+/** `route`: "plans" or "plans:apply". `body`: JSON. */
+export const askPlan = async (route, body, signal) => (await send("POST", route, {headers: {"Content-Type": "application/json"}, body, signal})).json();
+
+const isSecret = ({from, to}) => JSON.stringify(from) === JSON.stringify(to); // the same mask on both sides
+
+export function Fields({entry: {changes = [], secrets_differ: hasOtherSecret}}) {
+  return h(Fragment, null,
+    changes.map(({field, from, to}) =>
+      h(Change, {key: field, field, ...(isSecret({from, to}) ? {to: "another value of a secret"} : {from: from ?? undefined, to: to ?? undefined})}),
+    ),
+    hasOtherSecret && changes.length === 0 && h("p", {className: "quiet"}, "Only a secret gets another value."),
+  );
+}
+
+const remarksOf = ({effects = [], warnings = []}) => [...effects, ...warnings.map((text) => ({level: "warning", text: `${capital(text)}.`}))];
+
+/** Effects and warnings. */
+export function Remarks({entry}) {
+  const all = remarksOf(entry);
+  return all.length > 0 && h("ul", {className: "remarks"},
+    all.map(({level, text}) => h("li", {key: text, className: level}, h(Mark, {of: level === "warning" ? "unusual" : "run"}), h("span", null, text))),
+  );
+}
+
+/** What "Save" would do with the job of the editor. `name`: of the stored job, if there is one. */
+export function BeforeSave({name, job}) {
+  const document = {...asFile(job), ...(name && name !== job.name && {previous_name: name})};
+  const asked = useRested(job.name ? toJson({jobs: [document], on_conflict: name ? "replace" : "fail"}) : "", 400);
+  const [plan, setPlan] = useState(null);
+  const hasAccess = useAccess();
+  useEffect(() => {
+    const stop = new AbortController();
+    if (asked && hasAccess) askPlan("plans", asked, stop.signal).then(setPlan, () => stop.signal.aborted || setPlan(null)); // "Save" says what is wrong
+    return () => stop.abort();
+  }, [asked, hasAccess]);
+  if (!asked || !plan) return null;
+  const [[refused], [entry]] = [plan.refused, plan.changes];
+  if (!name && (refused || !entry || remarksOf(entry).length === 0)) return null; // a new job is incomplete while it is typed
+  return h("section", {className: "before-save", "aria-live": "polite"},
+    h("h2", null, "If you save it"),
+    refused && h("p", {className: "quiet"}, `It would be refused. ${explain(refused.problem)}`),
+    !refused && !entry && h("p", {className: "quiet"}, "Nothing changes."),
+    entry && name && h(Fields, {entry}),
+    entry && h(Remarks, {entry}),
+  );
+}

@@ -1,0 +1,39 @@
+/* The source of a job or resource: the set of files that manages it (docs/reference/plans.md). An edit that does not
+ * come from a source is drift, until the next apply of one. Feature level 4. */
+#ifndef CHRONOS_STATE_SOURCES_SOURCES_H
+#define CHRONOS_STATE_SOURCES_SOURCES_H
+
+#include "state/table.h"
+
+/* The first value of a key. A notifier counts as a resource, without its prefix. */
+enum { MANAGED_JOB = 0 };
+#define MANAGED_RESOURCE(kind) (1u + (unsigned)(kind))
+
+struct source_row {
+    char source[SOURCE_NAME_MAX + 1]; /* in a command, "": the document has no source any more */
+    char revision[SOURCE_NAME_MAX + 1];
+    int64_t disables; /* the file has `enabled: false`, so no person has disabled the job */
+};
+struct drift_row {
+    char by[PRINCIPAL_TEXT_SIZE]; /* of the newest edit; "": authentication was off */
+    int64_t at_ms;
+};
+
+/* Lets a JOB_PUT or RESOURCE_PUT record its source. Call it after the other fields of the command's type. */
+void source_add_field(struct buffer *command, const struct source_row *source);
+
+/* COMMAND_SOURCE records it for documents that do not change. One that has another version by then is left out. */
+void source_command_begin(struct buffer *out);
+void source_command_add(struct buffer *out, unsigned kind, const char *name, uint32_t version,
+                        const struct source_row *source);
+void source_command_end(struct buffer *out);
+
+/* --- apply.c. `name`: as in the key, or that of a notifier's job --- */
+
+struct apply;
+/* After a put. `is_edit`: it has changed an existing document. */
+must_use enum status source_follow_put(struct apply *a, unsigned kind, const char *name, bool is_edit);
+must_use enum status source_follow_rename(struct apply *a, const char *before, const char *after);
+must_use enum status source_forget(struct apply *a, unsigned kind, const char *name);
+
+#endif

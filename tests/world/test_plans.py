@@ -1,0 +1,326 @@
+"""Plans: what a set of documents would change, and applying it (docs/reference/plans.md)."""
+import json
+import unittest
+
+from world import CtlCase, Node
+
+from ctl import DIFFERENT, REFUSED, USAGE
+
+ROOT_TOKEN = f"chr_{1:064x}"
+PLAN_DOCUMENTS_MAX, PLAN_BODIES_MAX, SOURCE_NAME_MAX = 100000, 48, 128
+
+
+def job(name, **fields):
+    return {"name": name, **({} if "webhook" in fields else {"command": "true"}), **({} if "depends_on" in fields else {"schedule": "0 3 * * *"}), **fields}
+
+
+def hook(name, token, **fields):
+    return job(name, webhook={"url": "http://127.0.0.1:9/", "auth": {"type": "bearer", "token": token}}, **fields)
+
+
+def actions(plan):
+    return {one["name"]: one["action"] for one in plan["refused"] + plan["changes"]}
+
+
+def entry(plan, name):
+    return next(one for one in plan["refused"] + plan["changes"] + plan["unchanged"] if one["name"] == name)
+
+
+ALL_KINDS = {"jobs": [job("last", depends_on=["first"], notify=["chat"], env={"A": "${var:HOST}"}), job("first", exclude=["days"], locks=["db"])],
+             "calendars": [{"name": "days", "days": ["12-25"]}], "locks": [{"name": "db", "capacity": 2}], "variables": [{"name": "HOST", "value": "db-1"}],
+             "notifiers": [{"name": "chat", "command": "true", "tags": {"a": "b"}}], "teams": [{"name": "web", "max_jobs": 2}]}
+
+
+class PlanCase(CtlCase):
+    def new_node(self):
+        return Node().require_token(ROOT_TOKEN)
+
+    def ctl(self, *words, token=ROOT_TOKEN, **more):
+        return super().ctl(*words, environment={"CHRONOS_TOKEN": token}, **more)
+
+    def call(self, method, path, body=None, token=ROOT_TOKEN, status=(200, 201, 204)):
+        answer = self.node.request(method, f"/api/v1/{path}", body, {"Authorization": f"Bearer {token}"})
+        self.assertIn(answer.status, status, answer)
+        return answer.json if answer.body else None
+
+    def token(self, name, role, **scope):
+        return self.call("POST", "tokens", {"name": name, "role": role, **scope})["token"]
+
+    def plan(self, token=ROOT_TOKEN, status=200, **body):
+        return self.call("POST", "plans", body, token, [status])
+
+    def apply(self, token=ROOT_TOKEN, status=200, **body):
+        answer = self.call("POST", "plans:apply", body, token, [status])
+        return answer.get("plan", answer)
+
+    def audit(self):
+        return [one["action"] for one in self.call("GET", "audit?limit=1000")["entries"]]
+
+    def names(self, kind="jobs"):
+        return sorted(one["name"] for one in self.call("GET", kind)[kind])
+
+    def drift(self, token=ROOT_TOKEN):
+        return [(one["kind"], one["name"], one["edited_by"]) for one in self.call("GET", "drift", token=token)["drift"]]
+
+
+class WholeSet(PlanCase):
+    def test_documents_may_name_each_other(self):
+        before = self.audit()
+        planned = self.plan(**ALL_KINDS)
+        self.assertEqual(list(actions(planned).items()), [(name, "create") for name in ("web", "days", "db", "HOST", "chat", "first", "last")])
+        self.assertEqual((self.names(), self.audit()), ([], before))
+        applied = self.apply(**ALL_KINDS)
+        self.assertEqual((actions(applied), applied["summary"]["done"]), (actions(planned), 7))
+        after = self.audit()
+        self.assertEqual(len(after), len(before) + 7)
+        self.assertEqual((self.apply(**ALL_KINDS)["summary"]["unchanged"], self.audit()), (7, after))
+
+    def test_all_errors_come_before_the_first_write(self):
+        jobs = [job("good"), job("bad", schedule="61 * * * *"), job("below", depends_on=["bad"]), job("lost", exclude=["none"]),
+                job("a", depends_on=["b"]), job("b", depends_on=["a"]), job("good"), {"command": "true"}]
+        plan = self.apply(status=422, jobs=jobs, calendars=[{"name": "days", "days": ["12-25"]}], locks=[{"name": "db", "capacity": 0}])
+        self.assertEqual((self.names(), self.names("calendars"), plan["summary"]["done"]), ([], [], 0))
+        self.assertEqual(sorted((one["kind"], one["index"]) for one in plan["refused"]), [*(("job", i) for i in range(1, 8)), ("lock", 0)])
+        self.assertIn('needs the job \\"bad\\"', json.dumps(entry(plan, "below")))
+        self.assertIn("b -> a -> b", json.dumps(entry(plan, "b")))
+
+    def test_a_change_is_checked_against_the_jobs_that_stay(self):
+        self.apply(jobs=[job("maker", outputs=["id"]), job("user", depends_on=["maker"], env={"ID": "${output:maker.id}"})])
+        self.assertEqual(actions(self.plan(jobs=[job("maker")])), {"maker": "refuse"})
+        self.assertEqual(actions(self.plan(jobs=[job("maker", depends_on=["user"])])), {"maker": "refuse"})
+        self.apply(jobs=[job("maker", depends_on=["user"]), job("user")])
+
+    def test_a_team_of_the_plan_limits_its_jobs(self):
+        jobs = [job(f"j{i}", tags={"team": "web"}) for i in range(3)]
+        self.assertEqual(actions(self.apply(status=422, teams=ALL_KINDS["teams"], jobs=jobs))["j2"], "refuse")
+        self.apply(teams=ALL_KINDS["teams"], jobs=jobs[:2])
+        editor = self.token("ed", "editor")
+        self.assertEqual(self.apply(editor, teams=ALL_KINDS["teams"])["summary"]["unchanged"], 1)
+        self.assertEqual(actions(self.apply(editor, 422, teams=[{"name": "web", "max_jobs": 9}, {"name": "new"}])), {"web": "refuse", "new": "refuse"})
+
+    def test_a_saved_plan(self):
+        self.apply(jobs=[job("a"), job("b"), job("other")], source="git")
+        body = {"jobs": [job("a", timeout="5m"), job("other"), job("new")], "source": "git", "prune": True}
+        for interfere in (lambda: self.call("PATCH", "jobs/a", {"description": "x"}), lambda: self.call("PATCH", "jobs/b", {"description": "x"}),
+                          lambda: self.call("PATCH", "jobs/other", {"description": "x"}), lambda: self.apply(jobs=[job("more")], source="git"),
+                          lambda: self.node.create(**job("new", timeout="1m"))):
+            stamps = self.plan(**body)["stamps"]
+            interfere()
+            before = self.audit()
+            self.assertEqual(len(self.apply(status=412, stamps=stamps, **body)["refused"]), 1)
+            self.assertEqual(self.audit(), before)
+        stamps = self.plan(self.token("eye", "viewer"), **body)["stamps"]
+        self.node.create(**job("unrelated"))
+        self.assertEqual([self.apply(stamps=stamps, **body)["summary"]["done"] for _ in range(2)], [5, 0])
+
+    def test_a_rename_keeps_the_history(self):
+        self.apply(jobs=[job("old"), job("child", depends_on=["old"])], source="git")
+        identifier, run = self.job("old")["id"], self.node.ended(self.node.trigger("old")["id"])
+        body = {"jobs": [job("new", previous_name="old"), job("child", depends_on=["new"])], "source": "git", "prune": True}
+        self.assertEqual(actions(self.plan(**body)), {"new": "update"})
+        self.assertEqual([self.apply(**body)["summary"]["done"] for _ in range(2)], [1, 0])
+        self.assertEqual((self.job("new")["id"], self.job("new")["managed_by"]["source"], self.node.executions("new")[0]["id"]), (identifier, "git", run["id"]))
+        self.node.create(**job("old"))
+        self.assertEqual(actions(self.plan(**body))["new"], "refuse")
+
+    def test_wrong_requests(self):
+        for body, status in (("[]", 400), ('{"jobs": [{}', 400), ('{"jobs": [],}', 400), ('{"jobs": [], "jobs": []}', 400), ({"jobs": 1}, 422), ({"job": []}, 422),
+                             ({"prune": True}, 422), ({"revision": "1"}, 422), ({"source": "a b"}, 422), ({"stamps": [1]}, 422),
+                             ({"source": "s" * SOURCE_NAME_MAX}, 200), ({"source": "s" * (SOURCE_NAME_MAX + 1)}, 422),
+                             ('{"jobs": [' + "1," * PLAN_DOCUMENTS_MAX + "1]}", 413)):
+            self.call("POST", "plans:apply", body, status=[status])
+
+    def test_a_plan_may_be_larger_than_other_requests(self):
+        with Node("server: {http: {max_body_bytes: 1KiB}}\n") as node:
+            body = json.dumps({"jobs": [job(f"j{i}") for i in range(30)]}).ljust(PLAN_BODIES_MAX * 1024)
+            self.assertEqual([node.post("/api/v1/plans:apply", text).status for text in (body + " ", body)], [413, 200])
+            self.assertEqual(node.post("/api/v1/plans", {"jobs": [job("a", description="x" * 1024)]}).json["refused"][0]["problem"]["status"], 413)
+
+
+class EqualWrites(PlanCase):
+    def test_no_version_and_no_audit_entry(self):
+        self.apply(**ALL_KINDS)
+        self.call("PATCH", "jobs/first", {"timeout": "5m"})
+        self.node.create(**job("off", enabled=False))
+        self.node.create(**hook("secret", "s3cr3t"))
+        writes = [("PUT", f"{kind}/{one['name']}", one) for kind, documents in ALL_KINDS.items() for one in documents if one["name"] != "first"]
+        writes += [("PATCH", "jobs/first", {"timeout": "300s"}), ("PATCH", "jobs/first", {}), ("PUT", "jobs/first", self.job("first")),
+                   ("POST", "jobs/first/enable", None), ("POST", "jobs/off/disable", None), ("POST", "jobs/first/rollback/2", None),
+                   ("PUT", "jobs/secret", hook("secret", "s3cr3t")), ("PUT", "jobs/secret", self.job("secret"))]
+        before = self.audit()
+        for method, path, body in writes:
+            version = self.call("GET", "/".join(path.split("/")[:2]))["version"]
+            self.assertEqual((self.call(method, path, body)["version"], self.audit()), (version, before), (method, path))
+        self.assertEqual(self.call("PUT", "jobs/secret", hook("secret", "other"))["version"], 2)
+
+    def test_a_repeated_key_does_not_undo_a_later_change(self):
+        self.node.create(**job("a"))
+        for _ in range(2):
+            self.assertEqual(self.node.post("/api/v1/jobs/a/enable", headers={"Idempotency-Key": "one"}).status, 200)
+            self.call("POST", "jobs/a/disable")
+        self.assertEqual(self.job("a")["version"], 2)
+
+
+class Viewers(PlanCase):
+    def test_a_plan_does_not_depend_on_secrets(self):
+        self.apply(jobs=[hook("a", "right")], notifiers=[{"name": "chat", "webhook": hook("", "right")["webhook"]}])
+        viewer = self.token("eye", "viewer")
+
+        def guess(token, secret, **more):
+            return self.plan(token, jobs=[hook("a", secret, **more)], notifiers=[{"name": "chat", "webhook": hook("", secret)["webhook"]}], show="all")
+        for more in ({}, {"timeout": "1m"}, {"timeout": "wrong"}):
+            right, wrong = (guess(viewer, secret, **more) for secret in ("right", "wrong"))
+            for refused in right["refused"] + wrong["refused"]:
+                del refused["problem"]["request_id"]
+            self.assertEqual(right, wrong)
+            self.assertFalse(right["secrets_compared"])
+        self.assertEqual([actions(guess(ROOT_TOKEN, secret)) for secret in ("right", "wrong")], [{}, {"a": "update", "chat": "update"}])
+        self.assertNotRegex(json.dumps(guess(ROOT_TOKEN, "wrong")), "right|wrong")
+        self.apply(viewer, 403, jobs=[job("b")])
+        self.plan(viewer, 403, jobs=[job("b")], show="documents")
+
+    def test_no_ping_url(self):
+        body = {"jobs": [{"name": "nas", "ping": {"every": "1h"}}], "show": "all"}
+        key, viewer = self.apply(**body)["changes"][0]["ping_url"].rpartition("/")[2], self.token("eye", "viewer")
+        self.assertNotIn(key, json.dumps([self.plan(viewer, **body), self.plan(viewer, jobs=[job("nas")]), self.plan(viewer, jobs=[{**body["jobs"][0], "description": "x"}])]))
+
+    def test_a_scope_sees_and_prunes_only_its_own(self):
+        mine = {"team": "a"}
+        self.apply(jobs=[job("mine", tags=mine), job("theirs", command="echo private")], variables=[{"name": "V", "value": "private", "tags": {"team": "b"}}], source="git")
+        self.call("PATCH", "jobs/theirs", {"description": "private"})
+        for role, taken in (("viewer", "create"), ("editor", "refuse")):  # a viewer does not even learn that a name is taken
+            token = self.token(role, role, tags=mine)
+            plan = self.plan(token, jobs=[job("theirs", tags=mine), job("new", previous_name="theirs2", tags=mine), job("outside")],
+                             variables=[{"name": "V", "value": "x"}], source="git", prune=True, show="all")
+            self.assertNotIn("private", json.dumps(plan))
+            self.assertEqual(actions(plan), {"theirs": taken, "V": taken, "outside": "refuse", "new": "create", "mine": "delete"})
+            self.assertEqual(actions(self.plan(token, source="git", prune=True)), {"mine": "delete"})
+            self.assertEqual(self.drift(token), [])
+
+
+class Sources(PlanCase):
+    def test_a_source_makes_no_version(self):
+        self.apply(**ALL_KINDS)
+        before = self.audit()
+        for revision in "12":
+            self.apply(**ALL_KINDS, source="git", revision=revision)
+            for kind, (one, *_) in ALL_KINDS.items():
+                stored = self.call("GET", f"{kind}/{one['name']}")
+                self.assertEqual((stored["version"], stored["managed_by"]), (1, {"source": "git", "revision": revision, "edited_at": None, "edited_by": None}))
+                self.assertEqual(self.call("PUT", f"{kind}/{one['name']}", stored)["version"], 1)
+        self.assertEqual((self.audit(), self.drift()), (before, []))
+        self.assertIn('from the source "git"', entry(self.plan(**ALL_KINDS, source="other"), "first")["warnings"][0])
+        self.apply(**ALL_KINDS, disown=True)
+        self.assertEqual(actions(self.plan(source="git", prune=True)), {})
+
+    def test_prune(self):
+        self.apply(**ALL_KINDS, source="git")
+        self.apply(jobs=[job("foreign")], source="other")
+        self.node.create(**job("by-hand", exclude=["days"]))
+        self.assertEqual(actions(self.apply(status=422, source="git", prune=True))["days"], "refuse")
+        self.assertEqual(len(self.names()), 4)
+        self.call("PATCH", "jobs/by-hand", {"exclude": None})
+        self.assertEqual(list(actions(self.apply(source="git", prune=True))), ["last", "first", "chat", "HOST", "db", "days", "web"])
+        self.assertEqual(self.names(), ["by-hand", "foreign"])
+        self.node.create(**job("first"))
+        self.assertNotIn("managed_by", self.job("first"))
+
+    def test_drift(self):
+        self.apply(**ALL_KINDS, source="git")
+        ana = self.token("ana", "editor")
+        self.assertIn('the source "git" manages it', self.call("PATCH", "jobs/first", {"timeout": "2h"}, ana)["warnings"][-1])
+        self.assertIn('the source "git" manages it', self.call("PUT", "locks/db", {"capacity": 5}, ana)["warnings"][-1])
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.drift(), [("lock", "db", "ana"), ("job", "first", "ana")])
+        self.assertRegex(self.out("status"), r"Drift: 2 documents(?s:.*)job +first +git .* ana")
+        self.assertRegex(self.out("job", "get", "first"), r"managed_by: +git; edited by ana 2035")
+        self.assertRegex(entry(self.apply(**ALL_KINDS, source="git"), "first")["warnings"][-1], "undoes an edit made by ana at 2035-01-01 00:3. UTC")
+        self.assertEqual(self.drift(), [])
+
+    def test_a_person_disables_a_job(self):
+        self.apply(jobs=[job("a")], source="git")
+        self.call("POST", "jobs/a/disable", token=self.token("ana", "operator"))
+        self.assertEqual(self.drift(), [])
+        for fields in ({}, {"enabled": True}, {"timeout": "5m"}):
+            self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["warnings"]))
+            self.assertFalse(self.job("a")["enabled"])
+        self.assertIn("enables the job, which was disabled by ana", str(entry(self.apply(jobs=[job("a")]), "a")["warnings"]))
+        self.assertTrue(self.job("a")["enabled"])
+
+    def test_a_file_disables_a_job(self):
+        for fields in ({"enabled": False}, {}, {"enabled": False}, {"enabled": True}):
+            self.apply(jobs=[job("a", **fields)], source="git")
+            self.assertEqual(self.job("a")["enabled"], fields.get("enabled", True))
+
+    def test_a_job_stops_by_itself(self):
+        failing = job("a", schedule="* * * * *", command="false", disable_on_failure=1, retry_policy={"max_attempts": 1})
+        self.apply(jobs=[failing], source="git")
+        self.node.clock.step(90)
+        for more in ({"source": "git"}, {}):
+            self.assertEqual((actions(self.apply(jobs=[failing], **more)), self.job("a")["disabled_reason"], self.drift()), ({}, "failures", []))
+        self.apply(jobs=[{**failing, "command": "true"}], source="git")
+        self.assertTrue(self.job("a")["enabled"])
+
+
+class Clients(PlanCase):
+    def jobs(self, *jobs):
+        return self.file("jobs.json", json.dumps(jobs))
+
+    def test_the_text(self):
+        self.apply(jobs=[job("edit", command="a\nb\nc", description="old"), job("gone"), job("same")], source="git")
+        path = self.jobs(job("edit", command="a\nB\nc", timeout="5m"), job("same"), {"name": "new", "schedule": "@manually", "command": "make"})
+        lines = [line for line in self.out("job", "diff", "-f", path, "--source", "git", "--prune", code=DIFFERENT).splitlines() if not line.startswith("    >")]
+        self.assertEqual(lines, TEXT.splitlines())
+
+    def test_markdown_keeps_texts_from_becoming_markup(self):
+        path = self.jobs(job("a", command="x\n```\n@everyone <img>"), job("b", **{"<img>@all": 1}))
+        text = self.out("job", "diff", "-f", path, "-o", "markdown", code=REFUSED)
+        prose = "".join(text.split("\n```")[::2])
+        self.assertTrue(text.startswith("### Chronos: 1 with an error, 1 to create\n\n#### Error in job **b**"), text)
+        self.assertEqual(text.count("\n```"), 2)
+        self.assertNotRegex(prose, r"<img>|@\w")
+        many = self.out("job", "diff", "-f", self.jobs(*(job(f"j{i}", command="x" * 900) for i in range(80))), "-o", "markdown", code=DIFFERENT)
+        self.assertLess(len(many), 61000)
+        self.assertRegex(many, r"And \d+ more")
+
+    def test_fail_on(self):
+        self.apply(jobs=[job("a")])
+        self.ctl("job", "diff", "-f", self.jobs(job("a", description="x")), "--fail-on", "warning")
+        self.call("POST", "jobs/a/disable")
+        path = self.jobs(job("a"))
+        self.ctl("job", "diff", "-f", path, "--fail-on", "error")
+        self.ctl("job", "diff", "-f", path, "--fail-on", "warning", code=REFUSED)
+        self.assertIn("nothing was changed", self.err("job", "apply", "-f", path, "--fail-on", "warning", code=REFUSED))
+        self.assertFalse(self.job("a")["enabled"])
+        self.assertRegex(self.out("job", "apply", "-f", path), r'^job "a" updated .*; this enables the job, which was disabled by root at 2035')
+        self.ctl("job", "diff", "-f", path, "--fail-on", "info", code=USAGE)
+
+    def test_a_saved_plan(self):
+        saved = str(self.node.work / "plan.json")
+        self.ctl("job", "diff", "-f", self.jobs(job("a")), "--source", "git", "--save", saved, code=DIFFERENT)
+        self.assertIn('job "a" created', self.out("job", "apply", "--plan", saved))
+        self.assertIn('job "a" unchanged', self.out("job", "apply", "--plan", saved))
+        self.call("PATCH", "jobs/a", {"description": "x"})
+        self.assertIn("the plan is outdated", self.err("job", "apply", "--plan", saved, code=REFUSED))
+
+
+TEXT = """\
+~ job "edit" would be updated
+    description: old  ->  ""
+    config/command:
+      - b
+      + B
+    timeout: 1h  ->  5m
+
++ job "new" would be created
+    config/command: make
+    schedule: @manually
+
+- job "gone" would be deleted
+
+Plan: 1 to create, 1 to update, 1 to delete, 1 unchanged.
+"""
+
+if __name__ == "__main__":
+    unittest.main()
