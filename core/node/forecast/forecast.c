@@ -78,11 +78,17 @@ static bool runs_on_hosts(struct making *making, const struct job_spec *spec)
     return false;
 }
 
+static bool shows_cron_lines(const struct making *making)
+{
+    return making->query->has_cron_lines && making->query->team == NULL && making->job + making->pipeline == 0;
+}
+
 static bool wants_job(void *arg, const struct job_spec *spec)
 {
     struct making *making = arg;
     struct state_view *view = making->model.view;
-    const bool wants_any = making->job == 0 && !spec->rules.watched; /* its line is in the inventory */
+    const bool wants_any =
+        making->job == 0 && !(spec->rules.watched && shows_cron_lines(making)); /* it is such a line */
     return (wants_any || making->job == spec->serial) &&
            (making->query->hosts.size == 0 || runs_on_hosts(making, spec)) &&
            scope_has_job(view, spec->serial, making->model.asker->scope) &&
@@ -133,7 +139,7 @@ static enum status simulate_all(struct making *making, struct forecast *f)
     enum status status = m->work > m->work_max ? STATUS_TOO_LARGE : STATUS_OK;
     for (uint32_t i = 0; i < m->count && !status; i++)
         status = m->members[i].has_wanted ? simulate_group(m, i, &span) : STATUS_OK;
-    if (!status && query->has_cron_lines && query->team == NULL && making->job + making->pipeline == 0)
+    if (!status && shows_cron_lines(making))
         status = forecast_cron_lines(m, &making->hosts, &span);
     if (status == STATUS_TOO_LARGE)
         return error_set(m->err, STATUS_INVALID,
