@@ -20,6 +20,7 @@ part_scale() { # the stated sizes, such as 10,000 hosts
     check "cost of pauses" full python3 -B tests/integration/test_pauses_of_teams.py Cost
     check "a host with 10,000 crontab lines" full python3 -B tests/integration/test_cron_fleet.py -k full
     check "1,000 autonomous jobs in one second" env CHRONOS_TEST_COPIES=1000 python3 -B tests/integration/test_autonomous.py -k many
+    check "the limit of a forecast" full python3 -B tests/world/test_forecast.py -k too_many
     check "the values of 1,000 steps" full python3 -B tests/world/test_inputs.py -k add_no_copy
 }
 

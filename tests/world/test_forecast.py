@@ -1,4 +1,6 @@
 """GET /forecast and chronosctl forecast: filters, scopes, conflicts, counted jobs and limits. test_forecast_law.py compares it with real runs."""
+import json
+import os
 import unittest
 
 from world import START, CtlCase, Fleet, Node, listens
@@ -109,6 +111,15 @@ class Forecast(ForecastCase):
         self.assertEqual([bucket["due"] for bucket in self.done(self.node.get(path))["buckets"]], [1, 1, 1])
         self.done(self.node.post("/api/v1/pauses", {"jobs": ["hourly"], "from": rfc3339(MONDAY + 2 * HOUR), "until": rfc3339(MONDAY + 3 * HOUR)}))
         self.assertEqual([bucket["due"] for bucket in self.done(self.node.get(path))["buckets"]], [1, 0, 1])
+
+    @unittest.skipUnless(os.environ.get("CHRONOS_TEST_SCALE") == "full", "11,000 jobs")
+    def test_too_many_jobs_for_so_many_days(self):
+        for first in range(0, 11000, 1000):
+            lines = (json.dumps({"name": f"job-{i}", "schedule": "@monthly", "command": "true"}) for i in range(first, first + 1000))
+            self.assertEqual(self.node.post("/api/v1/jobs:import", "\n".join(lines).encode(), headers={"Content-Type": "application/x-ndjson"}).status, 200)
+        self.problem(self.node.get(f"/api/v1/forecast?until={rfc3339(START + 365 * DAY)}"), 422, "INVALID", "at most 363 days")
+        self.assertEqual(self.forecast(days=363)["totals"]["runs"], 11000 * 11)
+        self.assertEqual(self.forecast(days=366, job="job-7")["totals"]["runs"], 12)
 
     def test_refusals(self):
         for query, words in ((f"until={rfc3339(START + 367 * DAY)}", "at most 366 days"), (f"from={rfc3339(START - 3 * DAY)}", "2 days ago"), ("step_ms=420000", "divide an hour"),
