@@ -32,7 +32,16 @@ def due_after_absence(story):
     return next((time for time in times if time > story.asked_until and any(-0.01 < time - end < WAIT_S for end in ends)), None)
 
 
+def is_postponed(story):
+    """Since the last look, a call has come just before the announced time."""
+    runs = story.node.executions(story.first.id)
+    early = [(run["trigger"], story.announced - instant(run["scheduled_time"])) for run in runs]
+    return any(trigger == "call" and 0 < by < 1 for trigger, by in early) and all(abs(by) > 0.0005 for _, by in early)
+
+
 def follow(story):
+    if story.announced and story.announced <= story.now and not story.is_now("outage", None) and is_postponed(story):
+        story.announced = None
     if not story.announced and not story.is_now("outage", None):
         story.announced = due_after_absence(story)
     if not story.announced and story.ledger.spans["outage", None] and not story.is_now("outage", None):
