@@ -4,7 +4,7 @@
 
 Prints one line of JSON for each size. Times are medians of the rounds.
 
-plan_s      POST /api/v1/plans. The aim is 1 s for each 10,000 documents
+plan_s      POST /api/v1/plans. The aim is 1 s for each 10,000 documents. `plan_cpu_s`: the node's processor time for it
 diff_s      `chronosctl job diff` of the same documents as YAML, from its start to its end
 apply_s     the first apply, which creates all documents; `revision_s`: one that only records a new revision
 refusal_s   a plan beyond the limit of documents
@@ -43,10 +43,12 @@ def measure(work: Path, count: int, rounds: int) -> dict[str, Any]:
     stored = [{**job, "schedule": "15 5 2 1 *"} if i % (count // DIFFERENT) == 0 else job for i, job in enumerate(jobs)]
     with Chronos(work, "lmdb") as node:
         times = {"apply_s": ask(node, "plans:apply", {"jobs": stored}, create=count),
-                 "revision_s": ask(node, "plans:apply", {"jobs": stored, "source": "bench", "revision": "1"}, unchanged=count),
-                 "plan_s": median(ask(node, "plans", {"jobs": jobs, "source": "bench", "prune": True}, update=DIFFERENT) for _ in range(rounds)),
-                 "diff_s": median(ctl(node, "job", "diff", "-f", files["yaml"], "--source", "bench", "--fail-on", "error") for _ in range(rounds)),
-                 "refusal_s": ask(node, "plans", {"jobs": [{"name": f"j{i}"} for i in range(DOCUMENTS_MAX + 1)]}, 413)}
+                 "revision_s": ask(node, "plans:apply", {"jobs": stored, "source": "bench", "revision": "1"}, unchanged=count)}
+        used = node.cpu_seconds()
+        times["plan_s"] = median(ask(node, "plans", {"jobs": jobs, "source": "bench", "prune": True}, update=DIFFERENT) for _ in range(rounds))
+        times["plan_cpu_s"] = (node.cpu_seconds() - used) / rounds
+        times["diff_s"] = median(ctl(node, "job", "diff", "-f", files["yaml"], "--source", "bench", "--fail-on", "error") for _ in range(rounds))
+        times["refusal_s"] = ask(node, "plans", {"jobs": [{"name": f"j{i}"} for i in range(DOCUMENTS_MAX + 1)]}, 413)
         turn_ms = 1000 * max(value for name, value in node.metrics().items() if name.startswith("chronos_loop_longest_turn_seconds"))
     return {"name": "plan", "documents": count, **{name: round(value, 3) for name, value in times.items()}, "turn_ms": round(turn_ms, 1),
             "met": times["plan_s"] <= count / 10000 and turn_ms <= 50}

@@ -346,7 +346,7 @@ class Interrupted(TransferCase):
         self.assertTrue(out.endswith("5 jobs: 2 created, 1 failed, 2 not done\n"), out)
         self.assertTrue(self.out("job", "import", "-f", "-", stdin=self.TEXT).endswith("5 jobs: 3 created, 2 unchanged\n"))
         self.tearDown()
-        self.assertTrue(self.through(lambda *words: stop(*words, status=504))[0].endswith("5 jobs: 5 created\n"), "chronosctl continues after a failover")
+        self.assertTrue(self.through(lambda node, plan, nth: stop(node, plan, nth, 504) if nth == 1 else None)[0].endswith("5 jobs: 5 created\n"), "chronosctl continues after a failover")
 
     def test_a_server_that_goes_away(self):
         with Between(self.node, lambda node, plan, nth: "drop") as proxy:

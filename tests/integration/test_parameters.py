@@ -169,7 +169,7 @@ class Parameters(CtlCase):
                 self.assertIn('no output "fiel"', "".join(self.ctl("job", *command, "--dry-run", "-f", self.chain(name, used="fiel"), code=REFUSED)))
                 self.ctl("job", *command, "-f", self.chain(name))
                 self.assertEqual(self.out("job", "apply", "-f", self.chain(name)).count("unchanged"), 3)
-                self.assertIn("uses the output", "".join(self.ctl("job", *command, "-f", self.chain(name, "path"), code=REFUSED)))
+                self.assertIn('declares no output "file"', "".join(self.ctl("job", *command, "-f", self.chain(name, "path"), code=REFUSED)))
                 self.assertEqual(self.job(f"{name}.top")["outputs"], ["file"])
                 self.assertEqual(self.ctl("job", *command, "--dry-run", "-f", self.chain(name, "path", "path"))[1], "")
                 self.ctl("job", *command, "-f", self.chain(name, "path", "path"))

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from harness import BUILD, Node, wait_for
+from laws.stage import await_feature_level
 from web_page import MARKUP, Guarded, PageCase
 
 
@@ -252,6 +253,7 @@ jobs:
             page.sees(r"schedule\s+@daily\s+@hourly")
             page.sees("stored together or not at all")
             (node.work / "right.yaml").write_text(file.read_text().partition("  - {name: wrong")[0])
+            page = self.show(node, "import")
             page.attach("File", node.work / "right.yaml")
             page.sees("3 are new, 1 changes, 1 stays as it is")
             page.press("Create 3, change 1")
@@ -304,6 +306,21 @@ jobs:
             page.sees("a is saved")
             job = node.get("/api/v1/jobs/a").json
             self.assertEqual((job["schedule"], job["config"], job["max_runs"], job.get("jitter", "0s")), ("30 2 * * *", {"command": "echo new"}, 7, "0s"))
+
+    def test_the_plan_before_save_and_drift(self):
+        with Node() as node:
+            await_feature_level(node)
+            node.post("/api/v1/plans:apply", {"jobs": [{"name": "report", "schedule": "0 3 * * *", "command": "make report"}], "source": "infra", "revision": "4f2a9c1"})
+            page = self.show(node, "jobs/report")
+            page.sees("Managed by infra, revision 4f2a9c1")
+            page = self.show(node, "jobs/report/edit")
+            page.write("Schedule", "* 3 * * *")
+            page.sees(r"If you save it\s+schedule\s+0 3 \* \* \*\s+\* 3 \* \* \*\s+60 runs a day, was 1")
+            page.sees('The source "infra" manages it')
+            page.press("Save")
+            page.sees("It differs from its source")
+            page = self.show(node, "")
+            page.sees("report was edited .* The next apply of infra undoes that")
 
     def test_backups(self):
         with Node() as node:

@@ -11,6 +11,7 @@ export {Calls} from "./views/calls.js";
 export {Cluster} from "./views/cluster.js";
 export {Copies, JobCopies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
+export {Drift, ManagedBy} from "./parts/drift.js";
 export {Editor} from "./views/editor.js";
 export {Coming, Forecast} from "./views/forecast.js";
 export {EditHost, Host} from "./views/host.js";

@@ -1,15 +1,13 @@
 // What a source manages, and somebody has edited by hand.
 import {h} from "../h.js";
-import {useApi} from "../api.js";
 import {number, when} from "../words.js";
 
 const FIRST = 3;
 
 const edit = ({source, edited_by: by, edited_at: at}, now) => `was edited ${by ? `by ${by} ` : ""}${when(Date.parse(at), now)}. The next apply of ${source} undoes that.`;
 
-export function Drift({now}) {
-  const {drift = [], count = 0} = useApi("drift", {topics: ["job"]}).data || {};
-  return count > 0 && h("div", {className: "notice"},
+export function Drift({drift, count, now}) {
+  return h("div", {className: "notice"},
     h("p", null, h("strong", null, count === 1 ? "One document differs from its source." : `${number(count)} documents differ from their sources.`)),
     drift.slice(0, FIRST).map((one) =>
       h("p", {key: `${one.kind}/${one.name}`}, h("a", {href: `#/${one.kind === "job" ? "" : "settings/"}${one.kind}s/${one.name}`}, one.name), ` ${edit(one, now)}`),

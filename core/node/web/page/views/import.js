@@ -72,6 +72,8 @@ function whyStopped(problem, hasStored) {
   return hasStored ? capital(reason) : `Nothing is stored. ${reason}`;
 }
 
+const forgetChoice = ({target}) => (target.value = ""); // else the same file, corrected, would be no change
+
 const NOTHING = {items: null, plan: null, isDone: false, isBusy: false, problem: null, mayHaveStored: false};
 
 export function Import() {
@@ -107,7 +109,7 @@ export function Import() {
     h("h1", null, "Jobs from files"),
     h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables, notifiers and teams, too."),
     h("form", {className: "form", onSubmit: save},
-      h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", disabled: isBusy, onChange: read}),
+      h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", disabled: isBusy, onChange: read, onClick: forgetChoice}),
       h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, disabled: isBusy, onChange: changeKeeps}),
       problem && h("p", {className: "field problem", role: "alert"}, whyStopped(problem, mayHaveStored)),
       isBusy && h("p", {className: "field quiet", role: "status"}, plan ? "Storing the files" : "Comparing the files with the cluster"),

@@ -10,7 +10,6 @@ import {Change} from "../parts/table.js";
 import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, Linked, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
-import {ManagedBy} from "../parts/drift.js";
 import {Later, later} from "../parts/later.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
@@ -441,7 +440,7 @@ export function Job({name, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h(Head, {job, runs, problems, now}),
-    job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
+    job.managed_by && h(Later, {part: "ManagedBy", of: job.managed_by, now}),
     h(Problems, {problems, more: list.more, now}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),

@@ -5,7 +5,6 @@ import {about, clock, coming, count, day, isAway, kind, number, openRuns, result
 import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
-import {Drift} from "../parts/drift.js";
 import {Later} from "../parts/later.js";
 import {LateWork, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
@@ -179,6 +178,7 @@ export function Overview({now}) {
   const list = useProblems();
   const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
   const pauses = usePauses();
+  const drift = useApi("drift", {topics: ["job"]}).data;
   const [chosen, setChosen] = useState(null);
   const {node} = useServer();
   const total = list.data?.total || 0;
@@ -206,7 +206,7 @@ export function Overview({now}) {
         : summary(total, health, gone, lost, data, late.length > 0),
     ),
     h(PauseNotices, {pauses, now}),
-    h(Drift, {now}),
+    drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
     approvals.length > 0 && h(Approvals, {now}),
     rollouts.map((one) =>
       h("p", {key: one.execution, className: "notice"},
