@@ -13,6 +13,7 @@ export {Copies, JobCopies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
 export {Drift, ManagedBy} from "./parts/drift.js";
 export {Editor} from "./views/editor.js";
+export {FirstStart} from "./views/first.js";
 export {Coming, Forecast} from "./views/forecast.js";
 export {EditHost, Host} from "./views/host.js";
 export {HostTokens, NewHostToken} from "./views/host-tokens.js";

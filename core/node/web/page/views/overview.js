@@ -11,7 +11,6 @@ import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {PROBLEM_TOPICS, ProblemRow, useProblems} from "../parts/problems.js";
 import {reserve} from "./cluster.js";
-import {FirstStart} from "./first.js";
 
 const DAY = 24 * 3600000;
 const FIRST = 10; // rows before "Show more"
@@ -189,7 +188,7 @@ export function Overview({now}) {
   if (!data || !list.data) return h(Waiting, {what: "the overview", error: error || list.error});
   const {copies} = data.counts;
   const strays = straysOf(copies);
-  if (data.counts.jobs + strays.length + total === 0) return h(FirstStart);
+  if (data.counts.jobs + strays.length + total === 0) return h(Later, {part: "FirstStart"});
   const {attention: items, counts: {health}, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
   const {problems} = list.data;
   const lost = data.counts.hosts?.lost || 0; // also those that are no problem, such as one that has never connected
