@@ -13,12 +13,12 @@ import {Backfills} from "../parts/backfills.js";
 import {Later, later} from "../parts/later.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
-import {Pings} from "../parts/ping.js";
 import {problemMark, ProblemRow, useProblems} from "../parts/problems.js";
 import {Join} from "../parts/round.js";
 import {setLine, valueText} from "../parts/values.js";
 
 const JobCopies = later("JobCopies");
+const Pings = later("Pings");
 
 const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
