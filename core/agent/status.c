@@ -105,6 +105,8 @@ static void print_cron(const cJSON *cron)
     const int count = (int)number(cron, "lines");
     if (strcmp(json_get_text(cron, "runner"), "agent") == 0)
         (void)printf("The agent runs %d crontab line%s in place of cron.\n", count, count == 1 ? "" : "s");
+    else if (json_get(cron, "cron_until") != NULL)
+        (void)puts("The real cron runs the hour that the clock repeats. The agent takes over after it.");
     else if (json_get(cron, "cause") == NULL)
         (void)puts("The real cron runs. The agent takes over soon, or after five healthy minutes if it has failed.");
     if (json_get(cron, "cause") != NULL)

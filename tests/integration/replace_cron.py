@@ -35,6 +35,7 @@ ENTRY = re.compile(rb"^([ \t]*(?:@\w+|[0-9*]\S*(?:[ \t]+\S+){4})[ \t]+)(.*)$", r
 OWN = {"tick": "* * * * * root /srv/probe tick $$; :\n@reboot root /srv/probe boot $$; :\n",
        "twins": 'MAILTO=""\nAPI_TOKEN=one-4711\n*/7 * * * * root /srv/probe twin $$; :\nAPI_TOKEN=two-4711\n*/7 * * * * root /srv/probe twin $$; :\n',
        "night": "".join(f"{times} * * * root /srv/probe night-{number} $$; :\n" for number, times in enumerate(("30 2", "0,59 1-3", "*/20 2", "15 *", "0 3")))}
+SECOND_PASS = datetime.fromisoformat("2035-10-28T02:00+01:00").timestamp()
 
 
 def with_probes(path, is_system):
@@ -177,6 +178,13 @@ class Differential(BareGuestCase):
         self.await_takeover()
         self.minute("agent")
 
+    def planned_minute(self):
+        """The real cron has the hour that the clock repeats, and a minute on each side."""
+        minute = self.clock.now() // 60 * 60 + 60
+        if minute == SECOND_PASS + 3660:
+            self.await_takeover()
+        self.minute("cron" if SECOND_PASS - 60 <= minute <= SECOND_PASS + 3600 else "agent")
+
     def await_problem(self, words):
         def problems():
             self.clock.step(1 if self.clock.now() % 60 < 45 else 0)
@@ -214,7 +222,7 @@ class Differential(BareGuestCase):
         self.minute("cron")
         self.turn_on()
         for _ in range(24 * 60 if IS_FULL else 20 if zone == "+01:00" else 135):
-            self.minute("agent")
+            self.planned_minute()
         self.assertEqual(dict(self.logged(self.ours)), dict(self.logged(self.real)))
         self.assertIn("(root) CMD (/srv/probe tick $$; :)", self.logged(self.ours))
         print(self.compared, "starts compared")
@@ -224,6 +232,55 @@ class Differential(BareGuestCase):
 
     def test_the_clock_repeats_an_hour(self):
         self.run_night("2035-10-28", "+02:00")
+
+    def test_cron_returns_in_the_repeated_hour(self):
+        self.begin("2035-10-28T02:54+02:00", has_all_crontabs=False)
+        self.on_both("echo '57 2 * * * root /srv/probe once $$; :' >/etc/cron.d/once")
+        self.turn_on()
+        self.planned_minute()
+        self.planned_minute()
+        self.assertIn("once", self.names)
+        while self.clock.now() < SECOND_PASS + 3660:
+            passed = (self.clock.now() - SECOND_PASS) // 60
+            if passed == 10:
+                self.at(12)
+                self.assertIn("cron_until", self.ours.status())
+                self.assertIn("the hour that the clock repeats", self.agent("status || true"))
+                self.await_problem("")
+            elif passed == 20:
+                self.with_time_held(lambda: self.ours.shell("systemctl kill --kill-whom=main --signal=KILL chronos-agent; systemctl restart chronos-agent"))
+            elif passed == 40:
+                self.agent("replace-cron --undo")
+                self.assertIn("takes over after it", self.agent("replace-cron"))
+            self.planned_minute()
+        self.await_problem("")
+
+    def test_a_reboot_follows_a_yes(self):
+        def reasons():
+            self.clock.step(1 if self.clock.now() % 60 < 45 else 0)
+            return {run["reason"] for run in self.node.get("/api/v1/executions?status=skipped").json["executions"]}
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        self.turn_on()
+        self.minute("agent")
+        self.ask()
+        self.with_time_held(lambda: self.ours.shell("systemctl stop chronos-agent"))  # the first step of an ordinary reboot
+        self.is_agent_down = True
+        self.minute("cron")
+        self.with_time_held(self.reboot)
+        self.is_agent_down = False
+        self.await_takeover()
+        self.minute("agent")
+        self.assertEqual(wait_for(reasons, "the minute of cron"), {"with_cron"})
+        self.with_time_held(lambda: self.ours.shell("mkdir /run/systemd/system/chronos-agent.service.d; cd /run/systemd/system/chronos-agent.service.d; "
+                                                    "printf '[Service]\\nRestart=no\\n' >down.conf; systemctl daemon-reload"))
+        self.ask()
+        self.signal("chronos-agent.service", signal.SIGSTOP)  # so the yes stays
+        self.enter_minute()
+        self.signal("chronos-agent.service", signal.SIGKILL)
+        self.with_time_held(self.reboot)
+        self.assertNotIn("tick", [name for _, name, _ in self.ours.take_starts()])
+        wait_for(lambda: "missed" in reasons(), "the missed minute")
+        wait_for(lambda: "missed" in json.dumps(self.node.get("/api/v1/problems").json["problems"]), "its problem")
 
     def test_people_and_tools_change_the_files(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
@@ -290,9 +347,10 @@ class Differential(BareGuestCase):
         self.await_problem("has ProtectHome=")
 
     def reboot(self):
+        downs = len(self.ours.downs)
         for guest in self.both:
             self.signal_init(guest)
-        wait_for(lambda: all(guest.downs for guest in self.both), "the shutdowns")
+        wait_for(lambda: all(guest.downs[downs:] for guest in self.both), "the shutdowns")
         wait_for(lambda: all(guest.process.poll() is None for guest in self.both), "the next boots")
         self.await_boots()
         self.on_both("hostname same")

@@ -378,6 +378,8 @@ static bool resume(struct copies *copies, struct copy *copy)
         take_edit(copies, copy); /* the keeper was stopped between the two files */
     timetable_compile(copies, copy);
     runs_resume(copies, copy, is_new_boot);
+    if (is_new_boot && copy->accepted_ms != 0)
+        decide_accepted(copies, copy);
     return is_new_boot;
 }
 

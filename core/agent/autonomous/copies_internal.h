@@ -97,6 +97,7 @@ struct copy {
     int64_t ran_ms;      /* the newest that was not dropped */
     int64_t passed_ms;   /* the mark before the clock was set back; 0: none */
     int64_t seen_ms;     /* the clock when the record was written */
+    int64_t accepted_ms; /* of a line: its undecided due time that the agent has accepted; 0: none */
     uint8_t boot_id[BOOT_ID_SIZE];
     bool awaits_reboot_run; /* @reboot has not been decided in this boot */
     bool awaits_runs;       /* DROPPED: the next decider must not start while a run of the job is open here */
@@ -202,6 +203,7 @@ void timetables_refresh(struct copies *copies); /* once a minute */
 /* --- decide.c --- */
 bool decide_follow_clock(struct copies *copies); /* false: it waits for the clock */
 void decide_copy(struct copies *copies, struct copy *copy);
+void decide_accepted(struct copies *copies, struct copy *copy); /* of an earlier boot */
 bool decide_is_due(const struct copies *copies, const struct copy *copy);
 
 /* --- runs.c --- */

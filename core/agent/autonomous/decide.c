@@ -272,6 +272,26 @@ void decide_copy(struct copies *copies, struct copy *copy)
         deciding.is_boot = true;
         decide_reboot(&deciding);
     }
+    if (copy->accepted_ms <= copy->mark_ms)
+        copy->accepted_ms = 0;
     timetable_aim(copy);
     copy_changed(copies, copy);
+}
+
+/* It must not run late: only the stand-in knew whether cron got that minute after all. */
+void decide_accepted(struct copies *copies, struct copy *copy)
+{
+    enum { MINUTE_MS = 60 * 1000 };
+    const int64_t due_ms = copy->accepted_ms;
+    const bool is_next_minute = copies->now_ms < due_ms && copies->now_ms >= due_ms - MINUTE_MS; /* cron has it */
+    copy->accepted_ms = 0;
+    if (copy->next_ms > due_ms || is_next_minute)
+        return;
+    copies->given = (struct minutes){due_ms - 1, due_ms - 1, due_ms - 1};
+    if (has_due_time(copies, copy))
+        decide_copy(copies, copy);
+    copies->given = (struct minutes){0, 0, 0};
+    take_part(copies, copy, &(struct part){{due_ms, due_ms, 1, false, REASON_MISSED}, false});
+    copy->mark_ms = due_ms;
+    timetable_aim(copy);
 }

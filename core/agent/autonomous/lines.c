@@ -314,6 +314,27 @@ static void step_back(struct copies *copies, struct copy *copy, int64_t until_ms
     copy_changed(copies, copy);
 }
 
+static bool has_time_in(const struct copy *copy, int64_t begin_ms, int64_t end_ms)
+{
+    int64_t due_ms;
+    return copy->timetable.schedule != NULL && timetable_next(copy, begin_ms - 1, &due_ms) && due_ms < end_ms;
+}
+
+bool lines_accept(struct copies *copies, int64_t minute_ms)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        const bool is_due = copy->next_ms <= minute_ms && has_time_in(copy, minute_ms, minute_ms + 1);
+        const int64_t accepted_ms = is_due ? minute_ms : 0;
+        if (accepted_ms != copy->accepted_ms)
+            copy_changed(copies, copy);
+        copy->accepted_ms = accepted_ms;
+    }
+    if (copies->needs_sync)
+        copies_flush(copies);
+    return !copies->needs_sync;
+}
+
 void lines_give(struct copies *copies, const struct minutes *minutes)
 {
     copies_read_clocks(copies);
@@ -354,4 +375,33 @@ bool lines_have_room(const struct copies *copies)
 uint32_t lines_count_broken(const struct copies *copies)
 {
     return copies->broken;
+}
+
+/* --- the end of daylight saving time --- */
+
+static struct second_pass second_pass_of(const struct zone *zone, int64_t at_ms)
+{
+    enum { REACH_S = 3 * 3600 };
+    int64_t before_s = at_ms / 1000 - REACH_S, after_s = at_ms / 1000 + REACH_S;
+    const int32_t offset_s = zone_offset(zone, before_s), back_s = offset_s - zone_offset(zone, after_s);
+    if (back_s <= 0)
+        return (struct second_pass){0, 0};
+    while (after_s - before_s > 1) {
+        const int64_t middle_s = before_s + (after_s - before_s) / 2;
+        *(zone_offset(zone, middle_s) == offset_s ? &before_s : &after_s) = middle_s;
+    }
+    return (struct second_pass){after_s * 1000, (after_s + back_s) * 1000};
+}
+
+struct second_pass lines_second_pass(const struct copies *copies, int64_t at_ms)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        const struct copy *copy = copies->items[i];
+        if (!is_active(copy) || copy->timetable.schedule == NULL || copy->line->reading.by_interval)
+            continue;
+        const struct second_pass pass = second_pass_of(schedule_zone(copy->timetable.schedule), at_ms);
+        if (pass.end_ms != 0 && has_time_in(copy, pass.begin_ms - (pass.end_ms - pass.begin_ms), pass.begin_ms))
+            return pass;
+    }
+    return (struct second_pass){0, 0};
 }

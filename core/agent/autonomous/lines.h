@@ -31,11 +31,21 @@ must_use enum status lines_put(struct copies *copies, const struct line_of_file 
 void lines_drop_all(struct copies *copies); /* cron has them again */
 bool lines_are_active(const struct copies *copies);
 
+/* Stores that the agent accepts this minute; 0: none. If the machine restarts before the minute is decided, its due
+ * times are `missed`. False: the disk does not have it. */
+bool lines_accept(struct copies *copies, int64_t minute_ms);
 /* The next calls of copies_work decide these minutes. Repeating the last call runs nothing twice, also after a restart.
  */
 void lines_give(struct copies *copies, const struct minutes *minutes);
 bool lines_have_started(const struct copies *copies);     /* all that was given is on the disk, and no run waits */
 bool lines_have_room(const struct copies *copies);        /* for the runs of another minute */
 uint32_t lines_count_broken(const struct copies *copies); /* runs that have failed by a fault of the agent */
+
+/* The second pass of the local times that the end of daylight saving time repeats. */
+struct second_pass {
+    int64_t begin_ms, end_ms; /* 0: none */
+};
+/* One that begins within three hours of `at_ms`, if a line has a fixed time in it. */
+struct second_pass lines_second_pass(const struct copies *copies, int64_t at_ms);
 
 #endif

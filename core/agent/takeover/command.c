@@ -29,6 +29,10 @@ static int print_outcome(const cJSON *cron)
                         json_get_text(cron, "message"));
     if (cron == NULL)
         return complain(AGENT_EXIT_FAILED, "the running agent cannot replace cron; restart it");
+    if (json_get(cron, "cron_until") != NULL) {
+        (void)puts("The real cron runs the hour that the clock repeats. The agent takes over after it.");
+        return AGENT_EXIT_OK;
+    }
     if (strcmp(json_get_text(cron, "runner"), "agent") != 0)
         return -1;
     const int count = (int)cJSON_GetNumberValue(json_get(cron, "lines"));

@@ -29,6 +29,14 @@ static inline int64_t minute_of(int64_t at_ms)
     return at_ms - at_ms % HANDOVER_MINUTE_MS;
 }
 
+/* A cron that starts in a second pass runs its fixed times again. So the agent leaves shortly before the pass, and one
+ * process of cron sees the whole change. A stand-in that still runs in the pass stays, for the same reason. */
+static inline bool cron_keeps_pass(const struct second_pass *pass, bool has_stand_in, int64_t wall_ms)
+{
+    enum { LEAD_MS = 2 * HANDOVER_MINUTE_MS };
+    return wall_ms >= pass->begin_ms - LEAD_MS && wall_ms < (has_stand_in ? pass->begin_ms : pass->end_ms);
+}
+
 /* --- the stand-in's decisions: pure --- */
 
 struct stand_in {

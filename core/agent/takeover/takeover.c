@@ -50,6 +50,11 @@ static int64_t second_ms(void)
     return clock_wall_ms() % HANDOVER_MINUTE_MS;
 }
 
+static bool is_left_to_cron(const struct takeover *takeover)
+{
+    return cron_keeps_pass(&takeover->pass, takeover->stand_in != 0, clock_wall_ms());
+}
+
 /* --- the copies: no limit, pause or other job touches a line --- */
 
 static bool is_never(void *arg)
@@ -119,7 +124,10 @@ static void close_doors(struct takeover *takeover)
 
 void takeover_close(struct takeover *takeover)
 {
+    const bool was_promised = takeover->is_promised && !has_minute(takeover);
     close_doors(takeover);
+    if (was_promised && second_ms() >= MINUTES_ASK_MS && second_ms() < MINUTES_FINAL_MS - WORK_MS / 2)
+        (void)lines_accept(takeover->lines, 0); /* cron gets that minute */
     errands_reset(&takeover->errands);
     if (takeover->lines != NULL)
         copies_flush(takeover->lines);
@@ -263,7 +271,10 @@ static void give_minutes(struct takeover *takeover, int64_t now_ms)
 {
     const struct minutes_record *record = &takeover->record;
     const int64_t minute_ms = minute_of(clock_wall_ms());
-    if (!has_minute(takeover) && takeover->stand_in == 0 && minute_ms != takeover->cron_minute_wall_ms) {
+    const bool is_with_cron = !has_minute(takeover) && takeover->stand_in == 0;
+    if (is_with_cron)
+        (void)lines_accept(takeover->lines, 0); /* copies_work repeats a failed write */
+    if (is_with_cron && minute_ms != takeover->cron_minute_wall_ms) {
         takeover->cron_minute_wall_ms = minute_ms;
         lines_give(takeover->lines, &(struct minutes){minute_ms, minute_ms, minute_ms});
     }
@@ -318,6 +329,8 @@ static void judge(struct keeper *keeper, int64_t now_ms)
     if (strcmp(cause.text, takeover->cause.text) != 0 && cause.word[0] != '\0')
         LOG_WARN("the agent takes no further minute from cron", LOG_STRING("cause", cause.text));
     takeover->cause = cause;
+    if (has_service(keeper))
+        takeover->pass = lines_second_pass(takeover->lines, clock_wall_ms());
     if (!has_cause(takeover))
         return;
     takeover->healthy_ms = now_ms;
@@ -327,9 +340,12 @@ static void judge(struct keeper *keeper, int64_t now_ms)
 
 static void answer(struct takeover *takeover)
 {
-    const char byte = takeover->is_wanted && !has_cause(takeover) ? MINUTES_YES : 'n';
     if (takeover->client < 0 || takeover->is_promised)
         return;
+    /* A stand-in that is late asks for the minute that has begun. */
+    const int64_t minute_ms = minute_of(clock_wall_ms() + HANDOVER_MINUTE_MS - MINUTES_ASK_MS);
+    const bool is_willing = takeover->is_wanted && !has_cause(takeover) && !is_left_to_cron(takeover);
+    const char byte = is_willing && lines_accept(takeover->lines, minute_ms) ? MINUTES_YES : 'n';
     takeover->is_promised = send(takeover->client, &byte, 1, MSG_NOSIGNAL) == 1 && byte == MINUTES_YES;
     if (takeover->is_promised)
         takeover->latest = takeover->cause;
@@ -365,9 +381,9 @@ static void change_service(struct keeper *keeper, int64_t now_ms)
     const bool is_due = takeover->stand_in != 0
                             ? !takeover->errands.survey.has_drop_in && now_ms >= takeover->restore_ms
                             : takeover->is_eager || now_ms - takeover->healthy_ms >= HEALTHY_MS;
-    if (!is_due || now_ms < takeover->steady_ms || now_ms - takeover->cron_ms < CRON_AGE_MS ||
-        !handover_is_open(wall_ms) || !handover_is_open(wall_ms + TAKEOVER_MS) ||
-        access(keeper->paths->replace_cron, F_OK) != 0)
+    if (!is_due || is_left_to_cron(takeover) || now_ms < takeover->steady_ms ||
+        now_ms - takeover->cron_ms < CRON_AGE_MS || !handover_is_open(wall_ms) ||
+        !handover_is_open(wall_ms + TAKEOVER_MS) || access(keeper->paths->replace_cron, F_OK) != 0)
         return;
     takeover->restore_ms = now_ms + HANDOVER_MINUTE_MS;
     takeover->healthy_ms = now_ms;
@@ -383,13 +399,16 @@ static void report(struct keeper *keeper, int64_t now_ms)
     const struct takeover *takeover = &keeper->takeover;
     const int64_t with_cron_ms = clock_wall_ms() - takeover->record.minutes.until_ms - HANDOVER_MINUTE_MS;
     const bool is_absent = takeover->stand_in == 0;
+    const struct second_pass excused = {takeover->pass.begin_ms,
+                                        takeover->pass.end_ms + HEALTHY_MS + HANDOVER_MINUTE_MS};
     if (is_absent && now_ms - takeover->absent_ms < SETTLE_MS)
         return;
     if (is_absent ? strcmp(takeover->cause.word, CAUSE_STOPPED) == 0 : now_ms - takeover->asked_ms > SILENT_MS)
         put_problem(keeper, CAUSE_STOPPED, "systemctl status cron", "no crontab line runs: ", "cron is stopped");
     else if (is_absent && has_cause(takeover))
         put_problem(keeper, takeover->cause.word, status, "the real cron runs: ", takeover->cause.text);
-    else if (is_absent && !takeover->is_eager && with_cron_ms >= HEALTHY_MS)
+    else if (is_absent && !takeover->is_eager && with_cron_ms >= HEALTHY_MS &&
+             !cron_keeps_pass(&excused, false, clock_wall_ms()))
         put_problem(keeper, takeover->latest.word[0] != '\0' ? takeover->latest.word : "agent", status,
                     "the real cron runs until the agent has been healthy for five minutes; before, ",
                     takeover->latest.word[0] != '\0' ? takeover->latest.text : "the agent or its stand-in had failed");
@@ -538,6 +557,8 @@ void takeover_describe(const struct takeover *takeover, struct json_writer *w)
     json_member_bool(w, "accepted", takeover->is_promised);
     if (takeover->record.number != 0 && !has_minute(takeover))
         json_member_time(w, "last_minute", takeover->record.minutes.until_ms);
+    if (is_left_to_cron(takeover))
+        json_member_time(w, "cron_until", takeover->pass.end_ms);
     if (has_cause(takeover)) {
         json_member_string(w, "cause", takeover->cause.word);
         json_member_string(w, "message", takeover->cause.text);

@@ -41,6 +41,7 @@ struct takeover {
     uint32_t judged;            /* the look that `cause` follows from */
     uint32_t broken;            /* lines_count_broken, when the real cron last ran */
     struct cause cause, latest; /* `latest`: stays until the next takeover */
+    struct second_pass pass;    /* as of that look */
     /* The stand-in: */
     int minutes, listener, client; /* descriptors; -1: none */
     bool is_promised;              /* `client` has a yes */

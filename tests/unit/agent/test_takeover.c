@@ -218,6 +218,98 @@ static void a_killed_agent_runs_its_minute_once_or_reports_it(void **state)
     }
 }
 
+/* The agent accepts the first minute at second 50. */
+static void accept_minute(void)
+{
+    read_files();
+    pass(MINUTES_ASK_MS);
+    assert_true(lines_accept(machine.copies, START + MINUTE));
+}
+
+static void return_under_cron(void)
+{
+    const int64_t minute_ms = minute_of(machine.wall_ms);
+    lines_give(machine.copies, &(struct minutes){minute_ms, minute_ms, minute_ms});
+    read_files();
+}
+
+static void a_reboot_makes_an_accepted_minute_missed(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick"), fixed = write_line(1, "1 0 * * *", "backup");
+    const uint32_t later = write_line(2, "2 0 * * *", "clean");
+    (void)state;
+    accept_minute();
+    reboot(3 * MINUTE, NULL);
+    reboot(MINUTE, NULL); /* before it has stored anything */
+    return_under_cron();
+    assert_int_equal(machine.started_count, 0);
+    assert_int_equal(heard_of(line, START + MINUTE)->reason, REASON_MISSED);
+    assert_int_equal(heard_of(fixed, START + MINUTE)->reason, REASON_MISSED);
+    assert_int_equal(heard_of(line, START + 2 * MINUTE)->reason, REASON_WITH_CRON);
+    assert_int_equal(heard_of(later, START + 2 * MINUTE)->reason, REASON_WITH_CRON);
+}
+
+static void an_ordinary_reboot_misses_nothing(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    accept_minute();
+    run_at(START + MINUTE);
+    pass(20 * SECOND);
+    reboot(MINUTE, NULL); /* after the minute has run */
+    return_under_cron();
+    assert_true(lines_accept(machine.copies, START + 3 * MINUTE) && lines_accept(machine.copies, 0));
+    reboot(MINUTE, NULL); /* after it has taken its yes back */
+    return_under_cron();
+    assert_true(lines_accept(machine.copies, START + 4 * MINUTE));
+    reboot(SECOND, NULL); /* cron is back in time */
+    pass(MINUTE);
+    return_under_cron();
+    assert_true(lines_accept(machine.copies, START + 5 * MINUTE));
+    restart(MINUTE); /* the stand-in has left the minute to cron */
+    return_under_cron();
+    assert_int_equal(heard_of(line, START + MINUTE)->outcome, RUN_SUCCESS);
+    for (int minute = 2; minute <= 5; minute++)
+        assert_int_equal(heard_of(line, START + minute * MINUTE)->reason, REASON_WITH_CRON);
+}
+
+static void no_minute_is_accepted_without_the_disk(void **state)
+{
+    (void)state;
+    (void)write_line(0, "2 0 * * *", "backup");
+    read_files();
+    machine.sync_fails = true;
+    assert_true(lines_accept(machine.copies, START + MINUTE)); /* nothing is due */
+    assert_false(lines_accept(machine.copies, START + 2 * MINUTE));
+}
+
+static bool is_with_cron(bool has_stand_in, int64_t at_ms)
+{
+    const struct second_pass found = lines_second_pass(machine.copies, at_ms);
+    return cron_keeps_pass(&found, has_stand_in, at_ms);
+}
+
+static void cron_keeps_a_repeated_hour_with_a_fixed_time(void **state)
+{
+    const int64_t change_ms = START + 303 * DAY + HOUR; /* 2027-10-31, 03:00 becomes 02:00 in Berlin */
+    (void)state;
+    machine.zone = "Europe/Berlin";
+    (void)write_line(0, "*/5 2 * * *", "tick");
+    (void)write_line(1, "0,59 1,3 * * *", "around");
+    (void)write_line(2, "30 2 * * 1", "on mondays");
+    read_files();
+    assert_false(is_with_cron(false, change_ms));
+    for (int i = 0; i < 2; i++) {
+        (void)write_line(3, i == 0 ? "0 2 * * *" : "59 2 * * 0", "backup");
+        read_files();
+        for (int64_t ms = -5 * HOUR; ms < 5 * HOUR; ms += 10 * SECOND) {
+            assert_int_equal(is_with_cron(false, change_ms + ms), ms >= -2 * MINUTE && ms < HOUR);
+            assert_int_equal(is_with_cron(true, change_ms + ms), ms >= -2 * MINUTE && ms < 0);
+        }
+    }
+    assert_false(is_with_cron(false, START + 86 * DAY + HOUR)); /* in spring */
+}
+
 static void a_late_minute_runs_no_new_line_and_misses_a_deleted_one(void **state)
 {
     const uint32_t stays = write_line(0, "* * * * *", "stays"), deleted = write_line(1, "* * * * *", "deleted");
@@ -473,6 +565,10 @@ int main(void)
         cmocka_unit_test(a_yes_is_final_from_second_58),
         LINES_TEST(only_given_minutes_run),
         LINES_TEST(a_killed_agent_runs_its_minute_once_or_reports_it),
+        LINES_TEST(a_reboot_makes_an_accepted_minute_missed),
+        LINES_TEST(an_ordinary_reboot_misses_nothing),
+        LINES_TEST(no_minute_is_accepted_without_the_disk),
+        LINES_TEST(cron_keeps_a_repeated_hour_with_a_fixed_time),
         LINES_TEST(a_late_minute_runs_no_new_line_and_misses_a_deleted_one),
         LINES_TEST(a_much_later_minute_runs_only_fixed_times),
         LINES_TEST(steps_of_the_clock_count_as_under_cron),
