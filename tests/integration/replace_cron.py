@@ -442,7 +442,9 @@ class Differential(BareGuestCase):
 
     def test_a_stolen_token_changes_no_line(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
-        self.on_both(f"echo '{line('of-ann', 'ann')}' >/etc/cron.d/ann")
+        for guest in self.both:  # the mail has the secret, and more than the cluster gets
+            write(guest.path("/etc/cron.d/ann"), f"API_TOKEN=ann-4711-secret\n{line('of-ann', 'ann')}; echo $API_TOKEN --password=ann-0815-secret\n"
+                                                 "* * * * * ann seq 200000\n")
         self.ours.shell("echo 'cron_output: [ann]' >>/etc/chronos/agent.yaml; echo 'users: [root]' >>/etc/chronos/agent.yaml")
         self.turn_on()
         self.minute("agent")
@@ -459,7 +461,7 @@ class Differential(BareGuestCase):
         self.minute("agent")
         self.assertNotIn("#chronos", self.ours.shell("cat /etc/cron.d/*"))
         stored = b"".join(path.read_bytes() for path in self.node.data_dir.glob("**/*") if path.is_file())
-        self.assertEqual([text for text in (b"output of of-ann", b"output of tick", b"one-4711") if text in stored], [b"output of of-ann"])
+        self.assertEqual([text for text in (b"output of of-ann", b"output of tick", b"one-4711", b"ann-4711", b"ann-0815") if text in stored], [b"output of of-ann"])
         self.assertLess(self.node.request("DELETE", "/api/v1/hosts/ours").status, 300)
         self.clock.step_until(lambda: not self.ours.status(), "the agent to give up")
         self.minute("cron")

@@ -27,6 +27,7 @@ static struct {
     struct account account;
     const char *job_name, *command;
     const cJSON *variables; /* NULL: the job is not adopted */
+    struct bytes secrets;   /* the variables of the assignment, if it replaces cron */
     bool is_mailto_ignored; /* it is of the session */
     bool replaces_cron, is_quiet;
 } mail;
@@ -158,12 +159,25 @@ static bool replace_closed_home(cJSON *config, const struct account *account)
     return cJSON_AddStringToObject(config, "cwd", can_enter(account, spool) ? spool : "/") != NULL;
 }
 
-/* A text of the config, with stars for its references. */
+static const char *secret_of(const struct secret_piece *reference)
+{
+    for (size_t at = 0; at < mail.secrets.size && strcmp(reference->reference, "var") == 0;) {
+        const char *name = (const char *)mail.secrets.data + at, *value = name + strlen(name) + 2;
+        if (strlen(name) == reference->size && memcmp(name, reference->text, reference->size) == 0)
+            return value;
+        at += (size_t)(value - name) + strlen(value) + 1;
+    }
+    return "***";
+}
+
+/* A text of the config. In place of cron it is as in the crontab; an adopted line has stars for its references. */
 static void append_plain(const char *text, struct buffer *out)
 {
     for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
-        buffer_append(out, piece.kind == SECRET_LITERAL ? piece.text : "***",
-                      piece.kind == SECRET_LITERAL ? piece.size : 3);
+        if (piece.kind == SECRET_LITERAL)
+            buffer_append(out, piece.text, piece.size);
+        else
+            buffer_append_string(out, secret_of(&piece));
 }
 
 /* `level`: the bit of Debian's -L. Cronie logs the start and the end. */
@@ -190,6 +204,8 @@ bool as_cron_prepare(const struct supervisor_host *host, cJSON *config, const st
     mail.job_name = assignment->job_name;
     mail.variables = variables != NULL ? variables : cJSON_AddObjectToObject(config, "env");
     mail.replaces_cron = host->replaces_cron;
+    if (host->replaces_cron)
+        mail.secrets = assignment->variables;
     mail.is_quiet = host->is_quiet;
     if (mail.variables == NULL || !replace_closed_home(config, account) || !wrap_command(config))
         return false;

@@ -38,7 +38,7 @@ struct supervisor {
     struct job job;
     struct dispatcher *dispatcher; /* NULL: none yet */
     struct spool spool;
-    struct bytes output; /* once the attempt has ended */
+    struct bytes output; /* for the mail, once the attempt has ended */
     int wakeup, signals;
     int64_t began_ms;
     int64_t kill_ms; /* after a cancel: the end of its grace period */
@@ -84,6 +84,9 @@ static enum status add_attempt(struct supervisor *s, struct error *err)
     memcpy(run.job_name, a->job_name, sizeof run.job_name);
     s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
     attempts_init(&s->attempts, &s->clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
+    if (s->given.host->replaces_cron && !s->keeps_output &&
+        capture_new(&s->budget, CAPTURED_OUTPUT_MAX, 0, &s->attempts.unmasked, err) != STATUS_OK)
+        return err->code;
     if (attempts_add(&s->attempts, &run, &s->attempt, err) != STATUS_OK)
         return err->code;
     struct attempt *attempt = s->attempt;
@@ -338,7 +341,9 @@ static bool report_output(struct supervisor *s)
         report->output_bytes = capture_total(capture);
     else
         capture_report(capture, replicated_bytes(s), is_stored, report);
-    s->output = capture_kept(capture);
+    if (s->attempts.unmasked != NULL)
+        capture_close(s->attempts.unmasked);
+    s->output = capture_kept(s->attempts.unmasked != NULL ? s->attempts.unmasked : capture);
     capture_unref(capture); /* the attempt has its own reference */
     return is_stored;
 }

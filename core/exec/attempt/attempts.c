@@ -767,6 +767,8 @@ int32_t attempts_output(struct attempts *attempts, const struct dispatcher *disp
     int32_t code = open_outlet(attempts, dispatcher, token, &outlet);
     if (code != CHRONOS_OK)
         return code == CHRONOS_NOMEM ? note_dropped(attempts, dispatcher, token) : code;
+    if (attempts->unmasked != NULL)
+        (void)!capture_append(attempts->unmasked, at_ms, stream, data, (size_t)size); /* its text shows a gap */
     enum status status = outlet_write(&outlet, at_ms, stream, &(struct bytes){data, (size_t)size});
     outlet_deinit(&outlet);
     switch (status) {

@@ -123,6 +123,7 @@ struct attempts {
     const struct clock *clock;
     struct capture_budget *budget;
     size_t captured_max, tail_bytes;
+    struct capture *unmasked; /* borrowed; also gets all output, with its secrets. NULL: none */
     pthread_mutex_t lock;
     /* Under `lock`. */
     struct attempt **slots; /* NULL: free */
