@@ -27,7 +27,7 @@ Installs Chronos $version and its service, or upgrades to it. Run it as root.
 
   node       a node, chronosctl and the agent
   agent      only the agent, for a machine that runs jobs
-  uninstall  gives adopted lines back to cron, then removes programs and services
+  uninstall  gives crontabs and adopted lines back to cron, then removes programs and services
 
   --from           where the archives are (default: \$CHRONOS_INSTALL_FROM, or the folder of this script)
   --prefix         where the programs go (default: /usr/local); the configuration is always in $etc
@@ -198,6 +198,14 @@ remove_files() {
     done
 }
 
+# An older agent may not know the stand-in in cron's service.
+undo_before_downgrade() {
+    helpers=$old_prefix/libexec/chronos
+    [ "$old_role" ] && [ -e /var/lib/chronos-agent/replace-cron ] || return 0
+    newest=$({ echo "$version" && sed -n 's/^version=//p' "$helpers/install.sh"; } | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
+    [ "$newest" = "$version" ] || "$helpers/chronos-agent" replace-cron --undo || fail "the crontabs cannot go back to cron, so no file was replaced"
+}
+
 # A full disk fails before the first rename. Running programs keep their old files. The record lets a second call complete one that was interrupted.
 replace_files() {
     while read -r file; do
@@ -298,6 +306,7 @@ install_release() {
     unpack
     lay_out
     refuse_foreign_files
+    undo_before_downgrade
     replace_files
     shared=$prefix/share/chronos/setup
     set_up_agent

@@ -154,6 +154,18 @@ class Installer(ReleaseCase):
         self.shell(f"{INSTALL} uninstall; test ! -e /usr/local/lib/chronos")
 
     @full
+    def test_a_downgrade_and_a_removal_give_the_crontabs_back(self):
+        switch = self.guest.path("/var/lib/chronos-agent/replace-cron")
+        self.shell(f"{INSTALL} agent")
+        switch.touch()
+        for edit, stays in (("", True), ("s/^version=.*/version=0.0.9/", True), ("s/^version=.*/version=100.0.0/", False)):
+            self.shell(f"sed -i '{edit}' /usr/local/libexec/chronos/install.sh; {INSTALL} agent")
+            self.assertEqual(switch.exists(), stays)
+        switch.touch()
+        self.shell(f"{INSTALL} uninstall")
+        self.assertFalse(switch.exists())
+
+    @full
     def test_only_busybox(self):
         self.shell(f"""mkdir -p /srv/root; cd /srv/root; mkdir bin etc proc dev tmp usr lib lib64 release; cp /bin/busybox bin; chroot . /bin/busybox --install -s /bin
                        echo root:x:0:0::/:/bin/sh >etc/passwd; echo root:x:0: >etc/group; cp {RELEASE}/* release; mount -t proc proc proc; mount --rbind /dev dev
