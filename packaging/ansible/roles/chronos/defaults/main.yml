@@ -35,5 +35,7 @@ chronos_agent_executors: [shell]
 chronos_agent_config: {}
 # Whether the cluster may adopt the crontab lines of those users.
 chronos_agent_allow_adopt: false
+# true: the agent runs all crontabs in place of cron. false: the real cron does. null: the host stays as it is.
+chronos_agent_replace_cron: null
 # A token of `chronosctl host token create`. Empty: the role makes one on the first node.
 chronos_agent_token: ""

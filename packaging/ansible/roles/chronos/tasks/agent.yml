@@ -36,3 +36,11 @@
   retries: 60
   delay: 1
   changed_when: false
+
+- name: Run the crontabs in place of cron
+  ansible.builtin.command: {cmd: chronos agent replace-cron, creates: /var/lib/chronos-agent/replace-cron}
+  when: chronos_agent_replace_cron is not none and chronos_agent_replace_cron | bool
+
+- name: Give the crontabs back to cron
+  ansible.builtin.command: {cmd: chronos agent replace-cron --undo, removes: /var/lib/chronos-agent/replace-cron}
+  when: chronos_agent_replace_cron is not none and not chronos_agent_replace_cron | bool
