@@ -1,5 +1,6 @@
 """One slow receiver, or one team, does not delay the others. Receivers answer when the test says so, so nothing depends on time."""
 import socket
+import subprocess
 import threading
 import unittest
 
@@ -73,6 +74,9 @@ class FairTurns(TestCase):
         self.assertEqual(len(slow.received), 1)
         node.start()
         self.assertEqual([node.ended(run["id"])["status"] for run in (first, second)], ["success"] * 2)
+        shown = [subprocess.check_output([BUILD / "bin" / "chronosctl", "--server", f"127.0.0.1:{node.port}", "run", "get", run["id"]], text=True)
+                 for run in (first, second)]
+        self.assertEqual(["Earlier attempts did not start" in text for text in shown], [False, True])
 
     def test_pause_disable_and_delete_stop_requests_that_wait(self):
         node, slow = self.start("executors: {http: {max_connections_per_host: 1}}\n"), self.slow_receiver()

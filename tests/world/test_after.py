@@ -206,6 +206,14 @@ class Outages(Chain):
         self.until(160)
         self.assertEqual([status for _, status in self.runs("status")], ["lost", "success"])
 
+    def test_explain_names_a_lost_attempt(self):
+        self.create()
+        self.until(65)
+        self.node.kill9()
+        self.node.start()
+        self.until(160)
+        self.assertIn("Attempt 1 was lost", str(self.api("GET", f"/jobs/poll/explain?at={rfc3339(self.created + 60)[:19]}Z")))
+
 
 class OnHosts(Chain, Hosts):
     snapshot, restore, check_store = test_restore.Restore.snapshot, test_restore.Restore.restore, test_restore.Restore.check_store

@@ -441,6 +441,10 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
         END_OF_COLUMNS,
     };
     (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */
+    if (json_get_int(attempts->child, "attempt", 1) > 1)
+        buffer_append_string(
+            &invocation->out,
+            "Earlier attempts did not start: the run was given back, such as for a pause or a restart.\n");
 }
 
 /* A line of a list; only the first one has its name. */

@@ -100,6 +100,17 @@ static enum status say_restore_of_run(const struct explain_context *e, const cJS
     return status;
 }
 
+static void say_lost_attempt(struct verdict *verdict, const cJSON *execution)
+{
+    const cJSON *attempt;
+    cJSON_ArrayForEach(attempt, json_get(execution, "attempts"))
+        if (attempt->next != NULL && json_has_string(attempt, "outcome", "lost")) {
+            verdict_say(verdict, "Attempt %d was lost, so the work may have been done twice.",
+                        (int)json_get_int(attempt, "attempt", 1));
+            return;
+        }
+}
+
 /* "It ran on chronos-1 and failed: the process exited with code 3" */
 static void say_end(struct verdict *verdict, const struct found_run *run, const cJSON *execution)
 {
@@ -121,6 +132,7 @@ static void say_end(struct verdict *verdict, const struct found_run *run, const 
                     error != NULL ? error : "");
     if (run->status != RUN_RUNNING && json_get_string(execution, "cause") != NULL)
         verdict_say(verdict, "The cause is %s.", json_get_string(execution, "cause"));
+    say_lost_attempt(verdict, execution);
     if (run->trigger == TRIGGER_MANUAL)
         verdict_say(verdict, "Somebody started it.");
     if (run->trigger == TRIGGER_CATCHUP)
