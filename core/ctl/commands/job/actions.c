@@ -197,6 +197,7 @@ const struct command command_job_disable = {
         "Runs that have started continue. Queued runs and the further hosts of a rollout are skipped, unless a user\n"
         "requested them. "
         "You can still trigger the jobs.\n"
+        "Jobs are disabled one by one; pause set stops many at once.\n"
         "\n"
         "Example:\n"
         "  chronosctl job disable --tag team=backend\n",
