@@ -151,7 +151,7 @@ static void answer(const struct keeper *keeper, const char *error)
     if (error != NULL)
         json_member_string(&w, "error", error);
     copies_describe(keeper->autonomy.copies, &w);
-    takeover_describe(&keeper->takeover, &w);
+    takeover_describe(keeper, &w);
     write_runs(keeper, &w);
     json_object_end(&w);
     (void)fd_send_some(keeper->control.client, &out); /* it fits into the socket's buffer */

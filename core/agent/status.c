@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "agent/control.h"
 #include "agent/exit.h"
@@ -9,11 +10,14 @@
 #include "agent/journal.h"
 #include "agent/settings.h"
 #include "agent/sockets.h"
+#include "agent/takeover/output_users.h"
 #include "agent/text.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 
 enum { CLOCK_SKEW_SHOWN_MS = 5000 };
+
+#define LINES_ARE_NOT_PAUSED "The pause does not apply to the crontab lines: they keep running until you stop cron."
 
 static int64_t number(const cJSON *object, const char *key)
 {
@@ -103,7 +107,10 @@ static void print_copies(const cJSON *autonomous)
 static void print_cron(const cJSON *cron)
 {
     const int count = (int)number(cron, "lines");
-    if (strcmp(json_get_text(cron, "runner"), "agent") == 0)
+    const cJSON *file;
+    if (json_has_string(cron, "runner", "none"))
+        (void)puts("Cron is stopped, so no crontab line runs.");
+    else if (json_has_string(cron, "runner", "agent"))
         (void)printf("The agent runs %d crontab line%s in place of cron.\n", count, count == 1 ? "" : "s");
     else if (json_get(cron, "cron_until") != NULL)
         (void)puts("The real cron runs the hour that the clock repeats. The agent takes over after it.");
@@ -111,6 +118,8 @@ static void print_cron(const cJSON *cron)
         (void)puts("The real cron runs. The agent takes over soon, or after five healthy minutes if it has failed.");
     if (json_get(cron, "cause") != NULL)
         (void)printf("The agent takes no minute from cron: %s.\n", json_get_text(cron, "message"));
+    cJSON_ArrayForEach(file, json_get(cron, "ignored"))
+        (void)printf("%s.\n", cJSON_IsString(file) ? file->valuestring : "");
 }
 
 static void print_answer(const cJSON *answer)
@@ -119,6 +128,8 @@ static void print_answer(const cJSON *answer)
     print_link(answer);
     if (json_has_true(answer, "paused"))
         (void)puts("The host is paused, so no run starts. `chronos agent resume` ends that.");
+    if (json_has_true(answer, "paused") && json_get(answer, "cron") != NULL)
+        (void)puts(LINES_ARE_NOT_PAUSED);
     if (json_get(answer, "reload_error") != NULL)
         (void)printf("The last reload failed, so the previous settings apply, also after a restart.\n  %s\n",
                      json_get_text(answer, "reload_error"));
@@ -190,6 +201,9 @@ int status_main(const struct paths *paths, bool as_json)
     if (status != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     (as_json ? print_json : print_answer)(answer);
+    struct settings settings;
+    if (!as_json && settings_load_last_good(paths->good_settings, &settings))
+        output_users_warn(&settings);
     const char *state = json_get_text(answer, "state");
     int code = strcmp(state, "connected") == 0 ? AGENT_EXIT_OK
                : strcmp(state, "refused") == 0 ? AGENT_EXIT_REFUSED
@@ -211,6 +225,8 @@ int reload_main(const struct paths *paths)
     const char *mistake = json_get_string(answer, "reload_error");
     if (mistake == NULL && settings_load(paths->settings, &settings, &err) != STATUS_OK)
         mistake = err.message; /* a keeper of 0.3.0 only logs it */
+    if (mistake == NULL)
+        output_users_warn(&settings);
     const int code =
         mistake != NULL ? complain(AGENT_EXIT_CONFIG, "%s; the previous settings stay in use", mistake) : AGENT_EXIT_OK;
     cJSON_Delete(answer);
@@ -250,5 +266,7 @@ int pause_main(const struct paths *paths, bool is_paused)
     if (is_paused && running > 0)
         (void)printf(" %d running command%s.", running, running == 1 ? " continues" : "s continue");
     (void)puts(is_stopped ? " The agent is not running." : "");
+    if (is_paused && access(paths->replace_cron, F_OK) == 0)
+        (void)puts(LINES_ARE_NOT_PAUSED);
     return AGENT_EXIT_OK;
 }

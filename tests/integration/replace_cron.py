@@ -330,6 +330,7 @@ class Differential(BareGuestCase):
         self.assertRegex(self.ours.shell("/usr/sbin/crond -n" if IS_CRONIE else "cron -f", 1), "can't lock")
         self.is_cron_stopped = True
         self.minute("nobody", lambda: (wait_for(lambda: self.ours.status()["accepted"], "the yes"), self.on_both(f"systemctl stop {UNIT}")))
+        self.assertIn("Cron is stopped", self.agent("status || true"))
         self.await_problem("cron is stopped")
         self.minute("nobody")
         self.is_cron_stopped = False

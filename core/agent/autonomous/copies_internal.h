@@ -77,6 +77,7 @@ struct timetable_of_copy {
 struct line {
     struct id former;
     bool is_from_takeover, is_deleted;
+    uint64_t file;
     /* Not stored: */
     struct cron_reading reading;
     uint32_t twins, found; /* how many equal lines the files have; while lines_put counts them */

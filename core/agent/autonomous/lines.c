@@ -92,11 +92,12 @@ static enum status store_entries(const struct copies *copies, struct error *err)
     put_u32(&file, 0);
     for (uint32_t i = 0; i < copies->count; i++) {
         const struct line *line = copies->items[i]->line;
-        put_u32(&file, 4 + line->size + (uint32_t)sizeof line->former + 2);
+        put_u32(&file, 4 + line->size + (uint32_t)sizeof line->former + 2 + 8);
         put_blob(&file, line->entry, line->size);
         buffer_append(&file, &line->former, sizeof line->former);
         put_u8(&file, line->is_from_takeover);
         put_u8(&file, line->is_deleted);
+        put_u64(&file, line->file);
     }
     if (!file.failed)
         store_le32(file.data, crc32c(0, file.data + 4, file.size - 4));
@@ -120,6 +121,7 @@ static bool load_entry(const struct copies *copies, struct bytes item)
     take_raw(&r, &copy->line->former, sizeof copy->line->former);
     copy->line->is_from_takeover = take_u8(&r) != 0;
     copy->line->is_deleted = take_u8(&r) != 0;
+    copy->line->file = take_u64(&r);
     return true;
 }
 
@@ -201,6 +203,7 @@ static enum status find(struct copies *copies, const struct line_of_file *read, 
         return error_set(err, STATUS_INVALID, "%s: %s", copy->name, copy->problem);
     const char *user = line_entry(copy->line).user;
     copy->line->place = hash64(read->place, user, strlen(user));
+    copy->line->file = read->file;
     if (++copy->line->found > LINE_TWINS_MAX)
         return error_set(err, STATUS_TOO_MANY, "%s: the limit is %d equal lines", copy->name, LINE_TWINS_MAX);
     return STATUS_OK;
@@ -224,15 +227,23 @@ static bool arrives(const struct copy *copy)
     return !is_active(copy) && copy->line->found > 0;
 }
 
+static bool is_ignored(const struct crontabs *files, const struct line *line)
+{
+    for (uint32_t i = 0; i < files->ignored_count; i++)
+        if (files->ignored[i] == line->file)
+            return true;
+    return false;
+}
+
 /* False: no line arrives or goes. */
-static bool note_changes(const struct copies *copies)
+static bool note_changes(const struct copies *copies, const struct crontabs *files)
 {
     const bool is_takeover = !copies->has_files && !lines_are_active(copies);
     bool has_changes = false;
     for (uint32_t i = 0; i < copies->count; i++) {
         struct line *line = copies->items[i]->line;
         if (is_active(copies->items[i]) || line->found > 0)
-            line->is_deleted = line->found == 0;
+            line->is_deleted = line->found == 0 && !is_ignored(files, line);
         if (arrives(copies->items[i])) {
             line->former = (struct id){{0}};
             line->is_from_takeover = is_takeover;
@@ -259,16 +270,15 @@ static void commit(struct copies *copies, struct copy *copy, int64_t after_ms)
     }
 }
 
-enum status lines_put(struct copies *copies, const struct line_of_file *lines, uint32_t count, int64_t after_ms,
-                      struct error *err)
+enum status lines_put(struct copies *copies, const struct crontabs *files, int64_t after_ms, struct error *err)
 {
     enum status status = STATUS_OK;
     copies_read_clocks(copies);
     for (uint32_t i = 0; i < copies->count; i++)
         copies->items[i]->line->found = 0;
-    for (uint32_t i = 0; i < count && status == STATUS_OK; i++)
-        status = find(copies, &lines[i], err);
-    if (status == STATUS_OK && note_changes(copies))
+    for (uint32_t i = 0; i < files->count && status == STATUS_OK; i++)
+        status = find(copies, &files->lines[i], err);
+    if (status == STATUS_OK && note_changes(copies, files))
         status = store_entries(copies, err);
     for (uint32_t i = copies->count; i-- > 0;) {
         struct copy *copy = copies->items[i];

@@ -18,6 +18,14 @@ struct line_of_file {
     struct id id;
     struct bytes entry; /* encoded and valid; borrowed */
     uint64_t place;     /* a hash of its path and line number */
+    uint64_t file;      /* a hash of its path */
+};
+
+struct crontabs {
+    const struct line_of_file *lines;
+    uint32_t count;
+    const uint64_t *ignored; /* the files that cron ignores; their former lines stop, and do not count as deleted */
+    uint32_t ignored_count;
 };
 
 /* As copies_open. `jobs` are the other copies, with which they share the link; close the lines first. Nothing runs
@@ -26,8 +34,8 @@ must_use enum status lines_open(const struct copies_host *host, struct copies *j
                                 struct error *err);
 /* Makes these the active lines. An id may occur several times, and then runs so often. A new line has the due times
  * after `after_ms` that are not decided yet. After an error the lines are as before. */
-must_use enum status lines_put(struct copies *copies, const struct line_of_file *lines, uint32_t count,
-                               int64_t after_ms, struct error *err);
+must_use enum status lines_put(struct copies *copies, const struct crontabs *files, int64_t after_ms,
+                               struct error *err);
 void lines_drop_all(struct copies *copies); /* cron has them again */
 bool lines_are_active(const struct copies *copies);
 

@@ -12,6 +12,14 @@
 #include "lib/crontab/timed.h"
 #include "lib/plugin/registry.h"
 
+static void make_readable(char *text)
+{
+    size_t valid;
+    while (!utf8_valid(text, strlen(text), &valid))
+        text[valid] = '?';
+    text_make_printable(text);
+}
+
 void cause_set(struct cause *cause, const char *word, const char *format, ...)
 {
     va_list arguments;
@@ -21,10 +29,16 @@ void cause_set(struct cause *cause, const char *word, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(cause->text, sizeof cause->text, format, arguments);
     va_end(arguments);
-    size_t valid;
-    while (!utf8_valid(cause->text, strlen(cause->text), &valid))
-        cause->text[valid] = '?';
-    text_make_printable(cause->text);
+    make_readable(cause->text);
+}
+
+void ignored_file_describe(const struct ignored_file *file, char out[DIFFERENCE_TEXT_SIZE])
+{
+    char line[16] = "";
+    if (file->line != 0)
+        (void)snprintf(line, sizeof line, ":%u", file->line);
+    (void)snprintf(out, DIFFERENCE_TEXT_SIZE, "%s%s: %.100s; none of its lines runs", file->path, line,
+                   cron_obstacle_text(file->obstacle));
 }
 
 /* --- lines --- */
@@ -35,6 +49,7 @@ bool survey_next(struct reader *lines, struct surveyed_line *ret)
         return false;
     take_raw(lines, &ret->id, sizeof ret->id);
     ret->place = take_u64(lines);
+    ret->file = take_u64(lines);
     ret->file_stamp = take_u64(lines);
     ret->is_system_line = take_u8(lines) != 0;
     ret->is_quiet = take_u8(lines) != 0;
@@ -63,11 +78,24 @@ static void put_line(void *arg, const struct cron_timed_line *timed)
     }
     buffer_append(s->lines, &line->id, sizeof line->id);
     put_u64(s->lines, hash64(line->number, timed->path, strlen(timed->path)));
+    put_u64(s->lines, hash64(0, timed->path, strlen(timed->path)));
     put_u64(s->lines, timed->file_stamp);
     put_u8(s->lines, is_system_line);
     put_u8(s->lines, timed->is_quiet);
     put_blob(s->lines, line->encoded.data, line->encoded.size);
     put_blob(s->lines, line->masks->values.data, line->masks->values.size);
+}
+
+static void put_ignored(void *arg, const char *path, uint32_t line, enum cron_obstacle obstacle)
+{
+    struct survey *survey = ((struct surveying *)arg)->survey;
+    if (survey->ignored_count == SURVEY_IGNORED_MAX)
+        return;
+    struct ignored_file *file = &survey->ignored[survey->ignored_count];
+    *file = (struct ignored_file){.line = line, .obstacle = obstacle};
+    (void)snprintf(file->path, sizeof file->path, "%.100s", path);
+    make_readable(file->path);
+    survey->ignored_hashes[survey->ignored_count++] = hash64(0, path, strlen(path));
 }
 
 static bool was_loaded(void *arg, uint64_t file_stamp)
@@ -150,7 +178,8 @@ static void judge_cron(const struct survey_order *order, const struct cron_syste
 bool survey_make(const struct survey_order *order, struct survey *ret, struct buffer *lines)
 {
     struct surveying surveying = {order, ret, lines, 0};
-    struct cron_timed_reading reading = {.visit = put_line, .was_loaded = was_loaded, .arg = &surveying};
+    struct cron_timed_reading reading = {
+        .visit = put_line, .was_loaded = was_loaded, .ignore = put_ignored, .arg = &surveying};
     struct cron_system system;
     struct error err;
     *ret = (struct survey){.cron = 0};

@@ -6,6 +6,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/crontab/entry.h"
+#include "lib/crontab/obstacle.h"
 #include "state/differences/differences.h"
 
 /* Why the real cron must run. Hosts with the same word share a problem. */
@@ -17,18 +18,29 @@ struct cause {
 /* No effect if it has a cause already. */
 void cause_set(struct cause *cause, const char *word, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-enum { SURVEY_SIZE_MAX = 48 << 20 };
+enum { SURVEY_SIZE_MAX = 48 << 20, SURVEY_IGNORED_MAX = 32 };
+
+/* A crontab with lines that cron ignores as a whole. */
+struct ignored_file {
+    char path[104]; /* cut, and printable */
+    uint32_t line;  /* that causes it, or 0 */
+    enum cron_obstacle obstacle;
+};
+void ignored_file_describe(const struct ignored_file *file, char out[DIFFERENCE_TEXT_SIZE]);
 
 struct survey {
     struct cause cause;
     pid_t cron;       /* 0: it does not run */
     bool has_drop_in; /* the one that its unit needs */
     bool is_unsure;   /* the result can change without a change of a file */
+    uint32_t ignored_count;
+    struct ignored_file ignored[SURVEY_IGNORED_MAX];
+    uint64_t ignored_hashes[SURVEY_IGNORED_MAX]; /* as `file` of their lines */
 };
 
 struct surveyed_line {
     struct id id;
-    uint64_t place, file_stamp;
+    uint64_t place, file, file_stamp;
     bool is_system_line, is_quiet;
     struct bytes entry, secrets; /* `secrets`: as the values of struct cron_masks */
 };

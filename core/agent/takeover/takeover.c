@@ -14,6 +14,7 @@
 #include "agent/takeover/launch.h"
 #include "agent/takeover/service.h"
 #include "lib/base/system_clock.h"
+#include "lib/crontab/daemon.h"
 
 enum {
     WORK_MS = 1000,
@@ -392,6 +393,18 @@ static void change_service(struct keeper *keeper, int64_t now_ms)
     errands_take_over(keeper);
 }
 
+static void report_ignored_files(struct keeper *keeper)
+{
+    const struct survey *survey = &keeper->takeover.errands.survey;
+    char text[DIFFERENCE_TEXT_SIZE], remedy[DIFFERENCE_TEXT_SIZE];
+    (void)snprintf(remedy, sizeof remedy, "chronosctl cron list --hosts %.160s", keeper->identity.name);
+    for (uint32_t i = 0; i < survey->ignored_count; i++) {
+        ignored_file_describe(&survey->ignored[i], text);
+        differences_put(&keeper->differences, DIFFERENCE_CRON_DAEMON, NULL, survey->ignored[i].path, remedy, "%s",
+                        text);
+    }
+}
+
 /* It says nothing while cron may only be restarting, so that a restart of the agent ends no problem either. */
 static void report(struct keeper *keeper, int64_t now_ms)
 {
@@ -414,6 +427,7 @@ static void report(struct keeper *keeper, int64_t now_ms)
                     takeover->latest.word[0] != '\0' ? takeover->latest.text : "the agent or its stand-in had failed");
     else
         differences_clear(&keeper->differences, DIFFERENCE_CRON_DAEMON);
+    report_ignored_files(keeper);
 }
 
 /* --- the loop --- */
@@ -540,8 +554,29 @@ bool takeover_has_line(const struct takeover *takeover, const struct id *job)
     return takeover->lines != NULL && copies_find(takeover->lines, job) != NULL;
 }
 
-void takeover_describe(const struct takeover *takeover, struct json_writer *w)
+/* Looks now: a cause waits until cron cannot be only restarting. */
+static const char *find_runner(const struct keeper *keeper)
 {
+    if (has_service(keeper) ? cron_daemon_pid("") == 0 : keeper->settings.is_cron_stopped)
+        return "none";
+    return keeper->takeover.stand_in != 0 ? "agent" : "cron";
+}
+
+static void describe_ignored_files(const struct survey *survey, struct json_writer *w)
+{
+    char text[DIFFERENCE_TEXT_SIZE];
+    json_key(w, "ignored");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < survey->ignored_count; i++) {
+        ignored_file_describe(&survey->ignored[i], text);
+        json_string(w, text);
+    }
+    json_array_end(w);
+}
+
+void takeover_describe(const struct keeper *keeper, struct json_writer *w)
+{
+    const struct takeover *takeover = &keeper->takeover;
     const struct bytes lines = buffer_bytes(&takeover->errands.lines);
     struct reader reader = reader_of(lines.data, lines.size);
     int64_t count = 0;
@@ -551,7 +586,7 @@ void takeover_describe(const struct takeover *takeover, struct json_writer *w)
         count++;
     json_key(w, "cron");
     json_object_begin(w);
-    json_member_string(w, "runner", takeover->stand_in != 0 ? "agent" : "cron");
+    json_member_string(w, "runner", find_runner(keeper));
     json_member_int(w, "lines", count);
     json_member_int(w, "running", takeover->lines != NULL ? copies_running(takeover->lines) : 0);
     json_member_bool(w, "accepted", takeover->is_promised);
@@ -563,5 +598,6 @@ void takeover_describe(const struct takeover *takeover, struct json_writer *w)
         json_member_string(w, "cause", takeover->cause.word);
         json_member_string(w, "message", takeover->cause.text);
     }
+    describe_ignored_files(&takeover->errands.survey, w);
     json_object_end(w);
 }

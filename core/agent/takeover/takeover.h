@@ -5,6 +5,7 @@
  *   stand_in.c   the process in cron's unit  errands.c    its child process, and the lines that it reads
  *   service.c    cron's unit, the drop-in    survey.c     reads cron and its lines; selinux.c helps
  *   command.c    `replace-cron`              launch.c     starts a line
+ *   output_users.c  warns of unknown users in `cron_output`
  *
  * The lines are copies (agent/autonomous/lines.h). With `cron_root` there is no service, and the keeper is its own
  * stand-in. Times are clock_boot_ms, unless their name says otherwise. */
@@ -77,6 +78,6 @@ bool takeover_owes_minute(const struct takeover *takeover);
 void takeover_welcome(struct takeover *takeover, const struct protocol_message *message); /* WELCOME or UPDATE */
 bool takeover_has_line(const struct takeover *takeover, const struct id *job);
 /* The member "cron" of `status --json`; nothing while it is off. */
-void takeover_describe(const struct takeover *takeover, struct json_writer *w);
+void takeover_describe(const struct keeper *keeper, struct json_writer *w);
 
 #endif

@@ -42,14 +42,29 @@ static bool take_line(void *arg, const struct cron_line *line)
     return true;
 }
 
+static bool find_line(void *is_found, const struct cron_line *line)
+{
+    *(bool *)is_found = id_is_zero(&line->job);
+    return !*(bool *)is_found;
+}
+
 static bool is_loaded(struct timed *timed, const char *path, const struct cron_file *file)
 {
+    const struct cron_system *system = &timed->scan.system;
+    struct cron_timed_reading *reading = timed->reading;
     uint32_t line;
-    const enum cron_obstacle obstacle = cron_file_obstacle(&timed->scan.system, path, file, &line);
-    if (obstacle != CRON_OBSTACLE_UNKNOWN_USER)
-        return obstacle == CRON_OBSTACLE_NONE;
-    timed->reading->lacks_user = true;
-    return timed->reading->was_loaded(timed->reading->arg, timed->present.file_stamp);
+    const enum cron_obstacle obstacle = cron_file_obstacle(system, path, file, &line);
+    const bool lacks_user = obstacle == CRON_OBSTACLE_UNKNOWN_USER;
+    reading->lacks_user |= lacks_user;
+    if (obstacle == CRON_OBSTACLE_NONE || (lacks_user && reading->was_loaded(reading->arg, timed->present.file_stamp)))
+        return true;
+    bool has_lines = false;
+    if (system->is_installed && (!lacks_user || line != 0))
+        timed->scan.failed |=
+            cron_table_read(system, path, buffer_bytes(&file->text), find_line, &has_lines) != STATUS_OK;
+    if (has_lines)
+        reading->ignore(reading->arg, path, line, obstacle);
+    return false;
 }
 
 static void read_crontab(struct timed *timed, const char *path)

@@ -17,6 +17,8 @@ struct cron_timed_reading {
     /* Whether an earlier reading had lines of this file. Debian's cron ignores a file that names an unknown user, but
      * keeps one that it has loaded before the user was deleted. */
     bool (*was_loaded)(void *arg, uint64_t file_stamp);
+    /* Cron ignores this file, which has lines and is no leftover of a deleted user. `line`: the cause, or 0. */
+    void (*ignore)(void *arg, const char *path, uint32_t line, enum cron_obstacle obstacle);
     void *arg;
     bool lacks_user; /* result: a user was not found, which can change without a change of a file */
 };

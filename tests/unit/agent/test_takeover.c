@@ -156,14 +156,16 @@ static uint32_t write_line(uint32_t index, const char *schedule, const char *com
     buffer_init(&entries[index], CRON_ENTRY_SIZE_MAX);
     cron_entry_encode(&entry, &entries[index]);
     lines[index] =
-        (struct line_of_file){cron_entry_id(buffer_bytes(&entries[index])), buffer_bytes(&entries[index]), index};
+        (struct line_of_file){cron_entry_id(buffer_bytes(&entries[index])), buffer_bytes(&entries[index]), index, 0};
     line_count = index < line_count ? line_count : index + 1;
     return load_le32(lines[index].id.bytes + 12);
 }
 
 static void read_files(void)
 {
-    assert_int_equal(lines_put(machine.copies, lines, line_count, minute_of(machine.wall_ms), &err), STATUS_OK);
+    assert_int_equal(lines_put(machine.copies, &(struct crontabs){.lines = lines, .count = line_count},
+                               minute_of(machine.wall_ms), &err),
+                     STATUS_OK);
     turn();
 }
 
@@ -439,7 +441,8 @@ static void a_failure_to_store_keeps_the_former_lines(void **state)
     read_files();
     (void)write_line(0, "* * * * *", "edited");
     (void)write_line(1, "61 * * * *", "not valid");
-    assert_int_equal(lines_put(machine.copies, lines, line_count, START, &err), STATUS_INVALID);
+    assert_int_equal(lines_put(machine.copies, &(struct crontabs){.lines = lines, .count = line_count}, START, &err),
+                     STATUS_INVALID);
     run_at(START + MINUTE);
     assert_int_equal(starts_of(line, START + MINUTE), 1);
     assert_int_equal(machine.started_count, 1);
@@ -518,6 +521,8 @@ static void put(const char *path, const char *text)
     assert_int_equal(file_write_atomic(full, text, strlen(text), 0600, &err), STATUS_OK);
 }
 
+static struct survey last_survey;
+
 /* Returns "N lines" and the cause. entries[0] keeps the lines. */
 static const char *surveyed(void)
 {
@@ -533,6 +538,7 @@ static const char *surveyed(void)
     buffer_deinit(&entries[0]);
     entries[0] = read;
     (void)snprintf(text, sizeof text, "%d lines %s", count, survey.cause.text);
+    last_survey = survey;
     return text;
 }
 
@@ -555,6 +561,30 @@ static void a_survey_has_what_cron_runs_or_a_cause(void **state)
     assert_string_equal(surveyed(), "1 lines /etc/cron.d/b:1: the command begins with \"-\"");
     put("/etc/default/cron", "EXTRA_OPTS=\"-L 15 -lq\"\n");
     assert_non_null(strstr(surveyed(), "does not know the option -lq"));
+}
+
+static void expect_ignored(const char *text, const char *wanted)
+{
+    char described[DIFFERENCE_TEXT_SIZE];
+    put("/etc/cron.d/a", text);
+    assert_string_equal(surveyed(), "0 lines ");
+    assert_int_equal(last_survey.ignored_count, 1);
+    ignored_file_describe(&last_survey.ignored[0], described);
+    assert_non_null(strstr(described, wanted));
+}
+
+static void a_survey_names_the_files_that_cron_ignores(void **state)
+{
+    (void)state;
+    put("/etc/passwd", "root:x:0:0::/:/bin/sh\n");
+    put("/etc/cron.d/a.bak", "nonsense\n");
+    put("/etc/cron.d/without-lines", "A=b");
+    put("/var/spool/cron/crontabs/deleted", "@daily left\n");
+    expect_ignored("@daily root one\n0 25 * * * root two\n",
+                   "/etc/cron.d/a:2: cron ignores the file because of an error");
+    expect_ignored("@daily root one", "/etc/cron.d/a:1: cron ignores it, because the last line");
+    expect_ignored("@daily root one\n@daily rot two\n",
+                   "/etc/cron.d/a:2: cron ignores it, because the file names a user");
 }
 
 int main(void)
@@ -580,6 +610,7 @@ int main(void)
         LINES_TEST(no_order_of_a_node_touches_a_line_or_gets_its_output),
         cmocka_unit_test(only_a_plain_service_is_taken_over),
         LINES_TEST(a_survey_has_what_cron_runs_or_a_cause),
+        LINES_TEST(a_survey_names_the_files_that_cron_ignores),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,74 @@
+# ctest: once
+"""What an agent in place of cron tells people. It reads a folder of its own, and no line is due; replace_cron.py has a real cron."""
+import json
+import unittest
+
+from agents import LISTENS, USER, Agent, token
+from clock import Clock
+from harness import Node, TestCase, wait_for
+
+LINES = f"0 0 1 6 * {USER} one\n0 0 1 6 * {USER} two\n"
+
+
+class Words(TestCase):
+    def setUp(self):
+        self.clock = self.enterContext(Clock(2051222412))
+        self.node = self.enterContext(Node(config=LISTENS, clock=self.clock))
+        self.host = Agent("web-1", clock=self.clock)
+        self.addCleanup(self.host.close)
+        self.tab = self.host.work / "root/etc/cron.d/app"
+        self.tab.parent.mkdir(parents=True)
+        (self.host.work / "root/etc/localtime").symlink_to("/usr/share/zoneinfo/Etc/UTC")
+        (self.host.work / "root/etc/passwd").write_text(f"{USER}:x:0:0::/:/bin/sh\nalice:x:7:7::/:/bin/sh\n")
+        self.tab.write_text(LINES)
+        self.tab.chmod(0o644)
+        self.host.join(token(self.node))
+        self.configure("")
+        (self.host.data_dir / "replace-cron").touch()
+        self.host.start()
+        self.expect([], jobs=2)
+
+    def configure(self, settings):
+        (self.host.data_dir / "agent.yaml").write_text(f"cron_root: {self.host.work}/root\n{settings}")
+
+    def jobs(self):
+        return self.node.get("/api/v1/jobs").json["jobs"]
+
+    def expect(self, causes, jobs):
+        """All problems, and the number of enabled jobs."""
+        def holds():
+            self.clock.step(1)
+            problems = self.node.get("/api/v1/problems").json["problems"]
+            return (sum(job["enabled"] for job in self.jobs()) == jobs and len(problems) == len(causes) and
+                    all(cause in json.dumps(problems) for cause in causes))
+        wait_for(holds, f"{jobs} jobs and the problems {causes}")
+
+    def test_a_file_that_cron_ignores_is_one_problem(self):
+        for job in self.jobs():  # so a deleted line is a problem
+            self.assertEqual(self.node.request("PATCH", f"/api/v1/jobs/{job['id']}", {"deadline": "1h"}).status, 200)
+        self.host.stop()
+        self.tab.write_text(LINES.replace("6 * " + USER + " two", "13 * " + USER + " two"))
+        self.host.start()
+        self.expect(["/etc/cron.d/app:2: cron ignores the file because of an error"], jobs=0)
+        self.assertIn("/etc/cron.d/app:2: ", self.host.call("status").stdout)
+        self.tab.write_text(LINES)
+        self.expect([], jobs=2)
+        self.tab.chmod(0o666)
+        self.expect(["/etc/cron.d/app: cron ignores the file because of its mode"], jobs=0)
+        self.tab.chmod(0o644)
+        self.expect([], jobs=2)
+        self.tab.unlink()
+        self.expect(["is deleted"] * 2, jobs=0)
+
+    def test_commands_say_what_runs(self):
+        for command in ("pause", "status"):
+            self.assertIn("crontab lines: they keep running", self.host.call(command).stdout)
+        self.configure("cron_output: [alice, alise]\ncron_running: false\n")
+        for command in ("reload", "status"):
+            done = self.host.call(command)
+            self.assertEqual(done.stderr, 'chronos agent: warning: cron_output: this host has no user "alise"; did you mean "alice"?\n')
+        self.assertIn("Cron is stopped", done.stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
