@@ -137,19 +137,13 @@ static void append_name(const char *command, bool all, struct buffer *out)
                                            "php",  "ruby", "node",   "exec",   "nohup",   "time",    "chronic",
                                            "then", "eval", "setsid", "manage", "java",    "root",    NULL};
     static const char *const printers[] = {"echo", "printf", NULL}; /* their arguments may be a password */
-    static const char *const lockers[] = {"flock", NULL};           /* a file comes before their command */
     struct word word;
     int taken = 0;
     bool passing = false; /* skipping the rest of a preparing command */
-    bool follows_option = false, awaits_lock = false;
+    bool follows_option = false;
     while (taken < NAME_WORDS && next_word(&command, &word) && (taken == 0 || word.at[0] != '#')) {
         struct word base = public_part(word, taken > 0, follows_option);
         follows_option = word.at[0] == '-';
-        const bool is_lock = awaits_lock && strchr("-0123456789", word.at[0]) == NULL;
-        awaits_lock = !word.ends_command && !is_lock &&
-                      (awaits_lock || (!all && taken == 0 && is_one_of(base.at, base.size, lockers)));
-        if (is_lock && !passing)
-            continue;
         bool plain = base.size > 0 && memchr(base.at, '$', base.size) == NULL &&
                      strchr(taken > 0 ? "-<`#\"'" : "-<`#!0123456789", word.at[0]) == NULL;
         if (!passing && !all && taken == 0 && is_opener(base_of(word)))

@@ -70,14 +70,9 @@ static void usual_secrets_are_masked(void **state)
         expect_masked(cases[i][0], cases[i][1]);
 }
 
-static void names_have_no_echoed_word_comment_or_lock(void **state)
+static void names_have_no_echoed_word_or_comment(void **state)
 {
-    static const char *const cases[][2] = {{"/bin/echo abc | x", "echo-000000"},
-                                           {"x # abc", "x-000000"},
-                                           {"flock -n /tmp/l /usr/bin/billing >>log", "billing-000000"},
-                                           {"/bin/flock -w 5 l -c 'billing'", "billing-000000"},
-                                           {"flock -n 9 && billing run", "billing-run-000000"},
-                                           {"flock /run/billing $X", "billing-000000"}};
+    static const char *const cases[][2] = {{"/bin/echo abc | x", "echo-000000"}, {"x # abc", "x-000000"}};
     char name[CRON_JOB_NAME_SIZE];
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -298,7 +293,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(usual_secrets_are_masked),
-        cmocka_unit_test(names_have_no_echoed_word_comment_or_lock),
+        cmocka_unit_test(names_have_no_echoed_word_or_comment),
         cmocka_unit_test(random_files_keep_the_laws),
         cmocka_unit_test(the_job_does_what_cron_does),
         cmocka_unit_test(other_secrets_give_the_same_job),
