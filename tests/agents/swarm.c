@@ -41,8 +41,10 @@ static const char usage[] =
     "  inventory N good|damaged\n"
     "The hosts replace cron. A schedule is `* * * * *` or `MINUTE * * * *`; %h in a command is the name of the host:\n"
     "  line new|old|changed;USER;SCHEDULE;COMMAND   old: from the takeover; changed: in the place of the newest line\n"
+    "  line unlisted;USER;SCHEDULE;COMMAND          the real cron has it, so it is only in the inventory\n"
     "  gone deleted|replaced;COMMAND\n"
     "  result EXIT_CODE;OUTPUT;COMMAND   an output that begins with ~ lies in the middle of a long one\n"
+    "                                    with the code -1, a run hangs until the next such order\n"
     "  output sent|kept\n"
     "  cron agent|real|silent            who has the due times; silent: they are not reported\n"
     "  cause [WORD]                      why the agent does not replace cron\n";

@@ -17,8 +17,10 @@ struct swarm_line {
     char user[16], schedule[16], command[128], output[32];
     int64_t start_after_ms, last_due_ms; /* the second: the newest that is reported */
     int64_t gone_ms;                     /* 0: the host has it */
-    int exit_code;
+    int64_t hung_ms, hung_after_ms;      /* of the run that has only started; 0: none */
+    int exit_code;                       /* below 0: it hangs until it gets another one */
     bool has_left, is_from_takeover;
+    bool is_unlisted; /* the real cron has it, so only the inventory does */
 };
 
 #define EACH_LINE(line, host)                                                                                          \
@@ -64,12 +66,15 @@ static int64_t next_due_ms(const struct swarm_line *line, int64_t after_ms)
 
 static bool is_due(const struct swarm_line *line)
 {
-    return next_due_ms(line, line->last_due_ms) <= (line->gone_ms != 0 ? line->gone_ms : clock_system.wall_ms(NULL));
+    return !line->is_unlisted &&
+           next_due_ms(line, line->last_due_ms) <= (line->gone_ms != 0 ? line->gone_ms : clock_system.wall_ms(NULL));
 }
 
 static void tell(struct swarm_host *host, const struct swarm_line *line)
 {
     struct buffer entry;
+    if (line->is_unlisted)
+        return;
     encode_entry(line, &entry);
     protocol_encode(PROTOCOL_COPY,
                     &(struct protocol_copy){.job = line->job,
@@ -124,6 +129,9 @@ static void report(struct swarm_host *host, const struct swarm_line *line, int64
         message.report.output_truncated = is_long;
         message.stream_bytes = is_long ? STREAM_HEADER_SIZE + output_size(line) : 0;
     }
+    if (line->exit_code < 0)
+        message.report = (struct run_report){
+            .execution = message.report.execution, .attempt = 1, .kind = REPORT_STARTED, .started_ms = due_ms};
     protocol_encode(PROTOCOL_REPORT, &message, &host->plain);
 }
 
@@ -132,7 +140,9 @@ void swarm_lines_run(struct swarm_host *host)
     EACH_LINE(line, host)
     while (host->is_up && host->cron != CRON_IS_SILENT && is_due(line)) {
         const int64_t after_ms = line->last_due_ms, due_ms = line->last_due_ms = next_due_ms(line, after_ms);
-        host->unanswered++;
+        host->unanswered += line->exit_code >= 0;
+        line->hung_ms = line->exit_code < 0 ? due_ms : 0;
+        line->hung_after_ms = after_ms;
         if (host->cron == CRON_IS_AGENT)
             report(host, line, due_ms, after_ms);
         else
@@ -206,6 +216,7 @@ static void add_line(struct swarm_host *host, const char *kind, struct swarm_lin
     buffer_deinit(&entry);
     line.start_after_ms = line.last_due_ms = clock_system.wall_ms(NULL);
     line.is_from_takeover = strcmp(kind, "old") == 0;
+    line.is_unlisted = strcmp(kind, "unlisted") == 0;
     EACH_LINE(other, host)
     {
         if (other->gone_ms == 0 && id_compare(&other->job, &line.job) == 0)
@@ -277,6 +288,11 @@ static bool change_lines(struct swarm_host *host, const char *verb, const char *
         }
         line->exit_code = given.exit_code;
         memcpy(line->output, given.output, sizeof line->output);
+        if (line->hung_ms != 0 && line->exit_code >= 0) {
+            host->unanswered++;
+            report(host, line, line->hung_ms, line->hung_after_ms);
+            line->hung_ms = 0;
+        }
     }
     return true;
 }

@@ -9,7 +9,7 @@ from harness import Receiver
 from test_problems import HOUR_S, MINUTE_S, Case
 
 EACH_MINUTE = "* * * * *"
-KEPT = "the output stays on the host"
+KEPT = "the output stays on the host, because cron_output in its agent.yaml does not name root]"
 
 
 class Lines(Case):
@@ -90,7 +90,13 @@ class Jobs(Lines):
         self.minutes(5)
         self.assertEqual((self.problems(), self.told(), self.node.executions(old)), ([], [], []))
         other = self.line("/opt/sync --all", "7 * * * *", kind="changed")
-        self.assertEqual((self.get(other)["former_job"], self.get(other)["tags"]), (new, {}))
+        self.assertEqual((self.get(other)["former_job"], self.get(other)["tags"], self.get(other)["deadline"]), (new, {"team": "web"}, "10m"))
+
+    def test_a_changed_command_is_guarded_by_its_own_text(self):
+        self.api("PATCH", f"/jobs/{self.line('test -e /x && /opt/sync')}", {"tags": {"team": "web"}})
+        jobs = [self.get(self.line(command, kind="changed")) for command in ("/opt/sync", "test -e /y && /opt/sync")]
+        self.assertEqual([(job["tags"], job.get("guarded", False)) for job in jobs], [({"team": "web"}, False), ({"team": "web"}, True)])
+        self.check_store()
 
     def test_without_a_word_of_the_host_user_and_command_find_the_former_job(self):
         old = self.line("/opt/sync")
@@ -129,6 +135,16 @@ class Jobs(Lines):
         self.assertEqual((self.problems("kind", "job_name", "host_count"), self.told()), ([("cron_lines", job, 3)], ["held"]))
         self.line("/opt/sync")
         self.assertEqual((self.problems(), self.told()), ([], ["held", "recovered"]))
+
+    def test_a_deleted_line_may_return_under_the_real_cron(self):
+        job = self.line("/opt/sync", on="web-1")
+        self.api("PATCH", f"/jobs/{job}", {"deadline": "2m"})
+        self.swarm.order("gone deleted;/opt/sync")
+        self.assertEqual(self.problems("hosts", "cause", "command"), [(["web-1"], "the line or its user is deleted", "chronosctl cron list --host web-1")])
+        self.swarm.order(f"line unlisted;root;{EACH_MINUTE};/opt/sync", on="web-1")
+        self.node.clock.step(5)
+        self.assertEqual((self.problems(), self.get(job)["enabled"]), ([], False))
+        self.check_store()
 
     def test_a_removed_host_leaves_its_jobs(self):
         job = self.line("/opt/sync", on="web-1")
@@ -202,7 +218,9 @@ class Results(Lines):
 
     def test_expect(self):
         job = self.line("/opt/sync")
-        self.api("PATCH", f"/jobs/{job}", {"expect": {"output_contains": "done", "output_lacks": "oops"}})
+        changed = self.api("PATCH", f"/jobs/{job}", {"expect": {"output_contains": "done", "output_lacks": "oops"}})
+        self.assertIn("lacks root in cron_output", changed["warnings"][0])
+        self.assertNotIn("warnings", self.api("PATCH", f"/jobs/{job}", {"tags": {"team": "web"}}))
         self.assertIn("stays on the host", self.result(job, 0, "done")[1])
         self.swarm.order("output sent")
         self.assertEqual([self.result(job, 0, output)[0] for output in ("done", "done oops", "", "~done", "~done oops")],
@@ -264,6 +282,58 @@ class Problems(Lines):
         self.minutes()
         self.swarm.order("gone replaced;/opt/a")
         self.assertEqual((self.problems(), [event["event"] for event in self.events()]), ([], ["held", "recovered"]))
+        self.assertIn("no longer watched", self.events()[-1]["summary"])
+
+    def test_a_failing_line_that_is_no_longer_watched_has_not_recovered(self):
+        self.notifier("slow", group_wait="10s")
+        jobs = [self.line("/opt/a", on="web-1"), self.line("/opt/b", on="web-2")]
+        for name in "ab":
+            self.swarm.order(f"result 1;;/opt/{name}")
+        self.minutes()
+        self.node.clock.step(15)
+        self.swarm.order("gone replaced;/opt/a")
+        self.swarm.order("away", on="web-2")
+        self.assertEqual(self.node.request("DELETE", "/api/v1/hosts/web-2").status, 204)
+        self.node.clock.step(15)
+        self.assertEqual([(event["event"], event["reason"], event["summary"].split(":")[0]) for event in self.events()[2:]],
+                         [("recovered", "no_line", f"{job} is no longer watched where it failed") for job in jobs])
+        self.assertIn(b"2 failing lines are no longer watched", [body for _, path, _, body in self.hook.received if path == "/slow"][-1])
+
+    def test_a_deadline_counts_if_cron_is_stopped_but_not_if_the_real_one_runs(self):
+        jobs = [self.line(f"/opt/{n}", on=f"web-{n}") for n in (1, 2)]
+        for job in jobs:
+            self.api("PATCH", f"/jobs/{job}", {"deadline": "2m"})
+        self.swarm.order("cron real")
+        self.swarm.order("cause stopped", on="web-2")
+        self.minutes(4)
+        self.assertEqual({name for kind, name in self.problems("kind", "job_name") if kind == "deadline"}, {jobs[1]})
+
+    def test_a_hanging_host_does_not_hold_back_a_failure(self):
+        job, slow = (self.line(command, "36 * * * *") for command in ("/opt/sync", "/opt/slow"))
+        for command in ("/opt/sync", "/opt/slow"):
+            self.swarm.order(f"result -1;;{command}", on="web-1")
+        self.swarm.order("result -1;;/opt/slow", on="web-2")
+        self.swarm.order("result 1;;/opt/sync", on="web-2")
+        self.minutes(3)
+        self.assertEqual((self.problems("job_name", "hosts"), self.told(), self.last(slow)["status"]), ([(job, ["web-2"])], ["failed"], "running"))
+        self.swarm.order("result 1;;/opt/slow", on="web-2")
+        self.minutes()
+        self.assertEqual(self.told(), ["failed"] * 2)
+        for command in ("/opt/sync", "/opt/slow"):
+            self.swarm.order(f"result 0;;{command}", on="web-1")
+        self.minutes()
+        self.assertEqual([(self.last(one)["status"], self.last(one)["hosts"]["success"]) for one in (job, slow)], [("failed", 4)] * 2)
+        self.assertEqual((self.problems("hosts"), self.told()), ([(["web-2"],)] * 2, ["failed"] * 2))
+        self.check_store()
+
+    def test_the_problem_shows_a_host_that_has_sent_its_output(self):
+        self.line("/opt/sync")
+        self.swarm.order("result 1;no space left;/opt/sync")
+        for host in ("web-1", "web-5"):
+            self.swarm.order("output kept")
+            self.swarm.order("output sent", on=host)
+            self.minutes()
+            self.assertEqual(self.problems("output"), [("no space left",)])
 
     def test_a_stopped_cron_is_one_problem_of_the_host(self):
         jobs = [self.line(f"/opt/{name}", on="web-1") for name in "abc"]
@@ -271,6 +341,7 @@ class Problems(Lines):
         self.swarm.order("cause stopped", on="web-1")
         self.minutes(3)
         self.assertEqual((self.problems("kind", "hosts", "cause"), len(self.events())), ([("cron_daemon", ["web-1"], "cron is stopped")], 1))
+        self.assertEqual(self.events()[0]["summary"], "Cron has a problem (stopped) on web-1: cron is stopped")
         self.assertEqual({(self.last(job)["status"], self.last(job)["reason"]) for job in jobs}, {("skipped", "with_cron")})
 
     def test_a_lost_host_is_no_problem_of_its_lines_and_its_results_follow(self):
@@ -319,8 +390,12 @@ class Refusals(Lines):
         job = self.line("/opt/sync")
         self.api("PUT", "/teams/web", {"tags": {"team": "web"}, "min_interval": "1h", "max_running": 1})
         self.api("PATCH", f"/jobs/{job}", {"tags": {"team": "web"}})
-        self.api("POST", "/pauses", {})
-        self.api("PATCH", "/hosts/web-1", {"draining": True})
+        self.node.create(name="plain", schedule="@daily", command="true", tags={"team": "db"})
+        self.assertNotIn("warnings", self.api("POST", "/pauses", {"tags": {"team": "db"}}))
+        for answer in (self.api("POST", "/pauses", {}), self.api("POST", "/pauses", {"tags": {"team": "web"}}), self.api("PATCH", "/hosts/web-1", {"draining": True})):
+            self.assertIn("watched lines of cron keep running", answer["warnings"][0])
+        health = self.api("GET", "/attention")["counts"]["health"]
+        self.assertEqual((health["paused"], health["ok"], self.api("GET", "/hosts/web-1")["watched_lines"]), (1, 1, 1))
         self.swarm.order("result 1;;/opt/sync")
         self.minutes()
         self.assertEqual((self.last(job)["status"], self.health(job), self.told()), ("failed", "failing", ["failed"]))
@@ -328,7 +403,7 @@ class Refusals(Lines):
     def test_only_administrators_see_a_job_until_it_is_tagged(self):
         job = self.line("/opt/sync")
         self.node.create(name="plain", schedule="@manually", command="true")
-        self.node.request("DELETE", "/api/v1/notifiers/chat")  # its runs have its messages
+        self.api("PUT", "/notifiers/loud", {"executor": "shell", "config": {"command": "echo \"$CHRONOS_EVENT_SUBJECT secret\""}, "group_wait": "0s"})
         self.swarm.order("output sent")
         self.swarm.order("result 1;secret;/opt/sync")
         self.minutes()
@@ -336,14 +411,20 @@ class Refusals(Lines):
         lists = ["/jobs", "/executions", "/problems", "/attention", "/hosts/web-1/runs", "/search?q=secret", "/timeline", "/rounds"]
         singles = [f"/jobs/{job}", f"/jobs/{job}/executions", f"/executions/{run}", f"/executions/{run}/output?host=web-1", f"/problems/{problem}",
                    f"/rounds/{run}", f"/jobs/{job}/trends"]
+        self.node.clock.step(1)
+        message, = self.api("GET", "/notifiers/loud/executions")["executions"]
+        self.assertIn(job, self.node.get(f"/api/v1/executions/{message['id']}/output").body.decode())
+        singles += ["/notifiers/loud/executions", f"/executions/{message['id']}", f"/executions/{message['id']}/output"]
         viewer, prefixed, team = self.caller("editor"), self.caller("viewer", name_prefix=job[:3]), self.caller("editor", tags={"team": "web"})
         for get in (viewer, prefixed, team):
             self.assertEqual([path for path in lists if job in get(path).body.decode()] + [path for path in singles if get(path).status < 400], [])
         self.assertEqual([one["name"] for one in viewer("/jobs").json["jobs"]], ["plain"])
         self.api("PATCH", f"/jobs/{job}", {"tags": {"team": "web"}})
         for get in (viewer, prefixed, team):
-            self.assertEqual([path for path in lists[:3] if job not in get(path).body.decode()] + [path for path in singles if get(path).status != 200], [])
-        self.assertEqual(viewer(f"/jobs/{job}", "PATCH", {"deadline": "1h"}).status, 403)
+            self.assertEqual([path for path in lists[:3] if job not in get(path).body.decode()] + [path for path in singles[:-3] if get(path).status != 200], [])
+        for call in (viewer, team):
+            refused = call(f"/jobs/{job}", "PATCH", {"deadline": "1h"})
+            self.assertEqual((refused.status, "only an administrator" in refused.json["detail"]), (403, True))
 
     def test_export_and_metrics_leave_them_out(self):
         job = self.line("/opt/sync")
@@ -357,6 +438,23 @@ class Refusals(Lines):
 class Chronosctl(CtlCase):
     def new_node(self):
         return Node(listens())
+
+    def test_no_command_promises_what_a_line_cannot_do(self):
+        swarm = Swarm(self.node, 2)
+        swarm.order(f"line new;root;{EACH_MINUTE};/opt/sync")
+        swarm.order("result 1;no space left;/opt/sync", on="web-2")
+        self.node.clock.step(MINUTE_S)
+        job, = self.node.get("/api/v1/jobs").json["jobs"]
+        adopted = self.ctl("cron", "adopt", job["cron_entry"], code=1)[0]
+        self.assertEqual(("replace-cron --undo" in adopted, "already" in adopted), (True, False))
+        self.assertNotIn("replay", self.out("run", "get", self.node.executions(job["name"])[0]["id"]))
+        self.assertIn("Hosts have kept 1 output of cron lines, because cron_output", self.err("search", "agent.yaml", code=5))
+        self.assertIn(job["name"], self.err("job", "disable", job["name"], code=1))
+        for words in (("pause", "set", "--all"), ("host", "drain", "web-1")):
+            self.assertIn("keep running", self.ctl(*words)[1])
+        self.assertNotIn("paused", self.out("job", "explain", job["name"]))
+        self.assertIn("no pause stops the watched lines", self.out("status"))
+        self.assertRegex(self.out("host", "get", "web-1"), "watched_lines: +1")
 
     def test_list_get_export_and_prune(self):
         swarm = Swarm(self.node, 3)
@@ -378,7 +476,9 @@ class Chronosctl(CtlCase):
         file.write_text("jobs: [{name: plain, schedule: '@manually', command: 'true', tags: {team: web}}]\n")
         self.out("job", "apply", "-f", str(file), "--prune", "--tag", "team=web", "--yes")
         self.assertEqual(len(self.node.get("/api/v1/jobs").json["jobs"]), 3)
-        self.assertNotIn(job, self.out("job", "export"))
+        exported, note = self.ctl("job", "export")
+        self.assertEqual((job in exported, "their settings are left out (2)" in note), (False, True))
+        self.assertIn(self.node.get(f"/api/v1/jobs/{job}").json["cron_entry"], self.out("cron", "get", job))
 
 
 if __name__ == "__main__":

@@ -25,7 +25,8 @@ enum {
     WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
 };
 
-#define LOST_LINE "no_line" /* the event `unusual` with this reason has a heading of its own */
+#define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
+#define UNWATCHED "unwatched" /* stands for `recovered` with that reason: the alert ends, but nothing has succeeded */
 
 /* In the order in which a message lists them. */
 static const struct {
@@ -44,6 +45,7 @@ static const struct {
     {"approval", "run waits for approval", "runs wait for approval"},
     {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
+    {UNWATCHED, "failing line is no longer watched", "failing lines are no longer watched"},
     {"deleted", "job was deleted", "jobs were deleted"},
 };
 enum { KIND_COUNT = sizeof kinds / sizeof kinds[0] };
@@ -57,6 +59,11 @@ static int number_of(const cJSON *object, const char *name)
 static bool is_lost_line(const cJSON *event)
 {
     return json_has_string(event, "event", "unusual") && json_has_string(event, "reason", LOST_LINE);
+}
+
+static bool is_unwatched(const cJSON *event)
+{
+    return json_has_string(event, "event", "recovered") && json_has_string(event, "reason", LOST_LINE);
 }
 
 /* --- users' text --- */
@@ -195,14 +202,34 @@ static void append_miss(struct buffer *out, const cJSON *event)
         append_places(out, event);
 }
 
+static bool is_about_cron(const cJSON *event)
+{
+    return json_has_string(event, "problem_kind", problem_kind_name(PROBLEM_CRON_DAEMON));
+}
+
+/* The error begins with the first host. */
+static void append_cron_problem(struct buffer *out, const cJSON *event)
+{
+    const char *error = json_get_text(event, "error");
+    const int others = number_of(event, "host_count") - 1;
+    problem_subject("Cron has a problem", json_get_text(event, "about"), "", out);
+    buffer_appendf(out, " on %.*s", (int)strcspn(error, ":"), error);
+    if (others > 0)
+        buffer_appendf(out, " and %d more", others);
+}
+
 /* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = json_get_text(event, "event");
     if (strcmp(json_get_text(event, "job"), HOSTS_NAME) == 0) {
         const int hosts = number_of(event, "host_count");
-        if (strcmp(kind, "held") != 0)
+        if (is_unwatched(event))
+            buffer_append_string(out, "The failing cron lines are no longer watched");
+        else if (strcmp(kind, "held") != 0)
             buffer_append_string(out, "The problems of hosts have ended");
+        else if (is_about_cron(event))
+            append_cron_problem(out, event);
         else if (hosts > 1)
             buffer_appendf(out, "%d hosts have a problem", hosts);
         else
@@ -219,6 +246,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     problem_subject(json_get_text(event, "job"), json_get_text(event, "about"), "", out);
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
+    } else if (is_unwatched(event)) {
+        buffer_append_string(out, " is no longer watched where it failed");
     } else if (strcmp(kind, "recovered") == 0) {
         buffer_append_string(out, json_get_text(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
     } else if (json_get_text(event, "problem_kind")[0] != '\0') {
@@ -261,6 +290,8 @@ static const char *error_of(const cJSON *event)
     const char *error = json_get_text(event, "error");
     const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
     const size_t size = host != NULL ? strlen(host) : 0;
+    if (is_about_cron(event) && strstr(error, ": ") != NULL)
+        return strstr(error, ": ") + 2;
     return size > 0 && strncmp(error, host, size) == 0 && strncmp(error + size, ": ", 2) == 0 ? error + size + 2
                                                                                               : error;
 }
@@ -406,7 +437,9 @@ static void write_single(struct run_message *message, const cJSON *event)
 
 static int kind_of(const cJSON *event)
 {
-    const char *name = is_lost_line(event) ? LOST_LINE : json_get_text(event, "event");
+    const char *name = is_lost_line(event)   ? LOST_LINE
+                       : is_unwatched(event) ? UNWATCHED
+                                             : json_get_text(event, "event");
     int kind = 0;
     while (kind < KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
         kind++;
@@ -445,14 +478,20 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
 static void write_several(struct run_message *message, const cJSON *events, const cJSON *counts, int total)
 {
     const cJSON *event;
-    int listed = cJSON_GetArraySize(events), lost_lines = 0;
-    cJSON_ArrayForEach(event, events)
+    int listed = cJSON_GetArraySize(events), lost_lines = 0, unwatched = 0;
+    cJSON_ArrayForEach(event, events) {
         lost_lines += is_lost_line(event);
+        unwatched += is_unwatched(event);
+    }
     for (int kind = 0; kind < KIND_COUNT; kind++) {
         const char *name = kinds[kind].name;
-        int count = strcmp(name, LOST_LINE) == 0 ? lost_lines : number_of(counts, name);
+        int count = strcmp(name, LOST_LINE) == 0   ? lost_lines
+                    : strcmp(name, UNWATCHED) == 0 ? unwatched
+                                                   : number_of(counts, name);
         if (strcmp(name, "unusual") == 0)
             count -= lost_lines;
+        if (strcmp(name, "recovered") == 0)
+            count -= unwatched;
         if (count > 0)
             write_group(message, events, kind, count);
     }

@@ -1,15 +1,20 @@
 /* Attempts and ranges of due times that an agent has decided. Their output and ACK are those of reports.c. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "node/agent_server/server_internal.h"
 #include "state/copies/read.h"
+#include "state/jobs/selection.h"
 #include "state/results/report.h"
+#include "state/watched/kept_output.h"
 
 enum {
     DECIDED_MAX = 4096, /* of one agent: running, or without an ACK */
     /* Reports of one host: a burst, then one in so many ms. */
     REPORTS_BURST = 12000,
     REPORT_EVERY_MS = 5,
+    NOTE_USER_MAX = 64,
+    NOTE_SIZE = sizeof KEPT_OUTPUT_NOTE + NOTE_USER_MAX + 2,
     LOOK_BACK_MAX = 512, /* more than the results that an agent sends without an ACK */
 };
 
@@ -104,13 +109,30 @@ static struct assigned *find_attempt(struct agent_server *server, struct agent *
     return assigned != NULL && assigned->is_decided ? assigned : hold(server, agent, assigned, &id, &message->job);
 }
 
-/* Each view of the output then says where it is. */
-static void note_kept_output(struct protocol_report *message)
+static void write_note(const struct agent_server *server, const struct id *id, char out[NOTE_SIZE])
 {
-    static const char note[] =
-        "[chronos: the output stays on the host, because its agent.yaml does not name the user]\n";
+    struct state_view view;
+    struct job_row job;
+    struct error ignored; /* the note lacks the name */
+    strcpy(out, KEPT_OUTPUT_NOTE "the user]\n");
+    if (state_view_begin(cluster_state(server->config.cluster), &view, &ignored) != STATUS_OK)
+        return;
+    if (state_get_job(&view, id, &job, &ignored) == STATUS_OK) {
+        const struct bytes user = document_member_text(document_member(job.document, "config"), "user");
+        if (user.size > 0 && user.size <= NOTE_USER_MAX)
+            (void)snprintf(out, NOTE_SIZE, KEPT_OUTPUT_NOTE "%.*s]\n", (int)user.size, (const char *)user.data);
+    }
+    state_view_end(&view);
+}
+
+/* Each view of the output then says where it is. The message borrows `note`. */
+static void note_kept_output(const struct agent_server *server, struct protocol_report *message, char note[NOTE_SIZE])
+{
     struct run_report *report = &message->report;
-    report->output_head = (struct bytes){note, report->output_bytes > 0 ? sizeof note - 1 : 0};
+    note[0] = '\0';
+    if (report->output_bytes > 0)
+        write_note(server, &message->job, note);
+    report->output_head = (struct bytes){note, strlen(note)};
     report->output_tail.size = message->stream_bytes = 0;
     report->output_truncated = false;
 }
@@ -118,6 +140,7 @@ static void note_kept_output(struct protocol_report *message)
 void decided_take_report(struct agent_server *server, struct agent *agent, const struct protocol_report *message)
 {
     struct protocol_report taken = *message;
+    char note[NOTE_SIZE];
     struct assigned *assigned = find_attempt(server, agent, message);
     if (assigned == NULL)
         return;
@@ -131,7 +154,7 @@ void decided_take_report(struct agent_server *server, struct agent *agent, const
                                           .has_more = message->has_more,
                                           .keeps_output = message->keeps_output};
     if (message->keeps_output)
-        note_kept_output(&taken);
+        note_kept_output(server, &taken, note);
     /* Retention would never delete the output of a due time in the far future. */
     assigned->is_granted = message->due_ms < cluster_wall_ms(server->config.cluster) + REPORT_AHEAD_MAX_MS;
     if (!assigned->is_granted)

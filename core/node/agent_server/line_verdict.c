@@ -101,7 +101,8 @@ static bool breaks_expectation(const struct assigned *assigned, bool has_stream)
     if (!expectation_is_broken(buffer_bytes(&verdict->rules), &facts, verdict->error))
         return false;
     if (is_kept && strstr(verdict->error, "(expect.output_") != NULL)
-        strcpy(verdict->error, "expect needs the output, which stays on the host; name the user in its agent.yaml");
+        strcpy(verdict->error,
+               "expect needs the output, which stays on the host; add the user to cron_output in its agent.yaml");
     return true;
 }
 

@@ -95,6 +95,18 @@ void lines_note_stored(struct agent_server *server, struct agent *agent, const s
         put_line(server, agent, (struct line_report){.job = *job, .is_gone = 1}, (struct bytes){"", 0});
 }
 
+/* The agent lists no line after it has given the crontabs back to cron. */
+void lines_note_entry(struct agent_server *server, struct agent *agent, const struct id *entry)
+{
+    const struct line_report item = {.job = *entry, .is_gone = 1, .is_in_inventory = 1};
+    struct copy_row copy;
+    struct error ignored; /* the line stays deleted until the next inventory */
+    if (map_get(&agent->lines.by_job, entry, sizeof *entry) == NULL &&
+        state_get_copy(&server->view, entry, agent->serial, &copy, &ignored) == STATUS_OK &&
+        line_report_is_news(&copy, &item))
+        put_line(server, agent, item, (struct bytes){"", 0});
+}
+
 /* --- comparing --- */
 
 static bool has_job(struct agent_server *server, const struct listed_line *line)

@@ -339,7 +339,8 @@ bool copies_may_confirm(const struct agent_server *server, struct agent *agent);
 
 /* lines.c */
 void lines_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said);
-void lines_note_stored(struct agent_server *server, struct agent *agent, const struct id *job); /* the state has it */
+void lines_note_stored(struct agent_server *server, struct agent *agent, const struct id *job);  /* the state has it */
+void lines_note_entry(struct agent_server *server, struct agent *agent, const struct id *entry); /* of the inventory */
 void lines_work(struct agent_server *server, struct agent *agent);
 void lines_forget(struct agent *agent); /* its link has ended */
 void lines_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);

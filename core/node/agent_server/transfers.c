@@ -200,6 +200,8 @@ static void read_items(struct agent_server *server, struct transfer *transfer)
     for (int i = 0; cron_inventory_next(&transfer->reader, &item);) {
         const struct inventory_item read = {cron_entry_id(item.entry_bytes), item.entry_bytes, item.place_bytes};
         buffer_append(items, &read, sizeof read);
+        if (!cron_obstacle_is_ignored(item.place.obstacle))
+            lines_note_entry(server, transfer->agent, &read.id);
         if (++i == ITEMS_AT_ONCE)
             return;
     }

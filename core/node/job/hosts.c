@@ -100,7 +100,7 @@ void hosts_read_placement(const struct fields *document, const struct job_defaul
         field_refuse(&placement, "hosts", "a pattern with \"!\" " JOB_NEEDS_LEVEL_4);
     tag_texts_read(&placement, "tags", NODE_TAGS_MAX, tags);
     scope_texts_read(&placement, scope);
-    if (scope->size == 0 && defaults->scope != NULL)
+    if (scope->size == 0 && defaults->scope != NULL && !spec->rules.watched)
         buffer_append(scope, defaults->scope->tags, defaults->scope->tags_size);
     if (patterns->failed != STATUS_OK || tags->failed != STATUS_OK || scope->failed != STATUS_OK)
         job->text.failed = STATUS_NO_MEMORY;

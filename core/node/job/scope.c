@@ -11,6 +11,14 @@ static bool is_in_scope(const struct scope *scope, const char *name, const cJSON
     return scope_matches(scope, name, tags) && !(is_watched && scope->hides_watched && cJSON_GetArraySize(tags) == 0);
 }
 
+/* A notifier without tags reports all watched jobs, and its runs have these messages. */
+static bool tells_of_all(struct state_view *view, uint64_t serial)
+{
+    struct job_spec spec;
+    struct error ignored; /* a deleted one may have done so */
+    return state_get_spec(view, serial, &spec, &ignored) != STATUS_OK || spec.rules.tells_of.size == 0;
+}
+
 bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope)
 {
     struct job_label job;
@@ -20,7 +28,10 @@ bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope 
     const bool is_in =
         (job.name[0] != '\0' || scope_is_all(scope)) && is_in_scope(scope, job.name, job.tags, job.is_watched);
     const bool is_hidden = job_name_is_hidden(job.name) && !scope_is_all(scope);
+    const bool is_notifier = strncmp(job.name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
     job_label_deinit(&job);
+    if (is_notifier && scope->hides_watched && tells_of_all(view, serial))
+        return false;
     return is_hidden ? scope_has_notifier(view, serial, scope) : is_in;
 }
 

@@ -9,6 +9,7 @@
 #include "node/search/search_internal.h"
 #include "state/retention/history.h"
 #include "state/tables.h"
+#include "state/watched/kept_output.h"
 
 enum {
     AHEAD_MAX = 32 * 1024,      /* bytes of items; a node with more that wait gets no part */
@@ -176,6 +177,11 @@ static bool search_record(struct search *search, struct state_view *view)
     /* The record would repeat the matches that the node has sent. */
     const enum status status =
         search->has_matched ? STATUS_NOT_FOUND : target_read_record(search, view, target, text, &is_whole, &ignored);
+    if (target->host != 0 && output_is_kept(buffer_bytes(text))) {
+        search->gaps[GAP_KEPT]++;
+        buffer_clear(text);
+        is_whole = true;
+    }
     if (text->size > 0)
         end = search_window(&search->query.text, text->data, text->size, true, &position, search_item_put_match,
                             &source->items);

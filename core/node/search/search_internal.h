@@ -40,7 +40,7 @@ struct source {
     uint64_t missed; /* outputs, since the failure */
 };
 
-enum gap { GAP_LIMIT, GAP_PER_OUTPUT, GAP_EXPIRED, GAP_DELETED, GAP_CUT, GAP_ERROR, GAP_COUNT };
+enum gap { GAP_LIMIT, GAP_PER_OUTPUT, GAP_EXPIRED, GAP_DELETED, GAP_CUT, GAP_KEPT, GAP_ERROR, GAP_COUNT };
 
 struct known_job {
     uint64_t serial;

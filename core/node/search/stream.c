@@ -108,6 +108,8 @@ void stream_write_end(const struct search *search, struct buffer *out)
         [GAP_EXPIRED] = {"retention", kept, ONLY_ENDS},
         [GAP_DELETED] = {"deleted", "Output was lost, or dropped by a restore: of ", ONLY_ENDS},
         [GAP_CUT] = {"cut", "Output was longer than a node keeps or shows: a part of ", " was not searched."},
+        [GAP_KEPT] = {"on_host", "Hosts have kept ",
+                      " of cron lines, because cron_output in agent.yaml does not name the user."},
         [GAP_ERROR] = {"error", "An error ended the reading of ", "."},
     };
     static const struct gap_text failures[] = {

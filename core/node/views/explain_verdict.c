@@ -373,6 +373,8 @@ static void look_at_pause(struct pause_search *search, struct resource_row row)
 
 static enum status find_pause(struct explain_context *e, struct pause_search *search)
 {
+    if (e->timetable.spec.rules.watched)
+        return STATUS_OK;
     struct rows rows = rows_of(e->timetable.view, KEY(&resources_table, RESOURCE_PAUSE), e->err);
     for (struct resource_row pause; !search->is_paused && rows_next(&rows, &pause);)
         look_at_pause(search, pause);

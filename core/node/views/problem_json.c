@@ -15,6 +15,7 @@
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
+#include "state/watched/kept_output.h"
 
 enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
 
@@ -149,16 +150,20 @@ static enum status write_blocks(const struct writing *p)
     return rows_end(&rows, status);
 }
 
-/* A run on all hosts has no output of its own: that of its first failure stands for it. */
+/* A run on all hosts has no output of its own: that of its first failure stands for it, preferably of a host that
+ * has sent it. */
 static enum status read_output_of_hosts(const struct writing *p, char **ret)
 {
     struct rows rows = rows_of(p->view, KEY(&output_groups_table, &p->part->execution), p->err);
     struct output_group group;
     enum status status = STATUS_OK;
-    for (uint32_t i = 0; i < GROUPS_READ_MAX && *ret == NULL && !status && rows_next(&rows, &group); i++) {
+    bool has_output = false;
+    for (uint32_t i = 0; i < GROUPS_READ_MAX && !has_output && !status && rows_next(&rows, &group); i++) {
         const struct bytes text = group.tail.size > 0 ? group.tail : group.head;
         if (text.size == 0 || !run_status_is_failure((enum run_status)group.status))
             continue;
+        has_output = !output_is_kept(text);
+        free(*ret);
         *ret = strndup(text.data, text.size);
         status = *ret != NULL ? STATUS_OK : error_no_memory(p->err);
     }

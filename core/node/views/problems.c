@@ -367,6 +367,12 @@ static void say_calls(char ret[HEALTH_REASON_SIZE], struct state_view *view, con
             newest, error);
 }
 
+/* Of a watched job. Its `hosts` has only the first one. */
+static bool is_of_deleted_line(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_CRON_LINES && problem->key.variant == 0;
+}
+
 void problem_cause(struct state_view *view, const struct problem_owner *owner, const struct problem *problem,
                    char ret[HEALTH_REASON_SIZE])
 {
@@ -403,7 +409,8 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
         say(ret, "%s its deadline: %s", (problem->troubles & TROUBLE_LATE) != 0 ? "missed" : "may miss", error);
         break;
     default: /* a difference begins with its first host, which the subject of a single one has */
-        if (problem_is_difference(problem->key.kind) && problem->host_count == 1 && problem->key.serial == HOSTS_SERIAL)
+        if (is_of_deleted_line(problem) || (problem_is_difference(problem->key.kind) && problem->host_count == 1 &&
+                                            problem->key.serial == HOSTS_SERIAL))
             error += strnlen(error, strlen(problem->hosts) + strlen(": "));
         say(ret, "%s", error);
         break;

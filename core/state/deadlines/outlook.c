@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
+#include "state/copies/read.h"
 #include "state/hosts/rollout.h"
 #include "state/problems/problems.h"
 #include "state/rounds/read.h"
@@ -140,6 +141,35 @@ static bool is_done(const struct step_end *end)
            (end->reason == REASON_NONE || end->reason == REASON_SKIPS_REST || end->reason == REASON_MARKED_DONE);
 }
 
+/* Whether a host that has the line of this job says that its cron is stopped. */
+static bool has_stopped_cron(struct state_view *view, const struct id *job)
+{
+    struct error ignored; /* the list of problems reports it */
+    struct rows problems = rows_of(view, KEY(&problems_table, HOSTS_SERIAL, 0, PROBLEM_CRON_DAEMON), &ignored);
+    struct problem problem;
+    struct copy_row copy;
+    bool has = false;
+    while (!has && rows_next(&problems, &problem)) {
+        if (strcmp(problem.values, "stopped") != 0)
+            continue;
+        struct rows hosts = rows_of(view, KEY(&differing_hosts_table, HOSTS_SERIAL, problem.key.variant), &ignored);
+        while (!has && rows_next_key(&hosts))
+            has =
+                !state_get_copy(view, job, (uint32_t)key_number(&hosts.key, 2), &copy, &ignored) && copy_is_live(&copy);
+        has |= rows_end(&hosts, STATUS_OK) != STATUS_OK;
+    }
+    return rows_end(&problems, STATUS_OK) != STATUS_OK || has;
+}
+
+/* The real cron has run this time of a watched line, and tells nobody the result. */
+static bool has_run_unseen(const struct survey *s, uint64_t serial)
+{
+    struct job_spec spec;
+    struct error ignored; /* the deadline stands */
+    return !state_get_spec(s->r->view, serial, &spec, &ignored) && spec.rules.watched &&
+           !has_stopped_cron(s->r->view, &spec.id);
+}
+
 /* A job that has disabled itself keeps its deadline. */
 static bool is_left_out(const struct survey *s, uint64_t serial, const struct step_end *end)
 {
@@ -147,6 +177,8 @@ static bool is_left_out(const struct survey *s, uint64_t serial, const struct st
     struct error ignored; /* the list of problems reports it */
     if (end->status != RUN_SKIPPED || end->is_planned)
         return end->status == RUN_SKIPPED;
+    if (end->reason == REASON_WITH_CRON)
+        return has_run_unseen(s, serial);
     return is_off && serial == s->top &&
            row_find(s->r->view, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &ignored) != STATUS_OK;
 }

@@ -21,6 +21,7 @@ static const struct member_field report_fields[] = {
     INT(10, line_report, has_results),
     BYTES(11, line_report, spec),
     BYTES(12, line_report, document),
+    INT(13, line_report, is_in_inventory),
 };
 
 void host_lines_encode(const struct line_report *items, uint32_t count, struct buffer *out)
@@ -41,6 +42,8 @@ void take_line_report(struct reader *r, struct line_report *ret)
 
 bool line_report_is_news(const struct copy_row *copy, const struct line_report *item)
 {
+    if (item->is_in_inventory)
+        return copy != NULL && copy->is_line && copy->has_left;
     if (copy == NULL)
         return !item->is_gone || item->has_results;
     return copy->is_line && copy_is_live(copy) == (item->is_gone != 0);

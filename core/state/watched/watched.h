@@ -32,7 +32,8 @@ struct line_report {
     int64_t start_after_ms, last_due_ms; /* as in copy_confirmation */
     int64_t has_left, is_from_takeover;  /* as in protocol_copy, like the next one */
     struct id former;
-    int64_t has_results; /* a line that is gone still needs its copy */
+    int64_t has_results;     /* a line that is gone still needs its copy */
+    int64_t is_in_inventory; /* the item only says that the line is not deleted any more; the real cron may have it */
     /* They create the job if there is none. Empty: the state or an earlier item has it. */
     struct bytes spec, document;
 };

@@ -56,6 +56,7 @@ static int change_each(struct invocation *invocation, cJSON *names, const cJSON 
                          patch != NULL ? &host : NULL);
         if (code != EXIT_CODE_OK)
             break;
+        show_warnings(name->valuestring, json_get(host, "warnings"));
         if (host == NULL)
             (void)cJSON_AddStringToObject(host = cJSON_CreateObject(), "name", name->valuestring);
         (void)cJSON_AddItemToArray(hosts, host); /* cJSON accepts NULL; without memory, less is shown */

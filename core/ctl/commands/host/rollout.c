@@ -134,7 +134,8 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     return EXIT_CODE_OK;
 }
 
-bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run)
+/* NULL: it cannot be read. Free it with cJSON_Delete. */
+static cJSON *get_job_of(struct invocation *invocation, const cJSON *run)
 {
     cJSON *job = NULL;
     struct buffer path;
@@ -144,11 +145,25 @@ bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run)
     const struct request request = {.method = "GET", .path = path.data};
     if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
         job = cJSON_ParseWithLength(response.body.data, response.body.size);
-    const bool is_paused = show_health(job) != NULL && strcmp(show_health(job), "paused") == 0;
-    cJSON_Delete(job);
     response_deinit(&response);
     buffer_deinit(&path);
+    return job;
+}
+
+bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run)
+{
+    cJSON *job = get_job_of(invocation, run);
+    const bool is_paused = show_health(job) != NULL && strcmp(show_health(job), "paused") == 0;
+    cJSON_Delete(job);
     return is_paused;
+}
+
+static bool is_of_watched_job(struct invocation *invocation, const cJSON *run)
+{
+    cJSON *job = get_job_of(invocation, run);
+    const bool is_watched = json_has_true(job, "watched");
+    cJSON_Delete(job);
+    return is_watched;
 }
 
 bool rollout_is_asked_for(const cJSON *run)
@@ -173,6 +188,8 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
         is_terminal(run) && !has_failed && json_get_int(counts, "skipped", 0) > 0 &&
         (json_has_string(run, "reason", "host_absent") || json_has_string(run, "reason", "host_paused") ||
          json_has_string(run, "reason", "host_lost") || json_has_string(run, "reason", "rollout"));
+    if ((has_unknown || has_failed || has_missed || is_restored) && is_of_watched_job(invocation, run))
+        return; /* nothing can repeat it */
     buffer_append_string(
         out, is_paused || is_restored || has_unknown || has_failed || has_missed || has_cancelled ? "\n" : "");
     if (is_restored)

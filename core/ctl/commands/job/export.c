@@ -74,11 +74,15 @@ static bool prepare_jobs(const struct invocation *invocation, cJSON *jobs)
 /* No import could create them. An older server would refuse the filter `watched`. */
 static void leave_out_watched(cJSON *jobs)
 {
+    const int before = cJSON_GetArraySize(jobs);
     for (cJSON *job = cJSON_GetArrayItem(jobs, 0), *next; job != NULL; job = next) {
         next = job->next;
         if (json_has_true(job, "watched"))
             cJSON_Delete(cJSON_DetachItemViaPointer(jobs, job));
     }
+    if (cJSON_GetArraySize(jobs) < before)
+        complain(NULL, "watched lines of cron and their settings are left out (%d); a snapshot has them",
+                 before - cJSON_GetArraySize(jobs));
 }
 
 /* Ordered by age, so that a job that is renamed meanwhile does not move to another page. Each page contains everything

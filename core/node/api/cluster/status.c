@@ -112,6 +112,8 @@ static void write_warnings(const struct api *api, struct json_writer *w, const s
     json_array_begin(w);
     cluster_warnings_write(api, status, w);
     warn_of_pauses(w, pauses, pause_count);
+    if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
+        json_string(w, "no pause stops the watched lines of cron");
     json_array_end(w);
 }
 

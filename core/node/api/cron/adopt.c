@@ -57,6 +57,15 @@ static enum status warn_of_old_agent(struct cron_request *r, struct line *line)
     return STATUS_OK;
 }
 
+static void refuse_watched(struct line *line)
+{
+    line->result = NULL;
+    line->has_run = line->is_failing = false;
+    line->due_ms = 0;
+    cron_block_line(line, "watched", "the agent replaces cron, so the cluster only watches the line",
+                    "run chronos agent replace-cron --undo on the host first");
+}
+
 /* *ret_has_work: a host is to adopt the entry. */
 static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *ret_has_work)
 {
@@ -72,6 +81,8 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line) && status == STATUS_OK; i++) {
         struct line *line = &ITEMS(r->lines, struct line)[i];
         const bool has_room = line->reason != NULL && strcmp(line->reason, "unknown") == 0;
+        if (line->status == LINE_WATCHED)
+            refuse_watched(line);
         if (line->status == LINE_ADOPTABLE && !has_room)
             status = check_room(r, line);
         if (status == STATUS_OK && needs_new_agents && line->status == LINE_ADOPTABLE && line->reason == NULL)

@@ -1,5 +1,6 @@
 /* Finds and writes one entry; GET /cron/entries/:entry and /cron/notes. */
 #include "node/api/cron/cron_internal.h"
+#include "state/jobs/selection.h"
 
 #include <string.h>
 
@@ -26,6 +27,15 @@ static enum status next_with_digits(struct cron_request *r, const char *digits, 
     return status != STATUS_OK || strncmp(text, digits, strlen(digits)) == 0 ? status : STATUS_NOT_FOUND;
 }
 
+/* A watched job has the id of its entry. */
+static bool find_by_job_name(struct cron_request *r, const char *name, struct id *ret)
+{
+    struct job_row job;
+    struct error ignored; /* the caller reports that there is none */
+    return state_find_job(r->view, name, strnlen(name, JOB_NAME_MAX + 1), ret, &ignored) == STATUS_OK &&
+           state_get_job(r->view, ret, &job, &ignored) == STATUS_OK && document_is_watched(job.document);
+}
+
 enum status cron_find_entry(struct cron_request *r, const char *text, struct id *ret)
 {
     const size_t prefix = strlen(CRON_ENTRY_PREFIX);
@@ -45,6 +55,8 @@ enum status cron_find_entry(struct cron_request *r, const char *text, struct id 
             return error_set(r->err, STATUS_CONFLICT, "several entries begin with \"%s\"; give more of the id", text);
     }
     if (status == STATUS_OK)
+        status = cron_load_entry(r, &id);
+    if (status == STATUS_NOT_FOUND && find_by_job_name(r, text, &id))
         status = cron_load_entry(r, &id);
     if (status == STATUS_OK)
         *ret = id;

@@ -7,6 +7,7 @@
 #include "node/job/scope.h"
 #include "node/runner/copies.h"
 #include "state/scheduler/pause_table.h"
+#include "state/tables.h"
 
 enum {
     NAMES_MAX = 10,
@@ -314,12 +315,36 @@ static void warn_of_paused(const struct api *api, struct state_view *view, const
     buffer_deinit(&hosts);
 }
 
+/* Whether the only pause of `pauses` would cover a watched job, if pauses applied to those. */
+static bool selects_watched_job(struct state_view *view, struct pause_table *pauses)
+{
+    struct error ignored; /* there is no warning */
+    struct rows rows = rows_of(view, KEY(&watched_jobs_table), &ignored);
+    bool is_found = false;
+    for (uint32_t i = 0; i < JOBS_READ_MAX && !is_found && rows_next_key(&rows); i++) {
+        const struct id id = key_id(&rows.key, 1);
+        struct job_label label;
+        struct job_row row;
+        if (state_get_job(view, &id, &row, &ignored) != STATUS_OK || !row.enabled)
+            continue;
+        job_label_of_document(row.document, &label);
+        label.is_watched = false;
+        is_found = pause_table_find(pauses, &label, pause_table_list(pauses)->items[0]->from_ms, NULL);
+        job_label_deinit(&label);
+    }
+    return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
+}
+
 void copies_warn_of_pause(const struct api *api, struct state_view *view, const struct scope *scope,
                           struct bytes document, struct job_warnings *warnings)
 {
-    struct pause_table *pauses = api->indexes.copies.count > 0 ? pause_table_new() : NULL;
+    const bool has_lines = api->config.scheduler != NULL && scheduler_has_watched_jobs(api->config.scheduler);
+    struct pause_table *pauses = api->indexes.copies.count > 0 || has_lines ? pause_table_new() : NULL;
     if (pauses != NULL && pause_table_put(pauses, "new", &(struct resource_row){.document = document}) == STATUS_OK &&
-        pause_table_list(pauses)->count == 1)
+        pause_table_list(pauses)->count == 1) {
         warn_of_paused(api, view, scope, pauses, warnings);
+        if (has_lines && selects_watched_job(view, pauses))
+            job_warnings_add(warnings, "", "watched lines of cron keep running; only their crontabs can stop them");
+    }
     pause_table_unref(pauses);
 }

@@ -13,6 +13,7 @@
 #include "exec/agent_protocol/keys.h"
 #include "node/job/tags.h"
 #include "exec/attempt/params.h"
+#include "node/job/warnings.h"
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -68,6 +69,19 @@ static void write_members(const struct host_row *host, struct json_writer *w)
     json_member_string(w, "key", key);
 }
 
+/* 0 also after an error, which the views of its lines report. */
+static uint32_t count_watched_lines(struct state_view *view, uint32_t host)
+{
+    struct copy_row copy;
+    struct error ignored;
+    uint32_t count = 0;
+    if (row_find(view, KEY(&host_lines_table, host), &ignored) != STATUS_OK)
+        return 0;
+    for (const struct id *after = NULL; !state_next_copy_of_host(view, host, after, &copy, &ignored); after = &copy.job)
+        count += copy.is_line && copy_is_live(&copy);
+    return count;
+}
+
 static enum status read_host(struct host_query *query, struct state_view *view, struct json_writer *w,
                              struct error *err)
 {
@@ -88,6 +102,9 @@ static enum status read_host(struct host_query *query, struct state_view *view, 
     if (status == STATUS_NOT_FOUND && scope_is_all(&query->scope) &&
         (status = state_count_host_copies(view, host.serial, &copies, err)) == STATUS_OK)
         json_member_int(w, "autonomous_jobs", copies);
+    const uint32_t lines = scope_is_all(&query->scope) ? count_watched_lines(view, host.serial) : 0;
+    if (lines > 0)
+        json_member_int(w, "watched_lines", lines);
     json_object_end(w);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -273,6 +290,17 @@ static enum status build_patch(struct change *change, struct state_view *view, s
     return change_skip(change, (uint32_t)host.version);
 }
 
+static void warn_of_drain(struct change *change, struct state_view *view, const struct host_row *host)
+{
+    struct job_warnings warnings;
+    if (!host->is_draining || count_watched_lines(view, host->serial) == 0)
+        return;
+    job_warnings_init(&warnings);
+    job_warnings_add(&warnings, "", "watched lines of cron keep running; systemctl stop cron on the host stops them");
+    job_warnings_append(&warnings, change->out);
+    job_warnings_deinit(&warnings);
+}
+
 static enum status answer_host(struct change *change, struct state_view *view, struct error *err)
 {
     static const struct scope all;
@@ -283,6 +311,7 @@ static enum status answer_host(struct change *change, struct state_view *view, s
     if (status)
         return status;
     write_host(&host, change->out);
+    warn_of_drain(change, view, &host);
     change_set_etag(change, change->is_replay ? (uint32_t)host.version : change->result.version);
     return STATUS_OK;
 }

@@ -1916,6 +1916,8 @@ types:
     key: text
     running?: integer - open runs; not in lists
     autonomous_jobs?: integer - not in lists
+    watched_lines?: integer - that its agent runs in place of cron; not in lists
+    warnings?: list of text - in the answer to a drain
   HostCounts:
     all: integer
     up: integer
@@ -2705,7 +2707,7 @@ types:
     complete_since?: time - retention has deleted runs that were due before it and may belong to this search
     complete: boolean
   SearchGap:
-    reason: limit|per_output|retention|deleted|cut|error|node_away|upgrade
+    reason: limit|per_output|retention|deleted|cut|on_host|error|node_away|upgrade
     node: text or null
     outputs: integer 0..
     message: text

@@ -64,7 +64,7 @@ enum status watched_check_write(const struct api *api, const struct route_match 
     status = serial != 0 ? state_get_spec(&view, serial, &spec, err) : STATUS_NOT_FOUND;
     if (!status && spec.rules.watched && !is_allowed(match->route, &spec) &&
         scope_has_job(&view, serial, &api->caller.scope))
-        status = error_set(err, STATUS_CONFLICT, WATCHED_REFUSAL);
+        status = error_set(err, STATUS_CONFLICT, "%s: " WATCHED_REFUSAL, spec.name);
     state_view_end(&view);
     return or_absent(status);
 }

@@ -14,6 +14,7 @@
 #include "node/job/notifier_document.h"
 #include "node/job/notifier_scope.h"
 #include "node/job/resource_scope.h"
+#include "node/job/scope.h"
 #include "node/views/notifier_health.h"
 #include "node/views/run_json.h"
 
@@ -239,6 +240,10 @@ static enum status find_in(struct state_view *view, const struct scope *scope, s
                                                              : STATUS_NOT_FOUND;
     if (status == STATUS_NOT_FOUND || (status == STATUS_OK && !scope_sees_resource(view, ret->row.document, scope)))
         return resource_missing(&notifiers, ret->name, err);
+    if (status == STATUS_OK && scope_is_all(scope) && !scope_has_job(view, ret->row.serial, scope))
+        return error_set(err, STATUS_FORBIDDEN,
+                         "the notifier \"%s\" has no tags, so it reports watched jobs that only administrators see",
+                         ret->name);
     if (status != STATUS_OK || scope_is_all(scope) || scope_has_notifier(view, ret->row.serial, scope))
         return status;
     return error_set(err, STATUS_FORBIDDEN,
@@ -270,7 +275,7 @@ static void handle_notifier_executions(void *arg, const struct http_request *req
     const struct api *api = arg;
     struct found_notifier found;
     struct route_match of_job = *match;
-    if (!scope_is_all(&api->caller.scope) && !find_own(arg, request, match->params[0], &found))
+    if (!scope_sees_all(&api->caller.scope) && !find_own(arg, request, match->params[0], &found))
         return;
     if (!resource_name_read(match->params[0], name + PREFIX_SIZE))
         name[PREFIX_SIZE] = '\0'; /* no job has this name */

@@ -57,7 +57,7 @@ static enum verdict judge(const struct waiting *waiting, uint64_t now_ms)
         return IS_REVOKED;
     if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return KEEP_WAITING;
-    const bool is_visible = scope_is_all(scope) || scope_has_run(&view, &waiting->run, scope);
+    const bool is_visible = scope_has_run(&view, &waiting->run, scope);
     const bool is_open = row_find(&view, KEY(&open_table, &waiting->run), &ignored) == STATUS_OK;
     state_view_end(&view);
     return !is_visible ? IS_HIDDEN : is_open && now_ms < waiting->until_ms && !api->draining ? KEEP_WAITING : ANSWER;

@@ -41,6 +41,17 @@ static bool may_change(const char *name)
     return strcmp(name, "name") == 0 || strcmp(name, "description") == 0;
 }
 
+/* The cluster does not know which hosts send the output. */
+static void warn_of_expect(const cJSON *stored, const cJSON *written, struct job_document *job)
+{
+    const cJSON *expect = json_get(written, "expect");
+    if ((json_get(expect, "output_contains") != NULL || json_get(expect, "output_lacks") != NULL) &&
+        !json_members_equal(stored, written, "expect"))
+        job_warnings_add(&job->warnings, "/expect",
+                         "it needs the output, so runs fail on each host whose agent.yaml lacks %s in cron_output",
+                         json_get_text(json_get(written, "config"), "user"));
+}
+
 bool watched_finish(const struct fields *document, const cJSON *stored, struct job_document *job)
 {
     cJSON *written = cJSON_ParseWithLength(job->text.data, job->text.size);
@@ -54,6 +65,7 @@ bool watched_finish(const struct fields *document, const cJSON *stored, struct j
     cJSON_ArrayForEach(member, written)
         if (stored != NULL && !may_change(member->string) && json_get(stored, member->string) == NULL)
             field_refuse(document, member->string, WATCHED_REFUSAL);
+    warn_of_expect(stored, written, job);
     cJSON_Delete(written);
     return true;
 }

@@ -78,13 +78,14 @@ static enum status change(struct job_problems *p, struct problem *problem, int64
     return status || !is_news ? status : problem_tell(p, problem, EVENT_HELD, GROWTH_NEW);
 }
 
-enum status failing_lines_follow(struct apply *a, int64_t step)
+enum status failing_lines_follow(struct apply *a, int64_t step, enum reason reason)
 {
     struct job_problems p;
     struct problem problem;
     if (step == 0)
         return STATUS_OK;
     enum status status = job_problems_open(a, HOSTS_SERIAL, &p);
+    p.recovery.reason = reason == REASON_NO_LINE ? reason : REASON_NONE;
     if (!status)
         status =
             problem_load(&p, &(struct problem_key){.serial = HOSTS_SERIAL, .kind = PROBLEM_FAILING_LINES}, &problem);

@@ -214,8 +214,9 @@ must_use enum status condition_set(struct job_problems *p, const struct problem_
 
 /* Sets or clears `is_of_takeover` of a problem of the job's hosts, before it takes a failure. */
 must_use enum status failing_lines_judge(struct apply *a, struct problem *problem);
-/* Changes the problem that stands for them. `step`: see job_problems.failing_lines. */
-must_use enum status failing_lines_follow(struct apply *a, int64_t step);
+/* Changes the problem that stands for them. `step`: see job_problems.failing_lines. `reason` NO_LINE: they leave it
+ * without a success. */
+must_use enum status failing_lines_follow(struct apply *a, int64_t step, enum reason reason);
 
 /* --- slow.c --- */
 

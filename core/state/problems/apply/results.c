@@ -490,12 +490,16 @@ enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t va
 static enum status prune_hosts(struct apply *a, uint64_t serial, uint64_t values, uint32_t host)
 {
     struct job_problems p;
+    struct job_spec spec = {.serial = 0};
     bool has_left = false;
     enum status status = owing_hosts_prune(a, serial, values, host, &has_left);
-    if (status || !has_left)
+    if (status || !has_left || (status = or_absent(glance_spec(a, serial, &spec))))
         return status;
     status = job_problems_open(a, serial, &p);
-    p.recovery.error = texts_one(HOSTS_HAVE_LEFT);
+    p.recovery.error = texts_one(spec.rules.watched ? "the line was changed or deleted, its host was removed, or the "
+                                                      "agent does not replace cron any more"
+                                                    : HOSTS_HAVE_LEFT);
+    p.recovery.reason = spec.rules.watched ? REASON_NO_LINE : REASON_NONE;
     return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
 }
 

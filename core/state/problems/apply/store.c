@@ -237,7 +237,7 @@ enum status job_problems_close(struct job_problems *p, enum status status)
     if (!status)
         status = tell_recovery(p, &health);
     if (!status)
-        status = failing_lines_follow(p->a, p->failing_lines);
+        status = failing_lines_follow(p->a, p->failing_lines, (enum reason)p->recovery.reason);
     return status || !p->has_closed_work ? status : problems_follow_close(p);
 }
 
@@ -272,7 +272,7 @@ enum status problems_forget(struct apply *a, uint64_t serial)
     enum status status = STATUS_OK;
     for (bool is_first = true; !status && !(status = problem_next(&p, false, &is_first, &problem));)
         status = problem_delete(&p, &problem.key);
-    if (or_absent(status) || (status = failing_lines_follow(a, p.failing_lines)))
+    if (or_absent(status) || (status = failing_lines_follow(a, p.failing_lines, REASON_NO_LINE)))
         return status;
     return apply_delete_all(a, KEY(&repeated_calls_table, serial));
 }

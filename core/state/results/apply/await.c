@@ -82,6 +82,20 @@ static void wait_for_line(struct rollout *r, struct host_run *run, const struct 
         end_unanswered(r, run, RUN_SKIPPED, REASON_HOST_SILENT);
 }
 
+/* Nor must a host on which the line hangs. `look_ms`: when the round looks for failures next. */
+static void follow_running_line(struct rollout *r, struct host_run *run, int64_t look_ms)
+{
+    enum { LOOK_EVERY_MAX_MS = 5 * 60 * 1000 };
+    const int64_t now_ms = r->a->now_ms, pause_ms = later((now_ms - r->row.begun_ms) / 4, REPORT_SLACK_MS);
+    if (now_ms < look_ms) {
+        run->timer_ms = look_ms;
+    } else if (r->row.counts[RUN_FAILED] + r->row.counts[RUN_TIMEOUT] + r->row.counts[RUN_LOST] > 0) {
+        end_unanswered(r, run, RUN_SKIPPED, REASON_HOST_SILENT);
+    } else if (rollout_total(&r->row) > 1) {
+        run->timer_ms = now_ms + (pause_ms < LOOK_EVERY_MAX_MS ? pause_ms : LOOK_EVERY_MAX_MS);
+    }
+}
+
 /* The host has run this due time too early. If its clock was set back since, it may run it again. */
 static enum status limit_wait_after_early(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
@@ -151,10 +165,13 @@ static enum status follow_agent(struct rollout *r, struct host_run *run, const s
 {
     const enum reason cancel = (enum reason)r->row.cancel;
     if (r->plan.rules.watched) {
+        const int64_t look_ms = run->timer_ms;
         if (host == NULL)
             host_run_end(r, run, RUN_SKIPPED, REASON_NO_LINE);
         else if (!follow_started(r, run, host) || !host->is_up)
             wait_for_line(r, run, host);
+        else
+            follow_running_line(r, run, look_ms);
         return STATUS_OK;
     }
     if (host == NULL) {

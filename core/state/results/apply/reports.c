@@ -70,6 +70,8 @@ static enum status take_attempt(struct reporting *p, struct rollout *r, struct h
     run->timer_ms = run->completed_ms = run->group = 0;
     run->facts = (struct reported_facts){.cause = ""};
     host_run_move(run, HOST_RUNNING, item->kind == DUE_RETRIES ? REASON_RETRY : REASON_NONE);
+    if (r->plan.rules.watched && item->kind == DUE_STARTED)
+        run->timer_ms = p->a->now_ms + REPORT_SLACK_MS; /* see follow_running_line */
     run->cancel = (enum reason)r->row.cancel;
     if (r->row.started_ms == 0 || (run->started_ms != 0 && run->started_ms < r->row.started_ms))
         r->row.started_ms = run->started_ms;

@@ -129,6 +129,17 @@ static enum status load_source(struct apply *a, int64_t watched, struct kept_job
     return status ? status : kept_job_load(a, ret);
 }
 
+/* A changed command has no job with its settings yet, so it takes those of the line before. NOT_FOUND. */
+static enum status load_former(struct apply *a, const struct line_report *item, struct kept_job *ret)
+{
+    struct copy_row copy;
+    const enum status status = state_get_copy(&a->view, &item->former, (uint32_t)item->host, &copy, a->err);
+    if (status || !copy.is_line)
+        return status ? status : STATUS_NOT_FOUND;
+    ret->put.id = item->former;
+    return kept_job_load(a, ret);
+}
+
 /* An adopted job of the same entry has the same name. NOT_FOUND: the longer one is taken, too. */
 static enum status find_name(struct apply *a, struct job_put *put, struct buffer *document)
 {
@@ -188,6 +199,25 @@ static enum status link_former(struct apply *a, const struct line_report *item, 
     return copies_close(&j);
 }
 
+static enum status put_new(struct apply *a, const struct line_report *item, struct job_put *put,
+                           struct kept_job *source)
+{
+    enum status status = load_source(a, put->spec.rules.watched, source);
+    if (status != STATUS_NOT_FOUND)
+        return status ? status : put_with_settings(a, *put, &source->put);
+    status = load_former(a, item, source);
+    if (status)
+        return status == STATUS_NOT_FOUND ? put_watched_job(a, put) : status;
+    /* `guarded` describes the command, so the new one keeps its own. */
+    struct buffer settings;
+    buffer_init(&settings, 2 * JOB_DOCUMENT_MAX + 2);
+    document_take_members(source->put.document, put->document, (const char *const[]){"guarded", NULL}, &settings);
+    source->put.document = buffer_bytes(&settings);
+    status = settings.failed ? apply_buffer_failed(a, &settings, "a job") : put_with_settings(a, *put, &source->put);
+    buffer_deinit(&settings);
+    return status;
+}
+
 enum status watched_create(struct apply *a, const struct line_report *item)
 {
     struct job_put put = {.id = item->job, .document = item->document};
@@ -202,8 +232,8 @@ enum status watched_create(struct apply *a, const struct line_report *item)
     buffer_init(&renamed, 2 * JOB_DOCUMENT_MAX);
     kept_job_init(&source, &item->job);
     enum status status = find_name(a, &put, &renamed);
-    if (!status && !or_absent(status = load_source(a, put.spec.rules.watched, &source)))
-        status = status ? put_watched_job(a, &put) : put_with_settings(a, put, &source.put);
+    if (!status)
+        status = put_new(a, item, &put, &source);
     kept_job_deinit(&source);
     buffer_deinit(&renamed);
     return status ? status : link_former(a, item, put.spec.rules.watched);

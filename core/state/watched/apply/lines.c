@@ -30,6 +30,7 @@ enum status watched_follow_deleted_lines(const struct job_of_copies *j, const ch
         problem.since_ms = j->a->wall_ms;
         problem.troubles = TROUBLE_HELD;
         (void)snprintf(problem.hosts, sizeof problem.hosts, "%s", host);
+        (void)snprintf(problem.remedy, sizeof problem.remedy, "chronosctl cron list --host %.200s", host);
         (void)snprintf(problem.failed.error, sizeof problem.failed.error, "%s: %s", host, deleted);
     }
     problem.last_ms = j->a->wall_ms;
@@ -70,6 +71,11 @@ static int64_t not_after_now(const struct apply *a, int64_t ms)
 
 static struct copy_row copy_of(const struct apply *a, const struct line_report *item, const struct copy_row *before)
 {
+    if (item->is_in_inventory) {
+        struct copy_row back = *before;
+        back.has_left = 0;
+        return back;
+    }
     struct copy_row copy = {.job = item->job,
                             .host = (uint32_t)item->host,
                             .is_line = 1,

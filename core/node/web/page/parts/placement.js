@@ -57,7 +57,6 @@ export function Placement({job, setJob, errorOf}) {
     const kept = Object.entries(job.rollout || {}).filter(([option]) => isKept(next.where, option));
     setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
-  if (job.watched) return h("p", {className: "field quiet"}, "It runs on each host that has its line.");
   if (job.cron_entry) return h("p", {className: "field quiet"}, `It runs on ${job.autonomous ? "each" : "any"} host that has adopted its line. Adopt and release change these hosts.`);
   const labels = {toLines: labelLines, fromLines: readLabels};
   return h(Fragment, null,

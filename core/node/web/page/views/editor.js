@@ -230,6 +230,7 @@ function Some({legend, known, chosen = [], onChange}) {
 }
 
 const OTHER_CONTROLS = CONTROLS.filter((one) => one.name !== "deadline");
+const OF_WATCHED = ["max_silence", "warn_after"];
 
 /** When a run must be done, and what makes a success count as a failure. */
 function Expectations({job, set, errorOf}) {
@@ -272,15 +273,18 @@ function More({job, isFresh, set, setJob, errorOf}) {
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
   const [isOnHosts] = useState(Boolean(job.placement?.hosts)); // at first: the part stays open when that changes
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
+  const tags = h(Parsed, {label: "Tags, one a line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
+  const controls = OTHER_CONTROLS.filter((one) => !job.watched || OF_WATCHED.includes(one.name)).map((control) => h(Control, {key: control.name, control, job, set, errorOf}));
+  if (job.watched) return h(Fragment, null, tags, controls);
   return h("details", {className: "field", open: isOnHosts || MORE.some((name) => errorOf(name)) || undefined},
     h("summary", null, "More: tags, nodes, hosts, calendars, locks, other jobs"),
-    h(Parsed, {label: "Tags, one a line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")}),
+    tags,
     !job.ping && h(Placement, {job, setJob, errorOf}),
     h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
     !job.ping && h(Names, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
     h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
-    OTHER_CONTROLS.map((control) => h(Control, {key: control.name, control, job, set, errorOf})),
+    controls,
   );
 }
 
@@ -474,15 +478,15 @@ export function Editor({name, query, now}) {
         },
         h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
         h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
-        h(WorkChoice, {job, isNew: !name, setJob}),
-        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), !job.placement?.hosts && job.executor !== "kubernetes" && h(Trial, {job})), // a trial runs on a node, and has no handle
+        job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, setJob}),
+        job.executor && !job.watched && h(Fragment, null, h(Work, {job, set, errorOf}), !job.placement?.hosts && job.executor !== "kubernetes" && h(Trial, {job})), // a trial runs on a node, and has no handle
         job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
-        !job.ping?.every && h(Schedule, {job, set, meaning, errorOf, now}),
-        h(Limits, {job, set, errorOf}),
+        !job.ping?.every && !job.watched && h(Schedule, {job, set, meaning, errorOf, now}),
+        !job.watched && h(Limits, {job, set, errorOf}),
         h(Notifiers, {job, set, onNew: () => setAdding(true)}),
         h(Expectations, {key: `expect ${base.version}`, job, set, errorOf}),
         h(More, {key: base.version, isFresh: !name && !original, job, set, setJob, errorOf}),
-        !job.ping && h(PipelineFields, {key: `pipeline ${base.version}`, job, set, errorOf}),
+        !job.ping && !job.watched && h(PipelineFields, {key: `pipeline ${base.version}`, job, set, errorOf}),
         others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
         h("div", {className: "actions"},
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),

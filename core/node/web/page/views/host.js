@@ -17,6 +17,7 @@ function lead(host, now) {
   return [
     host.status === "lost" ? `Lost since ${since}. On that machine, "chronos agent status" says why.` : host.node_id ? `Up since ${since}.` : "Away: its link has ended, so it gets no new runs. It is lost unless it is back within about 30 seconds.",
     host.draining && "Draining: it gets no new runs.",
+    host.watched_lines > 0 && `Its agent runs ${count(host.watched_lines, "line")} in place of cron, also during a drain or pause.`,
     host.paused && "Paused on the machine, with \"chronos agent pause\".",
     host.awaits_replacement && "It waits for another machine to join with its name.",
     host.running > 0 && `${count(host.running, "open run")}.`,
@@ -59,10 +60,10 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, version, draining, running, autonomous_jobs: copies}, onReplaced}) {
+function Actions({host: {name, version, draining, running, autonomous_jobs: copies, watched_lines: lines}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
-  const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.`));
+  const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.${lines ? " Its lines of cron keep running." : ""}`));
   const remove = () =>
     act("DELETE", path, undefined, () => {
       location.hash = "#/hosts";

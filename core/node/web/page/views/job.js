@@ -98,8 +98,8 @@ function FoldedRow({runs, now, onOpen}) {
   );
 }
 
-function Story({job, schedule, runs, versions, missed, now}) {
-  const mayBackfill = may("operator") && !/^@after\b/i.test(schedule); // @after has no past times
+function Story({job, isWatched, schedule, runs, versions, missed, now}) {
+  const mayBackfill = may("operator") && !isWatched && !/^@after\b/i.test(schedule); // @after has no past times
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
@@ -218,7 +218,7 @@ function Work({job}) {
   return h("section", null,
     h("div", {className: "title"},
       h("h2", null, main ? (executor === "http" ? "Web request" : "Command") : `Runs with ${executor}`),
-      may("operator") && h("a", {href: `#/jobs/${job.name}/run`}, "Run once with changes"),
+      may("operator") && !job.watched && h("a", {href: `#/jobs/${job.name}/run`}, "Run once with changes"),
     ),
     main && h("pre", {className: "code work", tabIndex: 0}, main),
     h(Terms, {of: options.map(option)}),
@@ -452,7 +452,7 @@ export function Job({name, query, now}) {
       h("div", null,
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
-        h(Story, {schedule: String(job.schedule), job: name, runs, versions, missed, now}),
+        h(Story, {schedule: String(job.schedule), job: name, isWatched: job.watched, runs, versions, missed, now}),
         versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
       ),
       h("div", null,
