@@ -321,6 +321,9 @@ jobs:
             page.sees("It differs from its source")
             page = self.show(node, "")
             page.sees("report was edited .* The next apply of infra undoes that")
+            node.put("/api/v1/calendars/holidays", {"days": ["12-25"]})
+            node.patch("/api/v1/jobs/report", {"exclude": ["holidays"]})
+            self.show(node, "jobs/report/edit").sees("a pause leave out some of these times")
 
     def test_backups(self):
         with Node() as node:

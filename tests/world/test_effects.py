@@ -38,6 +38,11 @@ class Effects(ForecastCase):
         self.assertEqual(self.of_job("report", description="new words"), [])
         self.assertEqual(self.of_job("report", timeout="10m"), ["! It usually takes 12 min, so its timeout of 10 min would stop it."])
 
+    def test_the_same_due_time_gives_the_same_wait_each_day(self):
+        self.create({"old": 10}, old={"schedule": "0 3 * * *", "locks": ["db"]})
+        self.assertIn('! It would wait about 10 min for the lock "db" today at 03:00 UTC, behind old. That happens each day.',
+                      self.of_new(schedule="0 3 * * *", locks=["db"]))
+
     def test_rates(self):
         self.create({"slow": 12}, slow={"schedule": "0 3 * * *"})
         for fields, said in (({"schedule": "* 3 * * *"}, ["! 60 runs a day, was 1. The first is today at 03:00 UTC.",

@@ -220,7 +220,8 @@ class Sources(PlanCase):
         self.assertEqual(actions(self.apply(status=422, source="git", prune=True))["days"], "refuse")
         self.assertEqual(len(self.names()), 4)
         self.call("PATCH", "jobs/by-hand", {"exclude": None})
-        self.assertEqual(list(actions(self.apply(source="git", prune=True))), ["last", "first", "chat", "HOST", "db", "days", "web"])
+        self.assertEqual(list(actions(self.apply(source="git", prune=True))), ["last", "first", "chat", "HOST", "db", "days"])
+        self.assertEqual(actions(self.apply(teams=[{"name": "ops"}], source="git", prune=True)), {"ops": "create", "web": "delete"})
         self.assertEqual(self.names(), ["by-hand", "foreign"])
         self.node.create(**job("first"))
         self.assertNotIn("managed_by", self.job("first"))
@@ -243,7 +244,7 @@ class Sources(PlanCase):
         self.call("POST", "jobs/a/disable", token=self.token("ana", "operator"))
         self.assertEqual(self.drift(), [])
         for fields in ({}, {"enabled": True}, {"timeout": "5m"}):
-            self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["warnings"]))
+            self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["standing_warnings"]))
             self.assertFalse(self.job("a")["enabled"])
         self.assertIn("enables the job, which was disabled by ana", str(entry(self.apply(jobs=[job("a")]), "a")["warnings"]))
         self.assertTrue(self.job("a")["enabled"])
@@ -303,6 +304,110 @@ class Clients(PlanCase):
         self.assertIn('job "a" unchanged', self.out("job", "apply", "--plan", saved))
         self.call("PATCH", "jobs/a", {"description": "x"})
         self.assertIn("the plan is outdated", self.err("job", "apply", "--plan", saved, code=REFUSED))
+
+
+class Slips(PlanCase):
+    """What a review with a viewer's token must not let pass, and what it must not fail for."""
+
+    def setUp(self):
+        super().setUp()
+        self.viewer = self.token("eye", "viewer")
+
+    def review(self, *jobs, **more):
+        return self.plan(self.viewer, jobs=jobs, **{"source": "git", "prune": True, **more})
+
+    def warnings(self, name, *jobs):
+        return " | ".join(entry(self.review(*jobs), name).get("warnings", []))
+
+    def diff(self, path, *words, **more):
+        return self.ctl("job", "diff", "-f", str(path), "--source", "git", *words, token=self.viewer, **more)
+
+    def test_a_rename_without_previous_name(self):
+        sales, other = job("sales", command="make sales"), job("other", command="other")
+        self.apply(jobs=[sales, other, hook("call", "right")], source="git")
+        self.assertIn("add previous_name: sales", self.warnings("report", {**sales, "name": "report", "schedule": "@daily"}))
+        self.assertIn("add previous_name: sales", self.warnings("report", job("report"), other, hook("call", "right")))
+        self.assertIn("did you mean previous_name: sales?", self.warnings("report", job("report", previous_name="saels")))
+        self.assertEqual(self.warnings("report", job("report")), "")
+        self.assertEqual(self.review(job("report", previous_name="sales"))["summary"]["warnings"], 0)
+        for guess in ("right", "wrong"):
+            self.assertIn("add previous_name: call", self.warnings("ring", hook("ring", guess)))
+
+    def test_a_deletion_says_what_is_lost(self):
+        self.apply(jobs=[job(name, schedule="@manually") for name in ("idle", "ran", "stopped", "paused")] +
+                   [job("busy", schedule="@manually", command="sleep 600"), job("retired", enabled=False)], source="git")
+        for name in ("ran", "busy"):
+            self.node.trigger(name)
+        self.node.clock.step(1)
+        self.call("POST", "jobs/stopped/disable")
+        self.ctl("pause", "set", "paused", "--for", "3d", "--reason", "repair")
+        for name, said in (("idle", "^$"), ("retired", "^$"), ("ran", "^it last ran at 2035-01-01 .* deletes its history$"), ("busy", "^it has 1 open run$"),
+                           ("stopped", "^it was disabled by root .* starts enabled$"), ("paused", "^it is paused")):
+            self.assertRegex(self.warnings(name), said)
+
+    def test_only_new_warnings_count(self):
+        night = {"schedule": "30 2 * * *", "timezone": "Europe/Berlin"}
+        self.apply(jobs=[job("old", **night), job("day"), job("off")], source="git")
+        self.call("POST", "jobs/off/disable")
+        plan = self.review(job("old", **night, command="new"), job("day"), job("off", description="new"))
+        self.assertEqual(plan["summary"]["warnings"], 0, plan)
+        self.assertIn("dst_gap", entry(plan, "old")["standing_warnings"][0])
+        self.assertIn("dst_gap", self.warnings("day", job("day", **night)))
+        for rule in ({"dst_gap": "fire"}, {"dst_gap": "skip"}, {"dst_overlap": "both"}):
+            self.assertEqual(self.review(job("day", **night, **rule), job("new", **night, **rule), prune=False)["summary"]["warnings"], 0, rule)
+            self.ctl("validate", self.file("a.json", json.dumps(job("a", **night, **rule))), "--fail-on", "warning")
+        self.assertIn("dst_gap", str(self.call("PATCH", "jobs/day", night)["warnings"]))
+        self.assertIn("> As before: a fixed time", self.diff(self.file("a.json", json.dumps(job("old", **night, command="new"))), "--fail-on", "warning")[0])
+
+    def test_another_owner_is_a_change(self):
+        self.apply(jobs=[job("theirs")], source="other")
+        self.apply(jobs=[job("by-hand")])
+        path = self.file("a.json", json.dumps([job("theirs"), job("by-hand", description="x")]))
+        self.assertRegex(self.diff(path, "--fail-on", "warning", code=REFUSED)[0],
+                         r"(?s)managed_by: other  ->  git.*from the source .other.*description.*managed_by: .none.  ->  git.*made without a source.*2 to update")
+        self.ctl("job", "apply", "-f", path, "--source", "git", "--fail-on", "warning", code=REFUSED)
+        self.assertEqual(self.job("theirs")["managed_by"]["source"], "other")
+        self.ctl("job", "apply", "-f", path, "--source", "git")
+        self.assertEqual((self.job("theirs")["managed_by"]["source"], self.job("theirs")["version"]), ("git", 1))
+        self.diff(path)
+
+    def test_the_comment_has_what_is_wrong_with_files(self):
+        folder = self.node.work / "jobs"
+        folder.mkdir()
+        (folder / "a.yaml").write_text(json.dumps(job("a")))
+        for name in ("b.yam", "pom.xml", "README.md"):
+            (folder / name).write_text("")
+        for said in self.diff(folder, "-o", "markdown", code=DIFFERENT):
+            self.assertEqual(said.count("is skipped"), 1)
+            self.assertRegex(said, r"b\.yam: warning: .*did you mean \.yaml")
+        (folder / "c.yaml").write_text("name: c\nschedule: */5 * * * *\n")
+        for said in self.diff(folder, "-o", "markdown", code=USAGE) + self.ctl("job", "apply", "-f", str(folder), "-o", "markdown", code=USAGE):
+            self.assertIn("c.yaml:2:11: quote the schedule", said)
+
+    def test_what_a_viewer_cannot_check(self):
+        documents = {"teams": [{"name": "web", "max_jobs": 2}], "variables": [{"name": "PASS", "value": "one", "secret": False}], "jobs": [hook("call", "one")]}
+        self.apply(**documents, source="git")
+        documents["teams"][0]["max_jobs"] = 3
+        out, err = self.diff(self.file("a.json", json.dumps(documents)), "-o", "markdown", "--save", str(self.node.work / "plan.json"), code=DIFFERENT)
+        self.assertRegex(out, r"(?s)team \*\*web.*Only an administrator may apply.*may overwrite those of: job call\.")
+        self.assertIn('job "call": the saved plan may overwrite its secret', err)
+
+    def test_an_export_prunes_nothing(self):
+        self.apply(**ALL_KINDS, source="git")
+        self.diff(self.file("export.yaml", self.out("job", "export")), "--prune")
+
+    def test_a_mistyped_lock(self):
+        self.apply(jobs=[job("a", locks=["disk1", "tape"]), job("b", tags={"team": "b"})], locks=[{"name": "db", "capacity": 2}], source="git")
+        for lock, said in (("bd", 'locks: "bd" is a new lock; did you mean "db"?'), ("tap", 'locks: "tap" is a new lock; did you mean "tape"?'), ("disk2", ""), ("tape", "")):
+            self.assertEqual(self.warnings("b", job("b", locks=[lock])), said)
+        self.assertNotIn("tape", str(self.plan(self.token("b", "viewer", tags={"team": "b"}), jobs=[job("b", locks=["tap"], tags={"team": "b"})])))
+        path = self.file("a.json", json.dumps({"locks": [{"name": "db", "capacity": 2}], "jobs": [job("a", locks=["bd", "other"])]}))
+        self.assertRegex(self.out("validate", path), r'no file has the lock "bd"; did you mean "db"\?\n.* 1 warning')
+
+    def test_messages(self):
+        self.assertEqual(self.err("job", "diff", "jobs/", code=REFUSED), "chronosctl: to compare a file with the server: chronosctl job diff -f jobs/\n")
+        self.assertIn("this time span is over", self.err("forecast", "--from", "yesterday", code=USAGE))
+        self.assertRegex(self.out("validate", self.file("a.yaml", "name: a\nschedule: '@daily'\ncommand:\n"), code=REFUSED), "command: is empty; give it a value\n.* 1 error")
 
 
 TEXT = """\

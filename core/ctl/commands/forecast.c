@@ -323,6 +323,9 @@ static int append_span(const struct invocation *invocation, const struct zone *z
     int64_t until_ms = from_ms + arguments_duration(arguments, "for", INT64_C(1000) * DAY_S);
     if (code == EXIT_CODE_OK)
         code = read_time(arguments, "until", zone, from_ms, &until_ms);
+    if (code == EXIT_CODE_OK && until_ms <= invocation->now_ms && until_ms > from_ms)
+        return complain_usage(
+            "this time span is over, and a forecast looks ahead; chronosctl run list shows past runs");
     if (!arguments_has(arguments, "from")) /* so that the steps are the hours of the local clock */
         from_ms = (from_ms / 1000 - local_of(zone, from_ms) % HOUR_S) * 1000;
     time_format(from_ms, text);

@@ -8,7 +8,9 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "ctl/terminal/problem.h"
 #include "lib/base/file.h"
+#include "lib/base/nearest.h"
 
 struct listing {
     cJSON *paths;
@@ -29,6 +31,18 @@ static bool is_file_of_jobs(const char *name)
         if (has_ending(name, endings[i]))
             return !has_ending(name, ".schema.json");
     return false;
+}
+
+/* --prune would delete the jobs of such a file. */
+static void warn_of_ending(const char *path, const char *name)
+{
+    static const char *const endings[] = {"yaml", "yml", "json"};
+    const char *dot = strrchr(name, '.');
+    for (size_t i = 0; i < sizeof endings / sizeof *endings && dot != NULL && strcmp(dot, ".xml") != 0; i++)
+        if (is_typo_of(dot + 1, endings[i])) {
+            complain(path, "warning: the file is skipped because of its extension; did you mean .%s?", endings[i]);
+            return;
+        }
 }
 
 static int is_visible(const struct dirent *entry)
@@ -57,8 +71,10 @@ static enum status add_entry(struct listing *l, const char *folder, const char *
         return error_set_errno(l->err, STATUS_INVALID, errno, "%s", path);
     if (is_known && S_ISDIR(facts.st_mode))
         return list(l, path, depth + 1);
-    if (!is_file_of_jobs(name))
+    if (!is_file_of_jobs(name)) {
+        warn_of_ending(path, name);
         return STATUS_OK;
+    }
     l->files++;
     return cJSON_AddItemToArray(l->paths, cJSON_CreateString(path)) ? STATUS_OK : error_no_memory(l->err);
 }

@@ -9,7 +9,8 @@
 enum { FOLDER_DEPTH_MAX = 16, FOLDER_ENTRIES_MAX = 1000000 };
 
 /* Appends the paths of the YAML, JSON and NDJSON files in and below a folder to the array, sorted by name. Leaves out
- * hidden entries and *.schema.json, and follows links. NOT_FOUND: there is no such file. */
+ * hidden entries and *.schema.json, and follows links. Warns of mistyped extensions. NOT_FOUND: there is no such file.
+ */
 must_use enum status folder_list(const char *folder, cJSON *paths, struct error *err);
 
 #endif

@@ -1,5 +1,6 @@
 /* A plan as a comment on a pull request. Texts come from files that nobody has reviewed yet, so none may become markup.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "ctl/plan/plan.h"
@@ -10,7 +11,11 @@ enum {
     COMMENT_BYTES_MAX = 60000, /* GitHub refuses a comment of more than 65,536 characters */
     ENTRY_BYTES_MAX = 8000,    /* of its fields */
     PIECE_BYTES_MAX = 64 << 20,
+    LISTED_MAX = 10,      /* messages, or names of documents with secrets */
+    SAID_BYTES_MAX = 200, /* of one warning beside the plan */
 };
+
+static const char error_mark[] = "\xe2\x9d\x8c ", warning_mark[] = "\xe2\x9a\xa0\xef\xb8\x8f ";
 
 /* The comment after "@" keeps it from notifying a user of that name. */
 static void append_prose(struct buffer *out, const char *text)
@@ -112,7 +117,6 @@ static void append_heading(struct buffer *out, const struct plan *plan, const st
 
 static void append_entry(struct buffer *out, const struct plan *plan, const struct plan_entry *entry)
 {
-    static const char error_mark[] = "\xe2\x9d\x8c ", warning_mark[] = "\xe2\x9a\xa0\xef\xb8\x8f ";
     const cJSON *problem = json_get(entry->json, "problem"), *changes = json_get(entry->json, "changes"), *one;
     append_heading(out, plan, entry);
     append_fields(out, changes);
@@ -128,6 +132,11 @@ static void append_entry(struct buffer *out, const struct plan *plan, const stru
     cJSON_ArrayForEach(one, json_get(entry->json, "warnings"))
         if (cJSON_IsString(one))
             append_item(out, warning_mark, "", one->valuestring);
+    cJSON_ArrayForEach(one, json_get(entry->json, "standing_warnings"))
+        if (cJSON_IsString(one))
+            append_item(out, "As before: ", "", one->valuestring);
+    if (json_has_true(entry->json, "needs_administrator"))
+        append_item(out, "", "", PLAN_NEEDS_ADMINISTRATOR);
     if (out->size > begin)
         buffer_append_char(out, '\n');
 }
@@ -145,8 +154,23 @@ static enum weight weight_of(const struct plan_entry *entry)
     if (plan_entry_is(entry, "refuse") || json_get(entry->json, "problem") != NULL)
         return WEIGHT_ERROR;
     if (!plan_entry_is_change(entry))
-        return warns ? WEIGHT_NOTE : WEIGHT_NONE;
+        return warns || json_get(entry->json, "standing_warnings") != NULL ? WEIGHT_NOTE : WEIGHT_NONE;
     return warns ? WEIGHT_WARNING : plan_entry_is(entry, "delete") ? WEIGHT_DELETION : WEIGHT_CHANGE;
+}
+
+static void append_uncompared(struct buffer *out, const struct plan *plan)
+{
+    size_t count = 0;
+    buffer_append_string(out, "<sub>Secrets not compared, because this token may only read.");
+    for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++) {
+        if (!json_has_true(entry->json, "secrets_not_compared") || count++ >= LISTED_MAX)
+            continue;
+        buffer_appendf(out, "%s%s ", count == 1 ? " An apply may overwrite those of: " : ", ", kinds[entry->kind].noun);
+        append_prose(out, json_get_text(entry->json, "name"));
+    }
+    if (count > LISTED_MAX)
+        buffer_appendf(out, " and %zu more", count - LISTED_MAX);
+    buffer_append_string(out, count > 0 ? ".</sub>\n" : "</sub>\n");
 }
 
 void plan_append_markdown(const struct plan *plan)
@@ -178,5 +202,42 @@ void plan_append_markdown(const struct plan *plan)
         buffer_appendf(out, "And %zu more, which `chronosctl job diff` shows.\n\n", left_out);
     plan_append_gaps(plan, out);
     if (!json_has_true(plan->json, "secrets_compared"))
-        buffer_append_string(out, "<sub>Secrets not compared, because this token may only read.</sub>\n");
+        append_uncompared(out, plan);
+}
+
+/* --- messages before the plan --- */
+
+void plan_append_said(struct buffer *out, struct buffer *said, bool are_errors)
+{
+    static const char front[] = "chronosctl: ";
+    char *rest = said->size > 0 ? said->data : NULL, *line;
+    buffer_append_string(out, rest != NULL ? "\n" : "");
+    for (int count = 0; count < LISTED_MAX && (line = strsep(&rest, "\n")) != NULL && *line != '\0'; count++) {
+        line += strncmp(line, front, sizeof front - 1) == 0 ? sizeof front - 1 : 0;
+        line[utf8_cut(line, strlen(line), are_errors ? ENTRY_BYTES_MAX / 8 : SAID_BYTES_MAX)] = '\0';
+        append_item(out, are_errors && strstr(line, ": warning: ") == NULL ? error_mark : warning_mark, "", line);
+    }
+    buffer_clear(said);
+}
+
+void plan_listen(const struct invocation *invocation, struct buffer *said)
+{
+    buffer_init(said, PIECE_BYTES_MAX);
+    if (invocation->format == FORMAT_MARKDOWN)
+        complain_into(said);
+}
+
+int plan_stop_listening(struct invocation *invocation, struct buffer *said, int code)
+{
+    if (invocation->format != FORMAT_MARKDOWN)
+        return code;
+    complain_into(NULL);
+    if (said->size > 0)
+        (void)fwrite(said->data, 1, said->size, stderr);
+    if (code == EXIT_CODE_OK)
+        return code;
+    buffer_append_string(&invocation->out, "### Chronos: no plan, because of an error\n");
+    plan_append_said(&invocation->out, said, true);
+    (void)invocation_print(invocation); /* the first error is the exit code */
+    return code;
 }

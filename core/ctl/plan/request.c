@@ -257,11 +257,13 @@ void plan_report_problem(const struct plan *plan, const struct plan_entry *entry
 
 void plan_report_warnings(const struct plan_entry *entry)
 {
+    static const char *const lists[] = {"warnings", "standing_warnings"};
     char label[MANIFEST_LABEL_SIZE];
     const cJSON *one;
-    cJSON_ArrayForEach(one, json_get(entry->json, "warnings"))
-        if (cJSON_IsString(one))
-            complain(plan_entry_label(entry, label), "warning: %s", one->valuestring);
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+        cJSON_ArrayForEach(one, json_get(entry->json, lists[i]))
+            if (cJSON_IsString(one))
+                complain(plan_entry_label(entry, label), "warning: %s", one->valuestring);
     cJSON_ArrayForEach(one, json_get(entry->json, "effects"))
         if (plan_effect_is_warning(one))
             complain(plan_entry_label(entry, label), "warning: %s", json_get_text(one, "text"));

@@ -110,6 +110,11 @@ static void append_entry(const struct plan *plan, const struct plan_entry *entry
     cJSON_ArrayForEach(one, json_get(entry->json, "warnings"))
         if (cJSON_IsString(one))
             append_line(plan, CELL_WARNING, "! ", one->valuestring);
+    cJSON_ArrayForEach(one, json_get(entry->json, "standing_warnings"))
+        if (cJSON_IsString(one))
+            append_line(plan, CELL_BUSY, "> As before: ", one->valuestring);
+    if (json_has_true(entry->json, "needs_administrator"))
+        append_line(plan, CELL_BUSY, "> ", PLAN_NEEDS_ADMINISTRATOR);
     buffer_append_char(&plan->invocation->out, '\n');
 }
 

@@ -6,6 +6,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "lib/base/nearest.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 
@@ -152,6 +153,14 @@ struct naming {
     struct findings *findings;
 };
 
+/* For a lock, which needs no document. */
+static const char *find_mistyped(const char *name, const char *const *known)
+{
+    while (*known != NULL && !is_typo_of(name, *known))
+        known++;
+    return *known;
+}
+
 static void check_name(const struct naming *n, enum kind kind, const char *name, const char *pointer)
 {
     struct graph *graph = n->graph;
@@ -159,10 +168,15 @@ static void check_name(const struct naming *n, enum kind kind, const char *name,
     if (name == NULL || find(graph, kind, name) != NULL)
         return;
     graph->compared += graph->manifest->names[kind].count;
-    const char *near = graph->compared <= NAMES_COMPARED_MAX ? nearest_word(name, graph->names[kind]) : NULL;
-    (void)snprintf(message, sizeof message, "no file has the %s \"%.128s\", so the cluster must have it%s%.128s%s",
-                   kinds[kind].noun, name, near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
-                   near != NULL ? "\"?" : "");
+    const bool is_implied = kinds[kind].is_implied;
+    const char *near = graph->compared > NAMES_COMPARED_MAX
+                           ? NULL
+                           : (is_implied ? find_mistyped : nearest_word)(name, graph->names[kind]);
+    if (is_implied && near == NULL)
+        return;
+    (void)snprintf(message, sizeof message, "no file has the %s \"%.128s\"%s%s%.128s%s", kinds[kind].noun, name,
+                   is_implied ? "" : ", so the cluster must have it", near != NULL ? "; did you mean \"" : "",
+                   near != NULL ? near : "", near != NULL ? "\"?" : "");
     findings_add(n->findings, FINDING_WARNING, graph->current, manifest_line_of(graph->current, n->shorthand, pointer),
                  pointer, message);
 }
@@ -184,7 +198,7 @@ void graph_check_names(struct graph *graph, struct bytes variables, const char *
     const struct manifest_item *item = graph->current;
     char message[2048];
     for (enum kind kind = 0; kind < KIND_IN_FILES && item->kind == KIND_JOB; kind++)
-        for (const char *const *field = kinds[kind].job_fields; *field != NULL && !kinds[kind].is_implied; field++)
+        for (const char *const *field = kinds[kind].job_fields; *field != NULL; field++)
             check_field(&naming, kind, *field);
     for (const char *name = NULL; (name = texts_next(variables, name)) != NULL;)
         check_name(&naming, KIND_VARIABLE, name, "/config");

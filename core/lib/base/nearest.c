@@ -1,5 +1,7 @@
 #include "lib/base/nearest.h"
 
+#include <string.h>
+
 static char lower(char c)
 {
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
@@ -29,4 +31,22 @@ size_t edit_distance(const char *a, size_t a_size, const char *b, size_t b_size)
         }
     }
     return row[b_size];
+}
+
+static bool has_digit(const char *text, size_t size)
+{
+    return strcspn(text, "0123456789") < size;
+}
+
+bool is_typo_of(const char *word, const char *right)
+{
+    size_t a = strlen(word), b = strlen(right);
+    if (a < 2 || b < 2)
+        return false;
+    for (; a > 0 && b > 0 && *word == *right; a--, b--)
+        word++, right++;
+    while (a > 0 && b > 0 && word[a - 1] == right[b - 1])
+        a--, b--;
+    const bool is_swap = a == 2 && b == 2 && word[0] == right[1] && word[1] == right[0];
+    return (is_swap || (a <= 1 && b <= 1 && a + b > 0)) && !has_digit(word, a) && !has_digit(right, b);
 }

@@ -74,12 +74,15 @@ static void tell_shift(struct forecast_comparison *c, const struct forecast_job 
     const char *day = WORDS(words_day, shift.local_s, c->now_ms / 1000 + zone_offset(zone, c->now_ms / 1000));
     const char *clock = WORDS(words_clock, shift.local_s);
     struct forecast_edit *edit = job->member->edit;
+    struct job_spec spec;
+    const bool is_chosen = forecast_model_spec(&c->model, job->member, AFTER, &spec) == STATUS_OK &&
+                           (shift.gained < 0 ? spec.dst_gap == DST_GAP_SKIP : spec.dst_overlap == DST_OVERLAP_BOTH);
     if (shift.gained < 0)
-        forecast_effect_add(c->edits, edit, "clock_change", EFFECT_WARNS,
+        forecast_effect_add(c->edits, edit, "clock_change", is_chosen ? 0 : EFFECT_WARNS,
                             "The clock of %s skips %s %s, which drops %s.", zone_name(zone), clock, day,
                             WORDS(words_count, (uint64_t)-shift.gained, "run"));
     else if (shift.gained > 0)
-        forecast_effect_add(c->edits, edit, "clock_change", EFFECT_WARNS,
+        forecast_effect_add(c->edits, edit, "clock_change", is_chosen ? 0 : EFFECT_WARNS,
                             "The clock of %s shows %s twice %s, which doubles %s.", zone_name(zone), clock, day,
                             WORDS(words_count, (uint64_t)shift.gained, "run"));
     else if (new_s > old_s)

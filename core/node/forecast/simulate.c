@@ -192,17 +192,43 @@ static void take_run_event(struct forecast_simulation *s, struct forecast_run *r
     }
 }
 
+/* Of jobs with the same due time, the oldest comes first. The real order is not known, but it must not differ from day
+ * to day, or between the two sides of a plan. */
+static void order_ties(struct forecast_simulation *s)
+{
+    struct heap_node *top;
+    while ((top = heap_peek(&s->events)) != NULL && top->key % EVENT_RANKS == RANK_DUE_TIME &&
+           (heap_peek(&s->ties) == NULL || top->key == s->tie_key)) {
+        const struct forecast_job *job = ((struct forecast_event *)top)->job;
+        const int64_t age =
+            job->member->serial != 0 ? (int64_t)job->member->serial : INT64_MAX / 2 + (job - s->group->jobs);
+        s->tie_key = top->key;
+        heap_remove(&s->events, top);
+        s->lacks_memory |= heap_set(&s->ties, top, age) != STATUS_OK;
+    }
+    struct heap_node *first = heap_peek(&s->ties);
+    if (first == NULL || (top != NULL && top->key < s->tie_key))
+        return;
+    heap_remove(&s->ties, first);
+    s->lacks_memory |= heap_set(&s->events, first, s->tie_key) != STATUS_OK;
+}
+
 /* The steps after a run queue up before another run gets its locks. NULL: there is no further event. */
 static struct forecast_event *next_event(struct forecast_simulation *s)
 {
     const struct heap_node *top = heap_peek(&s->events);
     if (top == NULL || top->key % EVENT_RANKS != RANK_RESULT)
         forecast_grant_locks(s);
+    if (s->group->count > 1)
+        order_ties(s);
     return (struct forecast_event *)heap_peek(&s->events);
 }
 
 static void clean_up(struct forecast_simulation *s)
 {
+    for (struct heap_node *top; (top = heap_peek(&s->ties)) != NULL;)
+        heap_remove(&s->ties, top);
+    heap_deinit(&s->ties);
     for (struct forecast_job *job = s->group->jobs; job < s->group->jobs + s->group->count; job++) {
         for (struct forecast_run *run; (run = job->first_run) != NULL; forecast_run_free(run))
             forecast_run_close(s, run);
@@ -228,6 +254,7 @@ enum status forecast_simulate(struct forecast_group *group, const struct forecas
                                     .events_left = (int64_t)span->events_per_job * group->count};
     enum status status = STATUS_OK;
     heap_init(&s.events);
+    heap_init(&s.ties);
     for (uint32_t i = 0; i < group->count && !status; i++)
         status = take_open_runs(&s, &group->jobs[i]);
     for (uint32_t i = 0; i < group->count; i++) {

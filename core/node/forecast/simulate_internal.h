@@ -50,6 +50,8 @@ struct forecast_simulation {
     struct forecast_group *group;
     struct forecast_model *model;
     const struct forecast_span *span;
+    struct heap ties; /* due times at `tie_key` that wait for their turn in `events` */
+    int64_t tie_key;
     struct heap events;
     struct forecast_lock *changed; /* a run may be able to take these */
     int64_t now_ms;

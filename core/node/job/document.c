@@ -168,6 +168,8 @@ static void read_when(struct parsing *p)
     from.start_ms = peek_start(p);
     from.options.allows_reboot = field_get(&p->fields, "autonomous") != NULL; /* autonomous_read checks its value */
     p->schedule = schedule_fields_compile(&p->fields, &from, p->defaults, !is_schedule_unchanged(p, &from));
+    if (p->stored != NULL && p->defaults->set == NULL && !is_schedule_unchanged(p, &from)) /* a patch has each field */
+        from.has_dst_rule = from.options.dst_gap != DST_GAP_FIRE || from.options.dst_overlap != DST_OVERLAP_FIRST;
     if (p->schedule != NULL)
         schedule_warn(p->schedule, &from, &p->job->warnings);
     if (p->fields.errors->count != before)
@@ -253,6 +255,10 @@ static bool refuse_absent_shorthands(struct parsing *p)
 static void refuse_missing_executor(struct parsing *p)
 {
     char known[LISTED_MAX], keys[LISTED_MAX] = "";
+    if (p->meant != NULL && field_get(&p->fields, p->hint) == NULL) {
+        field_refuse(&p->fields, p->hint, "is empty; give it a value");
+        return;
+    }
     if (p->meant != NULL) {
         field_refuse(&p->fields, "executor", "is required for \"%s\"; add executor: %s", p->hint, p->meant->id);
         return;

@@ -67,6 +67,7 @@ void schedule_fields_read(const struct fields *fields, const char *default_zone,
     ret->timezone = field_string(fields, "timezone", default_zone);
     ret->options.dst_gap = (enum dst_gap)field_choice(fields, "dst_gap", DST_GAP_FIRE);
     ret->options.dst_overlap = (enum dst_overlap)field_choice(fields, "dst_overlap", DST_OVERLAP_FIRST);
+    ret->has_dst_rule = field_get(fields, "dst_gap") != NULL || field_get(fields, "dst_overlap") != NULL;
     ret->has_day_match = field_get(fields, "day_match") != NULL;
     ret->options.day_match = (enum day_match)field_choice(fields, "day_match", DAY_MATCH_ANY);
 }
@@ -202,7 +203,8 @@ void schedule_warn(const struct schedule *schedule, const struct schedule_fields
     }
     buffer_deinit(&days);
     for (size_t i = 0; i < count; i++)
-        job_warnings_add(warnings, "", "%s", sentences[i]);
+        if (!from->has_dst_rule || strstr(sentences[i], "dst_gap") == NULL)
+            job_warnings_add(warnings, "", "%s", sentences[i]);
 }
 
 void schedule_write_next(struct json_writer *w, const char *key, const struct schedule *schedule, int64_t from_ms,

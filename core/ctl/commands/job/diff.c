@@ -23,7 +23,7 @@ static void append_names(const struct plan *plan)
 }
 
 /* Errors come last, where a terminal shows them. */
-static int show_plan(const struct plan *plan)
+static int show_plan(const struct plan *plan, struct buffer *said)
 {
     struct invocation *invocation = plan->invocation;
     const enum format format = invocation->format;
@@ -36,6 +36,7 @@ static int show_plan(const struct plan *plan)
         append_names(plan);
     else
         code = invocation_show(invocation, plan->json);
+    plan_append_said(&invocation->out, said, false);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);
     repeats_begin();
@@ -63,23 +64,37 @@ static int judge(const struct plan *plan, const char *fail_on)
     return EXIT_CODE_REFUSED;
 }
 
+static int save(struct plan *plan, const char *path)
+{
+    char label[MANIFEST_LABEL_SIZE];
+    repeats_begin();
+    for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++)
+        if (json_has_true(entry->json, "secrets_not_compared"))
+            complain(plan_entry_label(entry, label), "the saved plan may overwrite its secret, which was not compared");
+    repeats_end();
+    const int code = plan_pin(plan);
+    return code == EXIT_CODE_OK ? plan_save(plan, path) : code;
+}
+
 static int diff_files(struct invocation *invocation)
 {
     const char *fail_on = arguments_text(&invocation->arguments, "fail-on"),
                *saved = arguments_text(&invocation->arguments, "save");
-    struct manifest manifest;
-    struct plan plan;
+    struct manifest manifest = {.plain = KIND_JOB};
+    struct plan plan = {.request = NULL};
+    struct buffer said;
     if (fail_on != NULL && strcmp(fail_on, "error") != 0 && strcmp(fail_on, "warning") != 0)
         return complain_usage("--fail-on %s: it is error or warning", fail_on);
+    plan_listen(invocation, &said);
     int code = read_manifest(invocation, KIND_JOB, true, &manifest);
-    if (code != EXIT_CODE_OK)
-        return code;
-    if ((code = plan_init(&plan, invocation, &manifest)) == EXIT_CODE_OK &&
-        (code = plan_read_flags(&plan)) == EXIT_CODE_OK && (code = plan_send(&plan, false)) == EXIT_CODE_OK)
-        code = show_plan(&plan);
-    if (code == EXIT_CODE_OK && saved != NULL && plan_count(&plan, "refuse") == 0 &&
-        (code = plan_pin(&plan)) == EXIT_CODE_OK)
-        code = plan_save(&plan, saved);
+    if (code == EXIT_CODE_OK && (code = plan_init(&plan, invocation, &manifest)) == EXIT_CODE_OK &&
+        (code = plan_read_flags(&plan)) == EXIT_CODE_OK)
+        code = plan_send(&plan, false);
+    if (plan_stop_listening(invocation, &said, code) == EXIT_CODE_OK)
+        code = show_plan(&plan, &said);
+    buffer_deinit(&said);
+    if (code == EXIT_CODE_OK && saved != NULL && plan_count(&plan, "refuse") == 0)
+        code = save(&plan, saved);
     if (code == EXIT_CODE_OK)
         code = judge(&plan, fail_on);
     plan_deinit(&plan);
@@ -109,8 +124,9 @@ static int run_job_diff(struct invocation *invocation)
     for (const struct flag *flag = diff_flags; flag->name != NULL; flag++)
         if (arguments_has(arguments, flag->name))
             return complain_usage("--%s has no meaning without -f FILE", flag->name);
-    int code = diff_versions(invocation);
-    if (code != EXIT_CODE_OK && access(arguments->operands[0], F_OK) == 0)
+    const bool is_path = strchr(arguments->operands[0], '/') != NULL; /* no job has such a name */
+    const int code = is_path ? EXIT_CODE_REFUSED : diff_versions(invocation);
+    if (is_path || (code != EXIT_CODE_OK && access(arguments->operands[0], F_OK) == 0))
         complain(NULL, "to compare a file with the server: chronosctl job diff -f %s", arguments->operands[0]);
     return code;
 }

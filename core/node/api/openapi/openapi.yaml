@@ -1510,7 +1510,9 @@ types:
     secrets_differ?: boolean
     secrets_not_compared?: boolean
     new_ping_url?: boolean - the job gets a ping URL
-    warnings?: list of text
+    needs_administrator?: boolean - in the plan of a token that may not edit
+    warnings?: list of text - that the change brings
+    standing_warnings?: list of text - that hold without the change, too; the summary does not count them
     next_run?: time
     ping_url?: text
     problem?: map of any - a Problem

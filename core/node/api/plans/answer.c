@@ -26,6 +26,16 @@ static void write_flag(struct json_writer *w, const char *key, bool is_set)
         json_member_bool(w, key, true);
 }
 
+static void write_warnings(struct json_writer *w, const char *key, const struct job_warnings *warnings)
+{
+    if (job_warnings_empty(warnings))
+        return;
+    json_key(w, key);
+    json_array_begin(w);
+    json_raw(w, warnings->texts.data, warnings->texts.size);
+    json_array_end(w);
+}
+
 static void write_item(struct json_writer *w, const struct plan *plan, const struct plan_item *item)
 {
     char id[ID_TEXT_SIZE];
@@ -53,12 +63,9 @@ static void write_item(struct json_writer *w, const struct plan *plan, const str
     write_flag(w, "secrets_differ", item->has_other_secret);
     write_flag(w, "secrets_not_compared", item->has_uncompared_secret);
     write_flag(w, "new_ping_url", item->gets_ping_url && item->action != ACTION_REFUSE);
-    if (item->warning_count > 0) {
-        json_key(w, "warnings");
-        json_array_begin(w);
-        json_raw(w, item->warnings.texts.data, item->warnings.texts.size);
-        json_array_end(w);
-    }
+    write_flag(w, "needs_administrator", item->needs_administrator && plan_item_is_change(item));
+    write_warnings(w, "warnings", &item->warnings);
+    write_warnings(w, "standing_warnings", &item->standing);
     if (item->next_ms != 0)
         json_member_time(w, "next_run", item->next_ms);
     write_text(w, "ping_url", item->ping_url);
@@ -82,7 +89,8 @@ static bool is_change(const struct plan *plan, const struct plan_item *item)
 static bool is_shown_unchanged(const struct plan *plan, const struct plan_item *item)
 {
     return (item->action == ACTION_UNCHANGED || item->action == ACTION_SKIP) && item->text.size > 0 &&
-           (plan->show != SHOW_CHANGES || item->warning_count > 0 || item->has_uncompared_secret);
+           (plan->show != SHOW_CHANGES || item->warning_count > 0 || !job_warnings_empty(&item->standing) ||
+            item->has_uncompared_secret);
 }
 
 static void write_list(struct json_writer *w, const struct plan *plan, const char *key,

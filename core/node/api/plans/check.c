@@ -203,74 +203,6 @@ static void take_problem(struct plan_step *step, const struct http_response *res
     buffer_deinit(&text);
 }
 
-/* --- warnings of the plan itself --- */
-
-enum { WHO_TEXT_SIZE = PRINCIPAL_TEXT_SIZE + TIME_TEXT_SIZE + 16 };
-
-static const char *name_editor(const char *by, int64_t at_ms, char out[WHO_TEXT_SIZE])
-{
-    char time[TIME_TEXT_SIZE];
-    time_format(at_ms, time);
-    (void)snprintf(out, WHO_TEXT_SIZE, "%s%s%sat %.10s %.5s UTC", by[0] != '\0' ? "by " : "", by,
-                   by[0] != '\0' ? " " : "", time, time + 11);
-    return out;
-}
-
-/* The oldest version in a row of disabled ones. */
-static const char *name_disabler(struct state_view *view, struct job_row row, char out[WHO_TEXT_SIZE])
-{
-    struct error ignored; /* the newer version must do */
-    do
-        (void)name_editor(row.updated_by.size > 0 ? row.updated_by.data : "", row.updated_ms, out);
-    while (state_get_version_row(view, row.serial, row.version - 1, &row, &ignored) == STATUS_OK && !row.enabled &&
-           row.disabled_reason == DISABLED_USER);
-    return out;
-}
-
-static void warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled)
-{
-    char who[WHO_TEXT_SIZE];
-    struct job_row row;
-    struct error ignored; /* the write reports it */
-    if (item->stored.is_enabled || item->disables || state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
-        return;
-    const enum disabled_reason reason = row.disabled_reason;
-    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
-    if (is_of_person && is_enabled)
-        plan_warn(item, JOB_FILE_ENABLES ", which was disabled %s", name_disabler(view, row, who));
-    else if (is_of_person)
-        plan_warn(item, "the job stays disabled, as it was %s; enable it to start it again",
-                  name_disabler(view, row, who));
-    else if (item->action == ACTION_UNCHANGED && (reason == DISABLED_FAILURES || reason == DISABLED_QUARANTINED))
-        plan_warn(item, "the job stays disabled (%s); enable it to start it again", disabled_reason_name(reason));
-}
-
-static void warn_of_source(const struct plan *plan, struct plan_item *item, struct state_view *view)
-{
-    char who[WHO_TEXT_SIZE];
-    struct managed managed;
-    struct error ignored; /* the write reports it */
-    if (plan->source.source[0] == '\0' || item->is_read_only ||
-        managed_read(view, plan_kinds[item->kind].managed, plan_stored_name(item), &managed, &ignored) != STATUS_OK)
-        return;
-    if (managed.source.source[0] != '\0' && strcmp(managed.source.source, plan->source.source) != 0)
-        plan_warn(item, "this takes it over from the source \"%s\"", managed.source.source);
-    if (managed.drift.at_ms != 0 && plan_item_is_change(item))
-        plan_warn(item, "this undoes an edit made %s", name_editor(managed.drift.by, managed.drift.at_ms, who));
-}
-
-static void warn_of_cron_line(const struct plan *plan, struct plan_item *item, struct bytes job)
-{
-    cJSON *copies = document_member_parse(job, "copies");
-    const long long hosts = json_get_int(copies, "all", 0);
-    if (document_member(job, "cron_entry").size > 0 && hosts > 0)
-        plan_warn(item, "its line %s back to cron on %lld %s, and cron runs it again; %s",
-                  plan->applies ? "goes" : "would go", hosts, hosts == 1 ? "host" : "hosts",
-                  plan->applies ? "to stop it, remove the line, or adopt it again and use job disable"
-                                : "job disable or job delete --keep-cron-line stops it");
-    cJSON_Delete(copies);
-}
-
 /* --- a success --- */
 
 static void show_stored(struct plan *plan, struct plan_item *item, struct state_view *view)
@@ -288,10 +220,12 @@ static void show_stored(struct plan *plan, struct plan_item *item, struct state_
         (item->kind == PLAN_JOB ? job_write(plan->api, plan_caller(plan), view, &item->job, &row, &shown, &ignored)
                                 : resource_write(plan->api, view, plan->types[item->kind], item->name, &resource,
                                                  &reader, &shown, &ignored)) == STATUS_OK) {
-        if (item->action == ACTION_DELETE)
-            warn_of_cron_line(plan, item, buffer_bytes(&shown));
-        else if (!plan->set.is_blind)
+        if (item->action == ACTION_DELETE && item->kind == PLAN_JOB) {
+            plan_warn_of_deletion(plan, item, view, buffer_bytes(&shown));
+            plan_keep_looks(plan, item, buffer_bytes(&shown));
+        } else if (item->action != ACTION_DELETE && !plan->set.is_blind) {
             plan_keep_shown(plan, item, buffer_bytes(&shown), plan->show == SHOW_DOCUMENTS && item->document == NULL);
+        }
     }
     buffer_deinit(&shown);
 }
@@ -339,12 +273,11 @@ static enum plan_action judge(struct plan_step *step, struct state_view *view, c
 }
 
 static void take_success(struct plan_step *step, struct state_view *view, const struct http_response *response,
-                         const cJSON *answer)
+                         const cJSON *answer, const struct job_warnings *old)
 {
     struct plan *plan = step->plan;
     struct plan_item *item = step->item;
     struct error err = {.code = STATUS_OK};
-    const cJSON *warning;
     item->is_read_only =
         step->part.is_read_only || (item->kind == PLAN_TEAM && check_team_right(plan, &err) != STATUS_OK);
     item->action = judge(step, view, response, answer);
@@ -353,13 +286,13 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
         plan_refuse(plan, item, &err);
         return;
     }
-    cJSON_ArrayForEach(warning, json_get(answer, "warnings"))
-        if ((is_put || plan->rechecks) && cJSON_IsString(warning))
-            plan_warn(item, "%s", warning->valuestring);
+    if (is_put || plan->rechecks)
+        plan_take_warnings(plan, item, answer, old);
+    if (is_put && item->kind == PLAN_JOB)
+        plan_keep_looks(plan, item, response->body);
     if (item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE)
-        warn_of_disabled(item, view, is_put && json_has_true(answer, "enabled"));
-    if (item->stored.version > 0)
-        warn_of_source(plan, item, view);
+        plan_warn_of_disabled(item, view, is_put && json_has_true(answer, "enabled"));
+    item->needs_administrator = item->kind == PLAN_TEAM && plan->set.is_blind;
     item->gets_ping_url = is_put && json_get(answer, "ping") != NULL && json_get(answer, "ping_url") == NULL;
     if (plan->show == SHOW_DOCUMENTS && !plan->applies && (is_put || (plan->rechecks && item->text.size > 0)))
         item->document = plan_copy_detail(plan, response->body);
@@ -367,20 +300,28 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
         show_stored(plan, item, view);
     if (plan_item_is_change(item))
         plan_draft_change(step, view);
+    if (item->stored.version > 0) /* last, because the draft has no sources */
+        plan_check_source(plan, item, view);
 }
 
 void plan_check_end(struct plan_step *step, const struct http_response *response)
 {
     struct state_view view;
     struct error err;
+    struct job_warnings old;
     cJSON *answer = NULL;
+    job_warnings_init(&old);
     if (response->body.size > 0 && json_parse(response->body.data, response->body.size, &answer, &err) != STATUS_OK) {
         plan_stop(step->plan, STATUS_NO_MEMORY, "out of memory");
     } else if (response->status >= 300) {
         take_problem(step, response, answer);
-    } else if (begin_view(step->plan, &view)) {
-        take_success(step, &view, response, answer);
-        state_view_end(&view);
+    } else {
+        plan_find_old_warnings(step->plan, step->item, answer, &old);
+        if (begin_view(step->plan, &view)) {
+            take_success(step, &view, response, answer, &old);
+            state_view_end(&view);
+        }
     }
+    job_warnings_deinit(&old);
     cJSON_Delete(answer);
 }

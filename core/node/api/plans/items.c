@@ -72,6 +72,7 @@ struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *n
         item->kind = kind;
         item->name = strdup(name);
         job_warnings_init(&item->warnings);
+        job_warnings_init(&item->standing);
     }
     if (item != NULL && item->name != NULL &&
         (plan_find(plan, kind, name) != NULL ||
@@ -91,7 +92,9 @@ void plan_free_items(struct plan *plan)
         free(item->problem);
         free(item->document);
         free(item->ping_url);
+        free(item->locks);
         job_warnings_deinit(&item->warnings);
+        job_warnings_deinit(&item->standing);
         free(item);
     }
     free(plan->items);

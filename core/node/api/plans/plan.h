@@ -2,7 +2,8 @@
  *
  *   read.c, prune.c   pool   make the items, in an order in which the node accepts them
  *   check.c           loop   makes a dry run of each item's request, on a draft that has the items before it
- *   review.c          pool   looks at the finished draft; effects.c asks the forecast
+ *                            warnings.c adds what one item shows
+ *   review.c          pool   looks at the finished draft; slips.c seeks slips, and effects.c asks the forecast
  *   write.c           loop   only to apply it: makes the requests, and records the source
  *   answer.c          pool   writes the answer
  *
@@ -59,15 +60,19 @@ struct plan_item {
     struct id job;    /* of a job or notifier */
     uint32_t version; /* after the write */
     uint64_t work;    /* of a new job: see plan_hash_work */
+    struct {
+        uint64_t config, schedule;
+    } looks;     /* of a new or deleted job: hashes of what a viewer sees */
+    char *locks; /* of a job that is written, as JSON; NULL: none */
 
     uint32_t edit; /* its key in `edits`; 0: none */
 
     /* For the answer. The texts are JSON; NULL: none. */
-    struct job_warnings warnings;
+    struct job_warnings warnings, standing; /* those that the change brings; those that hold without it, too */
     uint32_t warning_count;
     char *fields, *problem, *document, *ping_url;
     int64_t next_ms;
-    bool has_other_secret, has_uncompared_secret, gets_ping_url;
+    bool has_other_secret, has_uncompared_secret, gets_ping_url, needs_administrator;
 };
 
 enum plan_conflict { CONFLICT_REPLACE, CONFLICT_SKIP, CONFLICT_FAIL };
@@ -213,6 +218,26 @@ void plan_write_end(struct plan_step *step, const struct http_response *response
 void plan_record_source(struct plan *plan, void (*done)(struct plan *plan));
 /* Keeps what the answer says about a job or resource, from its JSON in an answer. */
 void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes shown, bool with_document);
+
+/* --- warnings.c; `answer` is that of the dry run --- */
+
+/* Appends the warnings that the stored job would get by itself. No view may be open. */
+void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer,
+                            struct job_warnings *out);
+void plan_take_warnings(const struct plan *plan, struct plan_item *item, const cJSON *answer,
+                        const struct job_warnings *old);
+void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled);
+/* `shown`: the job as its route shows it. */
+void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                           struct bytes shown);
+/* A document that gets another source becomes an update. */
+void plan_check_source(struct plan *plan, struct plan_item *item, struct state_view *view);
+
+/* --- slips.c --- */
+
+/* `shown`: a job that is written or deleted, with masks. */
+void plan_keep_looks(struct plan *plan, struct plan_item *item, struct bytes shown);
+must_use enum status plan_warn_of_slips(struct plan *plan, struct state_view *view, struct error *err); /* a scan */
 
 /* --- compare.c --- */
 

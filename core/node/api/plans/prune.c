@@ -96,6 +96,8 @@ enum status plan_add_pruned(struct plan *plan, struct state_view *view, struct e
         return walk(plan, PLAN_JOB, &rows, first);
     }
     for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT && status == STATUS_OK; kind++) {
+        if (kind == PLAN_TEAM && plan->names[PLAN_TEAM].count == 0) /* as in an export, which must not prune them */
+            continue;
         struct rows rows = rows_of(view, KEY(&sources_table, plan_kinds[kind].managed), err);
         status = walk(plan, kind, &rows, first);
     }

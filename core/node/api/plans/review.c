@@ -121,6 +121,8 @@ enum status plan_review(struct plan *plan, struct state_view *view, struct error
         else if (plan->on_conflict == CONFLICT_REPLACE && !plan->allows_past) /* a restore renames nothing */
             status = warn_of_renames(plan, item, view, err);
     }
+    if (status == STATUS_OK && !plan->allows_past)
+        status = plan_warn_of_slips(plan, view, err);
     if (plan->has_stamps)
         refuse_unplanned(plan);
     for (uint32_t i = 0; i < plan->count; i++)

@@ -21,7 +21,7 @@ export function Fields({entry: {changes = [], secrets_differ: hasOtherSecret}}) 
   );
 }
 
-const remarksOf = ({effects = [], warnings = []}) => [...effects, ...warnings.map((text) => ({level: "warning", text: `${capital(text)}.`}))];
+const remarksOf = ({effects = [], warnings = [], standing_warnings: standing = []}) => [...effects, ...[...warnings, ...standing].map((text) => ({level: "warning", text: `${capital(text)}.`}))];
 
 /** Effects and warnings. */
 export function Remarks({entry}) {

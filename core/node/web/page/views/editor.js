@@ -47,9 +47,13 @@ const fresh = (query) => ({
   notify: [],
 });
 
-/** What the schedule means, asked of the daemon while it is typed. */
-function useMeaning(job) {
-  const asked = useRested(job ? JSON.stringify({schedule: job.schedule || "", timezone: job.timezone || "UTC", count: 5}) : "");
+/** The rules of a schedule that differ from their defaults. */
+const rulesOf = (job) => Object.fromEntries(Object.entries({dst_gap: "fire", dst_overlap: "first", day_match: "any"}).filter(([key, standard]) => job[key] && job[key] !== standard).map(([key]) => [key, job[key]]));
+
+/** What the schedule means, asked of the daemon while it is typed. It has no times if calendars, bounds or a pause leave some out: only the plan knows those. */
+function useMeaning(job, isPaused) {
+  const isNarrowed = isPaused || job?.exclude?.length > 0 || job?.only?.length > 0 || job?.start_at || job?.end_at;
+  const asked = useRested(job ? JSON.stringify({schedule: job.schedule || "", timezone: job.timezone || "UTC", ...rulesOf(job), count: 5}) : "");
   const [meaning, setMeaning] = useState(null);
   const hasAccess = useAccess();
   useEffect(() => {
@@ -58,7 +62,7 @@ function useMeaning(job) {
     call("POST", "schedules/validate", JSON.parse(asked), {signal: stop.signal}).then((answer) => setMeaning({error: null, ...answer}), (error) => stop.signal.aborted || setMeaning({error}));
     return () => stop.abort();
   }, [asked, hasAccess]);
-  return meaning;
+  return isNarrowed && meaning?.next ? {...meaning, isNarrowed: true} : meaning;
 }
 
 /** The options that an executor knows. */
@@ -150,7 +154,7 @@ function Schedule({job, set, meaning, errorOf, now}) {
       h(Fragment, null,
         h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change}),
         meaning?.next?.length > 0 &&
-          h("p", {className: "beside"}, `${capital(meaning.description)}. Next ${meaning.next.slice(0, 2).map((one) => exactly(Date.parse(one), now)).join(", then ")}.`),
+          h("p", {className: "beside"}, meaning.isNarrowed ? `${capital(meaning.description)}.` : `${capital(meaning.description)}. Next ${meaning.next.slice(0, 2).map((one) => exactly(Date.parse(one), now)).join(", then ")}.`),
         h("p", {className: "examples"},
           EXAMPLES.map(([words, one]) => h("button", {key: one, type: "button", onClick: () => set("schedule", one)}, words)),
         ),
@@ -365,7 +369,7 @@ function Preview({name, job, isEdited, written, setJob, meaning, now}) {
       times?.next &&
         h(Fragment, null,
           h("p", {className: "sentence"}, `${capital(times.description)}, ${zoneName(times.timezone)}.`),
-          h(NextTimes, {times: times.next, timezone: times.timezone, now}),
+          times.isNarrowed ? h("p", {className: "quiet"}, "Its calendars, its first and last day or a pause leave out some of these times.") : h(NextTimes, {times: times.next, timezone: times.timezone, now}),
           times.warnings.filter((warning) => !(job.autonomous && warning.includes("autonomous"))).map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
         ),
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
@@ -426,7 +430,7 @@ export function Editor({name, query, now}) {
   const [isAdding, setAdding] = useState(false); // a notifier
   const base = edit?.base || (name ? stored : original ? stored && cloned(stored) : first);
   const job = edit?.job || base;
-  const meaning = useMeaning(job);
+  const meaning = useMeaning(job, Boolean(name) && stored?.health?.state === "paused");
   if (!job) return h(Waiting, {what: `job ${name || original}`, error: missing});
   const setJob = (next, written = null) => setEdit({base, job: next, written});
   const set = (one, next) => setJob({...job, [one]: next});

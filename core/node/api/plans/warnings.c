@@ -1,0 +1,263 @@
+/* The warnings of one item. Only those that its change brings count; the others are standing warnings. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/json_get.h"
+#include "node/api/jobs/jobs.h"
+#include "node/api/plans/plan.h"
+#include "node/api/request/answer.h"
+#include "node/job/fields.h"
+#include "state/draft.h"
+
+enum {
+    WHO_TEXT_SIZE = PRINCIPAL_TEXT_SIZE + TIME_TEXT_SIZE + 16,
+    LATELY_DAYS = 35, /* includes the last run of a monthly job */
+};
+
+static bool begins_with(const char *text, const char *front)
+{
+    return strncmp(text, front, strlen(front)) == 0;
+}
+
+/* --- warnings of the dry run --- */
+
+/* `ret_shown` is what a client would send back, so it tells nothing of secrets. Free both in any case. */
+static bool read_stored(struct plan *plan, const struct plan_item *item, const struct state *state, cJSON **ret_shown,
+                        cJSON **ret_stored)
+{
+    struct state_view view;
+    struct buffer shown;
+    struct job_row row;
+    struct error ignored; /* then each warning counts as new */
+    if (state_view_begin(state, &view, &ignored) != STATUS_OK)
+        return false;
+    buffer_init(&shown, API_ANSWER_MAX);
+    bool is_read =
+        state_get_job(&view, &item->job, &row, &ignored) == STATUS_OK &&
+        json_parse(row.document.data, row.document.size, ret_stored, &ignored) == STATUS_OK &&
+        job_write_stored(plan->api, &view, &item->job, &row, PLUGIN_READER_KNOWN, &shown, &ignored) == STATUS_OK;
+    state_view_end(&view);
+    buffer_append_char(&shown, '}');
+    is_read = is_read && !shown.failed && json_parse(shown.data, shown.size, ret_shown, &ignored) == STATUS_OK;
+    buffer_deinit(&shown);
+    return is_read;
+}
+
+/* A stored job has each field, but some warnings ask for a field that the file lacks. */
+static void drop_defaults(cJSON *shown)
+{
+    static const char *const defaults[][2] = {{"dst_gap", "fire"}, {"dst_overlap", "first"}, {"day_match", "any"}};
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        if (json_has_string(shown, defaults[i][0], defaults[i][1]))
+            cJSON_DeleteItemFromObjectCaseSensitive(shown, defaults[i][0]);
+}
+
+/* The parser does not know the hosts. */
+static void keep_of_placement(const cJSON *shown, const cJSON *answer, struct job_warnings *out)
+{
+    const cJSON *warning;
+    if (!cJSON_Compare(json_get(shown, "placement"), json_get(answer, "placement"), true) ||
+        !cJSON_Compare(json_get(shown, "tags"), json_get(answer, "tags"), true))
+        return;
+    cJSON_ArrayForEach(warning, json_get(answer, "warnings"))
+        if (cJSON_IsString(warning) && begins_with(warning->valuestring, "placement"))
+            job_warnings_add(out, "", "%s", warning->valuestring);
+}
+
+void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer,
+                            struct job_warnings *out)
+{
+    const struct api_config *config = &plan->api->config;
+    if (item->kind != PLAN_JOB || item->stored.version == 0 || plan->rechecks || json_get(answer, "warnings") == NULL)
+        return;
+    const struct job_defaults defaults = {.config = config->config,
+                                          .registry = config->registry,
+                                          .runner = config->runner,
+                                          .scheduler = config->scheduler,
+                                          .feature_level = cluster_feature_level_agreed(config->cluster),
+                                          .now_ms = cluster_wall_ms(config->cluster),
+                                          .job = &item->job,
+                                          .scope = &plan_caller(plan)->scope,
+                                          .set = &plan->set,
+                                          .state = draft_over(plan->draft, cluster_state(config->cluster))};
+    struct field_errors errors = {.count = 0};
+    struct job_document job;
+    enum status code;
+    cJSON *shown = NULL, *stored = NULL;
+    if (read_stored(plan, item, defaults.state, &shown, &stored)) {
+        drop_defaults(shown);
+        if (job_document_parse(shown, stored, &defaults, &job, &code, &errors)) {
+            buffer_append(&out->texts, job.warnings.texts.data, job.warnings.texts.size);
+            job_document_deinit(&job);
+        }
+        keep_of_placement(shown, answer, out);
+    }
+    cJSON_Delete(shown);
+    cJSON_Delete(stored);
+}
+
+static bool is_among(const struct job_warnings *warnings, const char *text)
+{
+    struct job_warnings one;
+    job_warnings_init(&one);
+    job_warnings_add(&one, "", "%s", text);
+    const bool is_there = !job_warnings_empty(warnings) && !job_warnings_empty(&one) &&
+                          memmem(warnings->texts.data, warnings->texts.size, one.texts.data, one.texts.size) != NULL;
+    job_warnings_deinit(&one);
+    return is_there;
+}
+
+void plan_take_warnings(const struct plan *plan, struct plan_item *item, const cJSON *answer,
+                        const struct job_warnings *old)
+{
+    const cJSON *warning;
+    cJSON_ArrayForEach(warning, json_get(answer, "warnings")) {
+        const char *text = cJSON_IsString(warning) ? warning->valuestring : "";
+        if (is_among(old, text) || (!plan->rechecks && begins_with(text, "enabled: the job stays disabled")))
+            job_warnings_add(&item->standing, "", "%s", text);
+        else
+            plan_warn(item, "%s", text);
+    }
+}
+
+/* --- disabled and deleted jobs --- */
+
+static const char *name_editor(const char *by, int64_t at_ms, char out[WHO_TEXT_SIZE])
+{
+    char time[TIME_TEXT_SIZE];
+    time_format(at_ms, time);
+    (void)snprintf(out, WHO_TEXT_SIZE, "%s%s%sat %.10s %.5s UTC", by[0] != '\0' ? "by " : "", by,
+                   by[0] != '\0' ? " " : "", time, time + 11);
+    return out;
+}
+
+/* The oldest version in a row of disabled ones. */
+static const char *name_disabler(struct state_view *view, struct job_row row, char out[WHO_TEXT_SIZE])
+{
+    struct error ignored; /* the newer version must do */
+    do
+        (void)name_editor(row.updated_by.size > 0 ? row.updated_by.data : "", row.updated_ms, out);
+    while (state_get_version_row(view, row.serial, row.version - 1, &row, &ignored) == STATUS_OK && !row.enabled &&
+           row.disabled_reason == DISABLED_USER);
+    return out;
+}
+
+void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled)
+{
+    char who[WHO_TEXT_SIZE];
+    struct job_row row;
+    struct error ignored; /* the write reports it */
+    if (item->stored.is_enabled || item->disables || state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
+        return;
+    const enum disabled_reason reason = row.disabled_reason;
+    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
+    if (is_of_person && is_enabled)
+        plan_warn(item, JOB_FILE_ENABLES ", which was disabled %s", name_disabler(view, row, who));
+    else if (is_of_person)
+        job_warnings_add(&item->standing, "", "the job stays disabled, as it was %s; enable it to start it again",
+                         name_disabler(view, row, who));
+    else if (item->action == ACTION_UNCHANGED && (reason == DISABLED_FAILURES || reason == DISABLED_QUARANTINED))
+        job_warnings_add(&item->standing, "", "the job stays disabled (%s); enable it to start it again",
+                         disabled_reason_name(reason));
+}
+
+static void warn_of_cron_line(const struct plan *plan, struct plan_item *item, struct bytes job)
+{
+    cJSON *copies = document_member_parse(job, "copies");
+    const long long hosts = json_get_int(copies, "all", 0);
+    if (document_member(job, "cron_entry").size > 0 && hosts > 0)
+        plan_warn(item, "its line %s back to cron on %lld %s, and cron runs it again; %s",
+                  plan->applies ? "goes" : "would go", hosts, hosts == 1 ? "host" : "hosts",
+                  plan->applies ? "to stop it, remove the line, or adopt it again and use job disable"
+                                : "job disable or job delete --keep-cron-line stops it");
+    cJSON_Delete(copies);
+}
+
+static void warn_of_runs(struct plan_item *item, struct state_view *view, int64_t now_ms)
+{
+    char when[WHO_TEXT_SIZE];
+    struct job_marks marks;
+    struct error ignored; /* the write reports it */
+    if (state_get_marks(view, item->stored.serial, &marks, &ignored) != STATUS_OK)
+        return;
+    if (marks.active > 0)
+        plan_warn(item, "it has %u open %s%s", marks.active, marks.active == 1 ? "run" : "runs",
+                  marks.waiting > 0 ? "; runs that wait, such as for an approval, will not start" : "");
+    if (marks.last_run_ms != 0 && marks.last_run_ms > now_ms - INT64_C(86400000) * LATELY_DAYS)
+        plan_warn(item, "it last ran %s; this deletes its history", name_editor("", marks.last_run_ms, when));
+}
+
+/* A job that its file has disabled was retired on purpose. */
+static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, struct state_view *view, int64_t now_ms)
+{
+    char who[WHO_TEXT_SIZE];
+    struct managed managed;
+    struct job_row row;
+    struct error ignored; /* the write reports it */
+    int64_t until_ms;
+    if (scheduler_job_is_paused(plan->api->config.scheduler, item->stored.serial, now_ms, &until_ms))
+        plan_warn(item, "it is paused; a pause that names it will not hold a job that takes its place");
+    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled ||
+        managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK || managed.source.disables)
+        return;
+    if (row.disabled_reason == DISABLED_USER || row.disabled_reason == DISABLED_NONE)
+        plan_warn(item, "it was disabled %s; a job that takes its place starts enabled", name_disabler(view, row, who));
+    else if (row.disabled_reason == DISABLED_FAILURES || row.disabled_reason == DISABLED_QUARANTINED)
+        plan_warn(item, "it is disabled (%s); a job that takes its place starts enabled",
+                  disabled_reason_name(row.disabled_reason));
+}
+
+void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, struct state_view *view, struct bytes shown)
+{
+    const int64_t now_ms = cluster_wall_ms(plan->api->config.cluster);
+    warn_of_cron_line(plan, item, shown);
+    warn_of_runs(item, view, now_ms);
+    warn_of_lost_stop(plan, item, view, now_ms);
+}
+
+/* --- sources --- */
+
+static void add_source_field(struct plan *plan, struct plan_item *item, const char *from)
+{
+    struct buffer fields;
+    buffer_init(&fields, API_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&fields);
+    json_array_begin(&w);
+    if (item->fields != NULL) /* without its brackets */
+        json_raw(&w, item->fields + 1, strlen(item->fields) - 2);
+    json_object_begin(&w);
+    json_member_string(&w, "field", "/managed_by");
+    json_member_string(&w, "from", from[0] != '\0' ? from : NULL);
+    json_member_string(&w, "to", plan->source.source);
+    json_object_end(&w);
+    json_array_end(&w);
+    free(item->fields);
+    item->fields = fields.failed ? NULL : plan_copy_detail(plan, buffer_bytes(&fields));
+    buffer_deinit(&fields);
+}
+
+/* An editor's apply leaves the source of an unchanged team as it is, so a viewer's plan does, too. */
+void plan_check_source(struct plan *plan, struct plan_item *item, struct state_view *view)
+{
+    char who[WHO_TEXT_SIZE];
+    struct managed managed;
+    struct error ignored; /* the write reports it */
+    if (plan->source.source[0] == '\0' || item->is_read_only ||
+        (item->needs_administrator && item->action == ACTION_UNCHANGED) ||
+        managed_read(view, plan_kinds[item->kind].managed, plan_stored_name(item), &managed, &ignored) != STATUS_OK)
+        return;
+    const char *source = managed.source.source;
+    const bool takes_over = strcmp(source, plan->source.source) != 0;
+    if (takes_over && source[0] != '\0')
+        plan_warn(item, "this takes it over from the source \"%s\"", source);
+    else if (takes_over)
+        plan_warn(item, "this takes over a %s that was made without a source", plan_kinds[item->kind].noun);
+    if (managed.drift.at_ms != 0 && plan_item_is_change(item))
+        plan_warn(item, "this undoes an edit made %s", name_editor(managed.drift.by, managed.drift.at_ms, who));
+    if (!takes_over)
+        return;
+    item->action = ACTION_UPDATE;
+    add_source_field(plan, item, source);
+}
