@@ -173,7 +173,8 @@ int findings_show(struct findings *findings, size_t document_count, struct invoc
 {
     if (findings->no_memory)
         return complain_no_memory();
-    qsort(findings->items, findings->count, sizeof *findings->items, compare_findings);
+    if (findings->count > 0)
+        qsort(findings->items, findings->count, sizeof *findings->items, compare_findings);
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return show_json(findings, document_count, invocation);
     if (invocation->format == FORMAT_NAME)

@@ -299,7 +299,8 @@ static void inherit(struct forecast_job *job)
     const bool has_schedule = job->is_enabled && forecast_job_has_schedule(job);
     job->is_ordered = true;
     job->origin = job->parent_count == 0 ? job : job->parents[0].parent->origin;
-    for (const struct forecast_link *link = job->parents; link < job->parents + job->parent_count; link++) {
+    for (uint32_t i = 0; i < job->parent_count; i++) {
+        const struct forecast_link *link = &job->parents[i];
         if (link->parent->origin != job->origin || has_schedule || (job->is_any_join && job->parent_count > 1))
             job->origin = NULL;
         job->has_open_above |= link->parent->has_open_above;
