@@ -105,7 +105,9 @@ class HostsTest(TestCase):
         etag = self.node.get(path).headers["etag"]
         host = self.ask("PATCH", "hosts/vault?dry_run=true", {"tags": {"a": "1"}, "draining": True})
         self.assertEqual((host["tags"], host["status"], self.node.get(path).headers["etag"]), ({"a": "1"}, "draining", etag))
-        answer = self.node.request("PATCH", path, {"draining": False}, {"If-Match": etag})
+        self.assertEqual(self.node.request("PATCH", path, {"draining": False}, {"If-Match": etag}).headers["etag"], etag)  # it changes nothing
+        self.addCleanup(self.ask, "PATCH", "hosts/vault", {"tags": {"a": None}})
+        answer = self.node.request("PATCH", path, {"tags": {"a": "1"}}, {"If-Match": etag})
         self.assertEqual((answer.status, answer.headers["etag"]), (200, self.node.get(path).headers["etag"]))
         for method, body in (("PATCH", {"draining": True}), ("DELETE", None)):
             self.problem(self.node.request(method, path, body, {"If-Match": etag}), 412, "VERSION_MISMATCH")

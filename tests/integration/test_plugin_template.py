@@ -72,7 +72,8 @@ class TemplateTest(TestCase):
         pages = list(self.prefix.rglob("*.md"))
         self.assertIn(self.prefix / "share/doc/chronos/docs/guides/getting-started.md", pages)
         for page in pages:
-            for link in re.findall(r"\]\(([^)#]+)[^)]*\)", page.read_text()):
+            prose = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.DOTALL | re.MULTILINE)
+            for link in re.findall(r"\]\(([^)#]+)[^)]*\)", prose):
                 with self.subTest(page=page.name, link=link):
                     self.assertTrue("://" in link or (page.parent / link).is_file())
 
