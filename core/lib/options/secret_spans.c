@@ -70,7 +70,7 @@ static char *copy_with_one_kind(const char *value, size_t size)
         memset(inner, 'x', found.whole.size - 3);
         memcpy(inner, "var:", 4);
     }
-    for (char *at = copy; at != NULL && (at = strstr(at, "${")) != NULL; at += 2) {
+    for (char *at = copy; at != NULL && (at = strchr(at, '$')) != NULL; at++) {
         const size_t other = secret_other_store_size(at);
         if (other < sizeof "${var:}")
             continue;
