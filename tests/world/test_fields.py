@@ -191,6 +191,7 @@ TABLE = {
                       call=Told("call refused", True, PLACES["one_host"]), step=Told("refused", True, PLACES["one_host"], "depends_on")),
     "cron_entry": {**dict.fromkeys(PLACES, Told("refused", ENTRY, field="autonomous")),
                    "autonomous": Told("refused", ENTRY, field="placement")},
+    "previous_name": dict.fromkeys(PLACES, Elsewhere("world/test_plans.py", "def test_a_rename_keeps_the_history")),
     "watched": dict.fromkeys(PLACES, Told("refused", True)),
     "every_run_counts": row(Effect(True, problems, (2, 1), command="echo $CHRONOS_SCHEDULED_TIME | grep T00:37", due=TWICE),
                             autonomous="refused", call="call warned"),

@@ -115,7 +115,8 @@ static void test_unknown_parameters(void **state)
         {"limt=1", "did you mean \"limit\"?"},
         {"qqqqqqqq=1", "unknown query parameter \"qqqqqqqq\""},
         {"tag.=x", "unknown query parameter"},
-        {"tag=x", "unknown query parameter"},
+        {"tag=x", "is KEY=VALUE"},
+        {"tag=team=x", NULL},
         {"limit=%zz", "bad percent-encoding"},
     };
     (void)state;
