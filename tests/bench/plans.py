@@ -43,7 +43,7 @@ def measure(work: Path, count: int, rounds: int) -> dict[str, Any]:
     stored = [{**job, "schedule": "15 5 2 1 *"} if i % (count // DIFFERENT) == 0 else job for i, job in enumerate(jobs)]
     with Chronos(work, "lmdb") as node:
         times = {"apply_s": ask(node, "plans:apply", {"jobs": stored}, create=count),
-                 "revision_s": ask(node, "plans:apply", {"jobs": stored, "source": "bench", "revision": "1"}, unchanged=count)}
+                 "revision_s": ask(node, "plans:apply", {"jobs": stored, "source": "bench", "revision": "1"}, update=count)}
         used = node.cpu_seconds()
         times["plan_s"] = median(ask(node, "plans", {"jobs": jobs, "source": "bench", "prune": True}, update=DIFFERENT) for _ in range(rounds))
         times["plan_cpu_s"] = (node.cpu_seconds() - used) / rounds
