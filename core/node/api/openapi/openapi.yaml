@@ -215,6 +215,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
@@ -241,6 +242,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
     "200": application/x-ndjson
@@ -455,6 +457,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -501,6 +504,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -515,6 +519,7 @@ routes:
       until: time - scheduled_time before it
       job: text - id or name
       tag: list of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map of text - the older form of tag, such as tag.team=backend
       node: text
       host: text - names or patterns, with commas
       status: text - several with commas
@@ -554,6 +559,7 @@ routes:
     query:
       job: text - id or name
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
     "200": ApprovalPage
     refuses: 404
   POST /api/v1/executions/{execution}/approve:
@@ -586,6 +592,7 @@ routes:
       job: text - name or id; lists the rounds with a step of this job, and its single runs
       status: text - a RoundStatus, or several with commas
       tag: list 0..8 of text - a current tag of the job of one step as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       steps: boolean - true adds the first 1,000 steps that each round has reached
     "200": RoundPage
     refuses: 404
@@ -636,6 +643,7 @@ routes:
     query:
       name: text - names or patterns, with commas
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map of text - the older form of tag, such as tag.team=backend
       status: up|lost|draining|paused|away
       token: text - name of the host token
     "200": HostPage
@@ -950,6 +958,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag: list 0..8 of text - not used
+      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -1119,6 +1128,7 @@ routes:
       topic: text - job, run, round, cluster or host; several with commas; default job, run and cluster
       job: text - name or id
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
+      tag.KEY: map of text - the older form of tag, such as tag.team=backend
       every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
     "200": text/event-stream
     refuses: 404
@@ -3006,6 +3016,7 @@ examples:
   If-Match: '"1"'
   ETag: '"1"'
   tags: {team: backend}
+  tag.KEY: {tag.team: backend}
   version: 0.2.0
   compiler: 12.2.0
   address: 10.0.0.1:7000

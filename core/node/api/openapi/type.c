@@ -76,6 +76,24 @@ static bool is_named_text(const struct openapi *o, struct bytes name)
            (type != NULL && type->text != NULL && strncmp(type->text, "text matching ", strlen("text matching ")) == 0);
 }
 
+static void write_nullable_text(struct json_writer *w, struct bytes name)
+{
+    const char *type;
+    bool grows = false;
+    uint32_t index = 0, cursor = 0;
+    do
+        type = openapi_word_type(index++, &grows);
+    while (type != NULL && (strlen(type) != name.size || memcmp(type, name.data, name.size) != 0));
+    if (type == NULL || grows) {
+        write_kind(w, "string", true);
+        return;
+    }
+    begin_words(w, true);
+    for (const char *word; (word = openapi_word(name, &cursor)) != NULL;)
+        json_string(w, word);
+    end_words(w, true);
+}
+
 /* The parts of one type; `null` makes the others nullable. */
 static void write_parts(struct openapi *o, struct bytes text, const char *field, bool is_nullable)
 {
@@ -93,7 +111,7 @@ static void write_parts(struct openapi *o, struct bytes text, const char *field,
     bool is_named = only.size > 0 && *(const char *)only.data >= 'A' && *(const char *)only.data <= 'Z' &&
                     memchr(only.data, '|', only.size) == NULL;
     if (count == 1 && is_named && is_nullable && is_named_text(o, only)) {
-        write_kind(w, "string", true);
+        write_nullable_text(w, only);
         json_key(w, "x-type");
         json_string_bytes(w, only.data, only.size);
         return;

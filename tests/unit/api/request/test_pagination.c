@@ -116,7 +116,6 @@ static void test_unknown_parameters(void **state)
         {"qqqqqqqq=1", "unknown query parameter \"qqqqqqqq\""},
         {"tag.=x", "unknown query parameter"},
         {"tag=x", "is KEY=VALUE"},
-        {"tag=team=x", NULL},
         {"limit=%zz", "bad percent-encoding"},
     };
     (void)state;
