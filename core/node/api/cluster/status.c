@@ -351,7 +351,7 @@ static bool is_leaving(const struct outcome *outcome)
 
 static void answer_removed(struct operation *operation, const struct outcome *outcome)
 {
-    if (is_leaving(outcome)) {
+    if (is_leaving(outcome) && cluster_has_member(operation->api->config.cluster, node_of(operation))) {
         answer_changed(operation, 202, write_draining);
         return;
     }
