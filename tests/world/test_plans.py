@@ -146,12 +146,14 @@ class EqualWrites(PlanCase):
         writes = [("PUT", f"{kind}/{one['name']}", one) for kind, documents in ALL_KINDS.items() for one in documents if one["name"] != "first"]
         writes += [("PATCH", "jobs/first", {"timeout": "300s"}), ("PATCH", "jobs/first", {}), ("PUT", "jobs/first", self.job("first")),
                    ("POST", "jobs/first/enable", None), ("POST", "jobs/off/disable", None), ("POST", "jobs/first/rollback/2", None),
-                   ("PUT", "jobs/secret", hook("secret", "s3cr3t")), ("PUT", "jobs/secret", self.job("secret"))]
+                   ("PUT", "jobs/secret", hook("secret", "s3cr3t"))]
         before = self.audit()
         for method, path, body in writes:
             version = self.call("GET", "/".join(path.split("/")[:2]))["version"]
             self.assertEqual((self.call(method, path, body)["version"], self.audit()), (version, before), (method, path))
         self.assertEqual(self.call("PUT", "jobs/secret", hook("secret", "other"))["version"], 2)
+        self.assertEqual(actions(self.plan(jobs=[self.job("secret")])), {})
+        self.assertEqual(self.call("PUT", "jobs/secret", self.job("secret"))["version"], 3)  # with its mask, as released clients expect
 
     def test_a_repeated_key_does_not_undo_a_later_change(self):
         self.node.create(**job("a"))
