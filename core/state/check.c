@@ -177,7 +177,7 @@ static void check_audit(struct check *c, const struct row_key *key, const void *
 static void check_health(struct check *c, const struct row_key *key, const void *row)
 {
     (void)row;
-    if (key_number(key, 0) != HOSTS_SERIAL)
+    if (key_number(key, 0) < SYSTEM_SERIAL_FIRST)
         need(c, key, KEY(&sched_table, key_number(key, 0)), "its job is not there");
 }
 

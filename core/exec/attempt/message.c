@@ -28,11 +28,15 @@ enum {
 #define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
 #define UNWATCHED "unwatched" /* stands for `recovered` with that reason: the alert ends, but nothing has succeeded */
 
+#define SYSTEM "system" /* these two stand for `held` and `recovered` of a system problem */
+#define SYSTEM_ENDED "system_ended"
+
 /* In the order in which a message lists them. */
 static const struct {
     const char *name;
     const char *one, *many; /* behind a number */
 } kinds[] = {
+    {SYSTEM, "problem of the cluster", "problems of the cluster"},
     {"failed", "run failed", "runs failed"},
     {"hosts_lost", "group of hosts is lost", "groups of hosts are lost"},
     {"deadline_missed", "deadline was missed", "deadlines were missed"},
@@ -46,6 +50,7 @@ static const struct {
     {"approval", "run waits for approval", "runs wait for approval"},
     {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
+    {SYSTEM_ENDED, "problem of the cluster is closed", "problems of the cluster are closed"},
     {"hosts_back", "group of hosts is back", "groups of hosts are back"},
     {UNWATCHED, "failing line is no longer watched", "failing lines are no longer watched"},
     {"deleted", "job was deleted", "jobs were deleted"},
@@ -66,6 +71,12 @@ static bool is_lost_line(const cJSON *event)
 static bool is_unwatched(const cJSON *event)
 {
     return json_has_string(event, "event", "recovered") && json_has_string(event, "reason", LOST_LINE);
+}
+
+/* Its `job` is the title of the problem (state/problems/system.h). */
+static bool is_about_system(const cJSON *event)
+{
+    return json_get(event, "system") != NULL;
 }
 
 /* --- users' text --- */
@@ -224,6 +235,10 @@ static void append_cron_problem(struct buffer *out, const cJSON *event)
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = json_get_text(event, "event");
+    if (is_about_system(event)) {
+        buffer_appendf(out, "%s%s", strcmp(kind, "recovered") == 0 ? "Closed: " : "", json_get_text(event, "job"));
+        return;
+    }
     if (strcmp(json_get_text(event, "job"), HOSTS_NAME) == 0) {
         const int hosts = number_of(event, "host_count");
         if (is_unwatched(event))
@@ -349,7 +364,9 @@ static bool add_urls(cJSON *events, struct bytes base)
         const char *run = json_get_text(event, "execution");
         if (base.size == 0 || strcmp(json_get_text(event, "event"), "deleted") == 0)
             continue;
-        if (is_about_hosts(event))
+        if (is_about_system(event))
+            (void)snprintf(url, sizeof url, "%.*s/#/", (int)base.size, (const char *)base.data);
+        else if (is_about_hosts(event))
             (void)snprintf(url, sizeof url, "%.*s/#/hosts", (int)base.size, (const char *)base.data);
         else
             (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
@@ -397,7 +414,7 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_sentence(&message->subject, event);
     buffer_append_string(out, json_get_text(event, "summary"));
     buffer_append_string(out, "\n\n");
-    if (!is_about_hosts(event))
+    if (!is_about_hosts(event) && !is_about_system(event))
         append_fact(out, "Job: ", event, "job");
     if (json_get_text(event, "execution")[0] != '\0' || strcmp(json_get_text(event, "event"), "missed") == 0)
         append_fact(out, "Scheduled: ", event, "scheduled_time");
@@ -443,6 +460,8 @@ static int kind_of(const cJSON *event)
     const char *name = is_lost_line(event)   ? LOST_LINE
                        : is_unwatched(event) ? UNWATCHED
                                              : json_get_text(event, "event");
+    if (is_about_system(event))
+        name = json_has_string(event, "event", "recovered") ? SYSTEM_ENDED : SYSTEM;
     int kind = 0;
     while (kind < KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
         kind++;
@@ -501,20 +520,11 @@ static void name_few_jobs(struct buffer *subject, const cJSON *events)
 static void write_several(struct run_message *message, const cJSON *events, const cJSON *counts, int total)
 {
     const cJSON *event;
-    int listed = cJSON_GetArraySize(events), lost_lines = 0, unwatched = 0;
-    cJSON_ArrayForEach(event, events) {
-        lost_lines += is_lost_line(event);
-        unwatched += is_unwatched(event);
-    }
+    const int listed = cJSON_GetArraySize(events);
     for (int kind = 0; kind < KIND_COUNT; kind++) {
-        const char *name = kinds[kind].name;
-        int count = strcmp(name, LOST_LINE) == 0   ? lost_lines
-                    : strcmp(name, UNWATCHED) == 0 ? unwatched
-                                                   : number_of(counts, name);
-        if (strcmp(name, "unusual") == 0)
-            count -= lost_lines;
-        if (strcmp(name, "recovered") == 0)
-            count -= unwatched;
+        int count = number_of(counts, kinds[kind].name);
+        cJSON_ArrayForEach(event, events) /* some stand under another heading than that of their event */
+            count += (kind_of(event) == kind) - json_has_string(event, "event", kinds[kind].name);
         if (count > 0)
             write_group(message, events, kind, count);
     }

@@ -22,6 +22,8 @@ struct id problem_place_id(const struct problem_place *place)
 
 const char *shown_kind_name(int kind)
 {
+    if (kind >= SHOWN_KIND_SYSTEM)
+        return system_kind_name((enum system_kind)(kind - SHOWN_KIND_SYSTEM));
     return kind == SHOWN_KIND_NOTIFIER ? "notifier" : problem_kind_name((enum problem_kind)kind);
 }
 
@@ -88,7 +90,10 @@ static bool add_problem(void *arg, const struct problem *problem)
         return false;
     }
     list->places[list->count++] = (struct problem_place){(uint8_t)problem_rank(problem), inverse_of(problem->id)};
-    list->count_by_kind[a->owner->is_notifier ? SHOWN_KIND_NOTIFIER : (int)problem->key.kind]++;
+    if (problem->key.kind == PROBLEM_SYSTEM)
+        list->count_by_kind[SHOWN_KIND_SYSTEM + system_kind_of(problem->key.serial)]++;
+    else
+        list->count_by_kind[a->owner->is_notifier ? SHOWN_KIND_NOTIFIER : (int)problem->key.kind]++;
     return true;
 }
 
@@ -115,6 +120,19 @@ enum status problem_list_add_judged(struct problem_list *list, const struct heal
     return status == STATUS_OK ? adding.status : status;
 }
 
+static bool add_unless_dismissed(void *arg, const struct problem *problem)
+{
+    return problem->is_dismissed || add_problem(arg, problem);
+}
+
+static enum status add_system_problems(struct problem_list *list, const struct health_reader *reader,
+                                       struct state_view *view, struct error *err)
+{
+    struct adding adding = {.list = list, .reader = reader, .view = view, .has_effects = true, .err = err};
+    TRY(state_walk_system_problems(view, add_unless_dismissed, &adding, err));
+    return adding.status;
+}
+
 enum status problem_list_add_others(struct problem_list *list, const struct health_reader *reader,
                                     struct state_view *view, struct error *err)
 {
@@ -124,6 +142,8 @@ enum status problem_list_add_others(struct problem_list *list, const struct heal
     enum status status = problem_list_add_job(list, reader, view, 0, true, err);
     if (status == STATUS_OK)
         status = problem_list_add_job(list, reader, view, HOSTS_SERIAL, true, err);
+    if (status == STATUS_OK)
+        status = add_system_problems(list, reader, view, err);
     while (status == STATUS_OK && rows_next(&notifiers, &id)) {
         status = state_get_job(view, &id, &row, err);
         if (status == STATUS_OK && scope_has_job(view, row.serial, reader->scope))

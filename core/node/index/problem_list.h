@@ -3,6 +3,7 @@
 #define CHRONOS_NODE_INDEX_PROBLEM_LIST_H
 
 #include "node/views/problems.h"
+#include "state/problems/system.h"
 
 /* The list ascends by these bytes: the worst first, and among equals the newest. */
 struct problem_place {
@@ -11,8 +12,12 @@ struct problem_place {
 };
 struct id problem_place_id(const struct problem_place *place);
 
-/* The kinds that users see: those of the rows, and "notifier" for each problem of a notifier. */
-enum { SHOWN_KIND_NOTIFIER = PROBLEM_KIND_COUNT, SHOWN_KIND_COUNT };
+/* The kinds that users see: those of the rows, "notifier" for each problem of a notifier, and enum system_kind. */
+enum {
+    SHOWN_KIND_NOTIFIER = PROBLEM_SYSTEM, /* free, because those rows count from the next constant on */
+    SHOWN_KIND_SYSTEM = PROBLEM_KIND_COUNT,
+    SHOWN_KIND_COUNT = SHOWN_KIND_SYSTEM + SYSTEM_KIND_COUNT
+};
 const char *shown_kind_name(int kind);
 
 /* Start with zeros. */

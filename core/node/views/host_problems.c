@@ -60,6 +60,8 @@ enum status problem_fit_scope(struct state_view *view, const struct scope *scope
 {
     if (problem->key.kind == PROBLEM_FAILING_LINES) /* it names jobs of any scope */
         return scope_sees_all(scope) ? STATUS_OK : STATUS_NOT_FOUND;
+    if (problem->key.kind == PROBLEM_SYSTEM)
+        return scope_sees_all(scope) ? STATUS_OK : STATUS_NOT_FOUND;
     if (problem_serial_is_job(problem->key.serial) || scope_is_all(scope))
         return STATUS_OK;
     return (problem->key.kind == PROBLEM_HOSTS_LOST ? fit_lost_hosts : fit_difference)(view, scope, problem, err);

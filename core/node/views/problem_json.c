@@ -9,6 +9,7 @@
 #include "node/views/run_in_front.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
+#include "state/problems/system.h"
 #include "state/runs/waiting_retry.h"
 #include "state/hosts/rollout.h"
 #include "state/rounds/inheritance.h"
@@ -337,6 +338,9 @@ static void write_help(const struct writing *p)
     } else if (problem_is_difference(kind)) {
         words = "host get";
         operand = host;
+    } else if (kind == PROBLEM_SYSTEM) {
+        words = "problem dismiss --comment reviewed";
+        operand = p->id;
     } else if (kind == PROBLEM_HOSTS_LOST) {
         words = "host list --status";
         operand = "lost";
@@ -373,7 +377,10 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     id_format(EXECUTION_ID_PREFIX, &p.part->execution, p.run);
     json_object_begin(w);
     json_member_string(w, "id", p.id);
-    json_member_string(w, "kind", owner->is_notifier ? "notifier" : problem_kind_name(problem->key.kind));
+    if (problem->key.kind == PROBLEM_SYSTEM)
+        json_member_string(w, "kind", system_kind_name(system_kind_of(owner->serial)));
+    else
+        json_member_string(w, "kind", owner->is_notifier ? "notifier" : problem_kind_name(problem->key.kind));
     if (owner->is_notifier)
         json_member_string(w, "notifier", owner->name);
     json_member_string(w, "health", health != HEALTH_OK ? health_name(health) : NULL);

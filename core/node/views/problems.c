@@ -225,6 +225,8 @@ enum health_state problem_health(const struct problem *problem)
         [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
     };
     enum job_event event;
+    if (problem->key.kind == PROBLEM_SYSTEM)
+        return HEALTH_OK;
     if (problem_is_difference(problem->key.kind))
         return problem->key.serial != HOSTS_SERIAL ? HEALTH_HELD : HEALTH_OK;
     if (!problem_is_work(problem->key.kind))

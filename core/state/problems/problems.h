@@ -20,9 +20,15 @@
 /* Stands for a job, with a summary and alerts. It has the differences of hosts that belong to no job. */
 #define HOSTS_SERIAL ((UINT64_C(1) << 40) - 1)
 #define HOSTS_NAME "host problems" /* no job can have it */
+/* The serials from here to HOSTS_SERIAL stand for the problems of state/problems/system.h. */
+#define SYSTEM_SERIAL_FIRST (UINT64_C(1) << 39)
 static inline bool problem_serial_is_job(uint64_t serial)
 {
-    return serial != 0 && serial != HOSTS_SERIAL;
+    return serial != 0 && serial < SYSTEM_SERIAL_FIRST;
+}
+static inline bool problem_serial_is_system(uint64_t serial)
+{
+    return serial >= SYSTEM_SERIAL_FIRST && serial < HOSTS_SERIAL;
 }
 
 enum {
@@ -58,7 +64,8 @@ enum {
     X(CRON_LINES, "cron_lines")                                                                                        \
     X(SETTINGS, "agent_settings")                                                                                      \
     X(CRON_DAEMON, "cron_daemon")                                                                                      \
-    X(FAILING_LINES, "failing_lines") /* of HOSTS_SERIAL: it stands for all problems with `is_of_takeover` */
+    X(FAILING_LINES, "failing_lines") /* of HOSTS_SERIAL: it stands for all problems with `is_of_takeover` */          \
+    X(SYSTEM, "system")               /* users see its enum system_kind */
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/codec.h"
-#include "state/problems/problems.h"
+#include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
 
@@ -78,7 +78,7 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
-    const int64_t events = notifier_events(&notifier->given);
+    const int64_t events = notifier_events_for(&notifier->given, watched->serial);
     /* A risk is untold if a failure causes it (problem_is_echo), which only a notifier of failures knows. */
     const int64_t untold = watched->untold & ((events & TROUBLE_FAILED) != 0 ? ~INT64_C(0) : ~TROUBLE_AT_RISK);
     const int64_t reported = watched->troubles & ~untold & events;
@@ -120,7 +120,8 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     const struct job *job = scheduler_job(s, watched->serial);
     const struct alert *alert = alert_find(watched, notifier->job->serial);
     const int64_t troubles =
-        watched->troubles & (watched->has_problems ? notifier_events(&notifier->given) : ~INT64_C(0));
+        watched->troubles &
+        (watched->has_problems ? notifier_events_for(&notifier->given, watched->serial) : ~INT64_C(0));
     const bool is_deleted = job == NULL && problem_serial_is_job(watched->serial), closes = is_deleted || troubles == 0;
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/base/codec.h"
-#include "state/problems/problems.h"
+#include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
 
 /* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
@@ -24,7 +24,7 @@ bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, u
         return false;
     if (notifier->given.tells_of.size == 0)
         return true;
-    return serial != HOSTS_SERIAL && s->config.selects != NULL &&
+    return serial < SYSTEM_SERIAL_FIRST && s->config.selects != NULL &&
            s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
 }
 
@@ -37,7 +37,7 @@ bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind)
 /* A notifier that reports recoveries and no trouble at all gets those of failures. */
 static bool ends_its_troubles(const struct rules *notifier, const struct pending_event *event)
 {
-    const int64_t reported = notifier_events(&notifier->given);
+    const int64_t reported = notifier_events_for(&notifier->given, event->serial);
     const int64_t troubles = trouble_worst(reported) != EVENT_NONE ? reported : TROUBLE_FAILED;
     return (event->closes & troubles) != 0 && (event->remains & troubles) == 0;
 }

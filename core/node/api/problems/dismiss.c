@@ -29,9 +29,9 @@ static void describe(struct change *change, struct state_view *view, const struc
     buffer_init(&after, SHOWN_MAX);
     id_format(PROBLEM_ID_PREFIX, &problem->id, id);
     problem_about(problem, problem->last_ms, true, about);
-    problem_subject(problem_serial_is_job(owner->serial) ? owner->name
-                    : owner->serial == 0                 ? "lost"
-                                                         : HOSTS_NAME,
+    problem_subject(owner->serial == HOSTS_SERIAL ? HOSTS_NAME
+                    : owner->serial == 0          ? "lost"
+                                                  : owner->name,
                     about, problem->hosts, &subject);
     problem_cause(view, owner, problem, cause);
     struct json_writer w = json_writer_on(&after);
@@ -64,7 +64,8 @@ static enum status check_scope(const struct change *change, struct error *err)
     if (scope_is_all(&change->caller->scope) || !id_parse(PROBLEM_ID_PREFIX, text.data, text.size, &id) ||
         problem_serial_is_job(problem_id_serial(&id)))
         return STATUS_OK;
-    return error_set(err, STATUS_FORBIDDEN, "only an operator without a scope can dismiss a problem of hosts");
+    return error_set(err, STATUS_FORBIDDEN,
+                     "only an operator without a scope can dismiss a problem of hosts or of the cluster");
 }
 
 static enum status build_dismissal(struct change *change, struct state_view *view, struct error *err)

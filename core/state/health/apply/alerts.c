@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/health/apply/old_health.h"
+#include "state/problems/system.h"
 #include "state/rows/members.h"
 
 /* --- rows --- */
@@ -250,7 +251,7 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
         status = glance_spec(a, owed->notifier, &notifier);
         if (or_absent(status))
             return status;
-        can_close = !status && (health.troubles & notifier_events(&notifier.rules)) == 0;
+        can_close = !status && (health.troubles & notifier_events_for(&notifier.rules, owed->serial)) == 0;
     }
     int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles);
     if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {

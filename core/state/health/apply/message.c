@@ -7,7 +7,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/json.h"
 #include "state/jobs/selection.h"
-#include "state/problems/problems.h"
+#include "state/problems/system.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/param_filter.h"
 #include "state/rounds/values.h"
@@ -20,6 +20,8 @@ static void write_event(struct json_writer *w, const struct event_row *event)
     json_object_begin(w);
     json_member_string(w, "event", job_event_name((enum job_event)event->kind));
     json_member_string(w, "job", event->job_name.data);
+    if (problem_serial_is_system((uint64_t)event->serial))
+        json_member_string(w, "system", system_kind_name(system_kind_of((uint64_t)event->serial)));
     json_member_time(w, "at", event->at_ms);
     json_member_time(w, "scheduled_time", event->scheduled_ms);
     if (event->executions.size == sizeof(struct id)) {
@@ -276,6 +278,8 @@ static enum status write_difference(struct apply *a, struct json_writer *w, cons
 {
     struct problem problem;
     const enum status status = state_find_problem(&a->view, id, &problem, a->err);
+    if (!status && problem.key.kind == PROBLEM_SYSTEM && problem.remedy[0] != '\0')
+        json_member_string(w, "command", problem.remedy);
     if (status || !problem_is_difference(problem.key.kind))
         return or_absent(status);
     json_member_string(w, "problem_kind", problem_kind_name(problem.key.kind));

@@ -4,6 +4,7 @@
 #include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/system.h"
 #include "state/rows/fields.h"
 
 static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem *cause)
@@ -48,6 +49,8 @@ enum status problem_unblock_below(struct apply *a, const struct problem *cause)
 static enum status dismiss_in(struct job_problems *p, struct problem *problem)
 {
     const struct problem_key *key = &problem->key;
+    if (key->kind == PROBLEM_SYSTEM)
+        return system_problem_dismiss(p, problem);
     if (problem_is_difference(key->kind)) /* the lists of its hosts remember it */
         return problem_close(p, problem);
     if (!problem_is_work(key->kind)) {

@@ -1,5 +1,6 @@
 /* The events about problems, and which of them are news. */
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/system.h"
 #include "state/rows/members.h"
 
 int64_t problem_untold(const struct problem *problem)
@@ -19,6 +20,11 @@ enum status add_problem_event(struct apply *a, const struct event_row *event)
     struct event_row named = *event;
     if ((uint64_t)event->serial == HOSTS_SERIAL)
         named.job_name = texts_one(HOSTS_NAME);
+    char title[JOB_NAME_TEXT_SIZE];
+    if (problem_serial_is_system((uint64_t)event->serial) && event->about.size > 0) {
+        system_problem_title(system_kind_of((uint64_t)event->serial), event->about.data, title);
+        named.job_name = texts_one(title);
+    }
     return is_notifier ? STATUS_OK : add_event(a, &named);
 }
 

@@ -1,0 +1,90 @@
+/* Writes system problems. It adds no events: the leader compares each summary with what the notifiers have delivered
+ * (state/scheduler/alerts.c). */
+#include <stdio.h>
+
+#include "state/problems/apply/problems_internal.h"
+#include "state/problems/system.h"
+
+struct kind_count {
+    enum system_kind kind;
+    uint32_t count;
+};
+
+static bool count_kind(void *arg, const struct problem *problem)
+{
+    struct kind_count *counted = arg;
+    counted->count += system_kind_of(problem->key.serial) == counted->kind;
+    return true;
+}
+
+static void copy_cut(char *to, size_t size, const char *text)
+{
+    to[0] = '\0';
+    if (text != NULL)
+        (void)snprintf(to, size, "%.*s", (int)utf8_cut(text, strlen(text), size - 1), text);
+}
+
+static enum status open_or_change(struct job_problems *p, const struct problem_key *key,
+                                  const struct system_problem *given)
+{
+    struct problem stored;
+    TRY(problem_load(p, key, &stored));
+
+    struct problem problem = stored;
+    copy_cut(problem.values, sizeof problem.values, given->subject);
+    copy_cut(problem.failed.error, sizeof problem.failed.error, given->cause);
+    copy_cut(problem.remedy, sizeof problem.remedy, given->command);
+    if (strcmp(problem.failed.error, stored.failed.error) == 0 && strcmp(problem.remedy, stored.remedy) == 0)
+        return STATUS_OK;
+    if (!problem_is_new(&stored))
+        return problem_save(p, &problem);
+
+    struct kind_count others = {.kind = given->kind};
+    TRY(state_walk_system_problems(&p->a->view, count_kind, &others, p->a->err));
+    if (others.count >= SYSTEM_PROBLEMS_MAX)
+        return STATUS_OK;
+
+    problem.troubles = TROUBLE_HELD;
+    problem.since_ms = problem.last_ms = p->a->wall_ms;
+    problem.count = problem.failed.count = 1;
+    return problem_save(p, &problem);
+}
+
+enum status system_problem_set(struct apply *a, const struct system_problem *problem)
+{
+    if (!has_rule(a, RULE_SYSTEM_PROBLEMS))
+        return STATUS_OK;
+
+    const struct problem_key key = system_problem_key(problem->kind, problem->subject);
+    struct job_problems p;
+    TRY(job_problems_open(a, key.serial, &p));
+
+    if (problem->cause == NULL || problem->cause[0] == '\0')
+        return job_problems_close(&p, problem_delete(&p, &key));
+    return job_problems_close(&p, open_or_change(&p, &key, problem));
+}
+
+enum status system_problem_dismiss(struct job_problems *p, struct problem *problem)
+{
+    p->recovery.problem = problem->id;
+    problem_about(problem, 0, false, p->about);
+    if (system_kind_end(system_kind_of(p->serial)) == ENDS_WITH_DISMISSAL)
+        return problem_delete(p, &problem->key);
+
+    problem->is_dismissed = 1;
+    problem->troubles = 0;
+    return problem_save(p, problem);
+}
+
+enum status apply_system_problem(struct apply *a)
+{
+    char subject[PROBLEM_VALUES_SIZE], cause[ERROR_TEXT_SIZE], command[PROBLEM_REMEDY_SIZE];
+    const uint8_t kind = take_u8(&a->body);
+    take_string(&a->body, subject, sizeof subject);
+    take_string(&a->body, cause, sizeof cause);
+    take_string(&a->body, command, sizeof command);
+    if (!reader_done(&a->body) || kind >= SYSTEM_KIND_COUNT)
+        return apply_malformed(a);
+
+    return system_problem_set(a, &(struct system_problem){(enum system_kind)kind, subject, cause, command});
+}
