@@ -190,8 +190,8 @@ void variable_document_read(cJSON *input, const char *name, bool was_secret, str
                             struct field_errors *errors)
 {
     static const char *const known[] = {"value", "secret", "tags", NULL};
-    static const char *const of_answers[] = {"name",       "version", "created_at", "updated_at",
-                                             "updated_by", "key",     "managed_by", NULL};
+    static const char *const of_answers[] = {"name", "version",    "created_at", "updated_at", "updated_by",
+                                             "key",  "managed_by", "unset",      NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     cJSON *value = json_get(input, "value");
@@ -199,15 +199,17 @@ void variable_document_read(cJSON *input, const char *name, bool was_secret, str
     check_variable_name(&fields, name);
     if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
         field_errors_add(errors, "", "out of memory");
-    if (field_get(&fields, "value") == NULL)
-        field_refuse(&fields, "value", "is required");
     ret->value = field_string(&fields, "value", "");
     ret->is_secret = field_bool(&fields, "secret", was_secret);
+    ret->is_declared = field_get(&fields, "value") == NULL && field_get(&fields, "secret") != NULL && ret->is_secret;
+    if (field_get(&fields, "value") == NULL && !ret->is_declared)
+        field_refuse(&fields, "value", "is required");
     ret->keeps_value = strcmp(ret->value, PLUGIN_SECRET_MASK) == 0;
     if (strlen(ret->value) > PLUGIN_SECRET_MAX)
         field_refuse(&fields, "value", "is longer than %d KiB", PLUGIN_SECRET_MAX / 1024);
     else if (ret->keeps_value && !was_secret)
-        field_refuse(&fields, "value", "stands for a stored secret, but there is none; send the value");
+        field_refuse(&fields, "value",
+                     "stands for a stored secret, but there is none; send the value, or only \"secret\": true");
     else if (ret->keeps_value && !ret->is_secret)
         field_refuse(&fields, "secret", "can become false only with the value, which the server does not show");
 }

@@ -23,6 +23,7 @@ bool lock_document(cJSON *input, const char *name, struct buffer *out, struct fi
 struct variable_wanted {
     const char *value; /* borrowed from the input */
     bool is_secret, keeps_value;
+    bool is_declared; /* `secret: true` without a value, which is set elsewhere */
 };
 /* Reports errors. A secret stays one if the input does not say otherwise. */
 void variable_document_read(cJSON *input, const char *name, bool was_secret, struct variable_wanted *ret,

@@ -36,7 +36,8 @@ enum {
     COMMAND_FIELD_BEFORE = 6,
     COMMAND_FIELD_AFTER = 7,
     COMMAND_FIELD_TAKEN_BY = 8,
-    COMMAND_FIELD_CREDENTIAL = 9, /* level 3: struct command_credential */
+    COMMAND_FIELD_CREDENTIAL = 9,  /* level 3: struct command_credential */
+    COMMAND_FIELD_DEPLOYMENT = 10, /* level 5: see deployment_add_field */
     COMMAND_FIELD_OWN = 64,
     COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,       /* of DRAIN: drain.name */
     COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,    /* of JOB_PUT: struct depends_item, packed */
@@ -122,6 +123,7 @@ struct command_origin {
     char request[COMMAND_REQUEST_MAX + 1];
     struct audit_entry audit;
     struct command_credential credential;
+    struct bytes deployment; /* only when a command is read */
 };
 /* Converts a command from format 1 to format 2. `origin` NULL: the cluster itself. */
 void command_raise(struct buffer *command, const struct command_origin *origin);

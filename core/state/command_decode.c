@@ -70,6 +70,8 @@ bool take_command_fields(struct reader *body, enum command_type type, struct com
             take_text_field(&fields, value, ret->request, sizeof ret->request);
         else if (tag == COMMAND_FIELD_CREDENTIAL)
             take_credential(&fields, value, &ret->credential);
+        else if (tag == COMMAND_FIELD_DEPLOYMENT)
+            ret->deployment = value;
         else if (audit_value(&ret->audit, tag) != NULL)
             *audit_value(&ret->audit, tag) = value;
         else if (ret_own != NULL && tag >= COMMAND_FIELD_OWN &&

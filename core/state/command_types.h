@@ -72,7 +72,8 @@
     X(HOST_LINES,      57, apply_host_lines,      4,  0, ANY_NODE, INTERNAL) \
     X(SOURCE,          58, apply_source,          4,  0, ANY_NODE, SETTINGS) \
     X(RETRY_NOW,       59, apply_retry_now,       5,  0, ANY_NODE, RUN_STARTS) \
-    X(SYSTEM_PROBLEM,  60, apply_system_problem,  5,  0, ANY_NODE, INTERNAL)
+    X(SYSTEM_PROBLEM,  60, apply_system_problem,  5,  0, ANY_NODE, INTERNAL) \
+    X(DEPLOY,          66, apply_deploy,          5,  0, ANY_NODE, SETTINGS)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

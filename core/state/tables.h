@@ -70,6 +70,9 @@
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) \
     /* sources/rows.c */ \
     X(sources_table) X(drift_table) \
+    /* sources/record.c */ \
+    X(source_locks_table) X(source_heads_table) X(absences_table) X(absence_counts_table) \
+    X(conflicts_table) X(taken_table) \
     /* problems/rows.c */ \
     X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */

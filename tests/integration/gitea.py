@@ -115,7 +115,7 @@ class Guide(TestCase):
         gitea.api("user/repos", {"name": "chronos", "default_branch": "main"})
         url, secret = follow_guide("git-sync", node, self.folder, token=TOKEN, replaced=(
             ("https://git.example.com", f"http://{gitea.address}"), ("https://chronos.example.com", f"http://{node.address()}"),
-            ("env:\n", f"retry_policy: {{max_attempts: 1}}\nenv:\n  PATH: {BUILD / 'bin'}:/usr/bin:/bin\n")))
+            ('schedule: "@hourly"\n', ""), ("max_attempts: 5, initial_interval: 30s", "max_attempts: 1"), ("env:\n", f"env:\n  PATH: {BUILD / 'bin'}:/usr/bin:/bin\n")))
         copies = self.enterContext(Receiver())
         hook, wrong = (gitea.add_hook(f"http://{node.address()}{url}", one) for one in (secret, "wrong"))
         gitea.add_hook(copies.url, secret, "form")

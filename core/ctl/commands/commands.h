@@ -76,6 +76,7 @@ extern const struct flag backfill_flags[];
     {"enabled", 0, FLAG_SWITCH, NULL, "only enabled jobs"}, \
     {"disabled", 0, FLAG_SWITCH, NULL, "only disabled jobs"}, \
     {"name-prefix", 'n', FLAG_TEXT, "PREFIX", "only names with this prefix"}, \
+    {"source", 0, FLAG_TEXT, "NAME", "only jobs that this source manages"}, \
     {"executor", 0, FLAG_TEXT, "NAME", "only jobs of this executor"}
 #define SCOPE_FLAGS \
     {"tag", 0, FLAG_LIST, "KEY=VALUE", \

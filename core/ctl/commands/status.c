@@ -22,18 +22,22 @@ static cJSON *read_drift(struct invocation *invocation)
 
 static void append_drift(struct invocation *invocation, const cJSON *answer)
 {
-    static const struct column columns[] = {
-        {"KIND", .member = "kind"},     {"NAME", .member = "name"},
-        {"SOURCE", .member = "source"}, {"EDITED", .member = "edited_at", .write = cell_time},
-        {"BY", .member = "edited_by"},  END_OF_COLUMNS};
+    static const struct column columns[] = {{"KIND", .member = "kind"},
+                                            {"NAME", .member = "name"},
+                                            {"SOURCE", .member = "source"},
+                                            {"EDITED", .member = "edited_at", .write = cell_time},
+                                            {"BY", .member = "edited_by"},
+                                            {"CHANGE", .member = "change"},
+                                            END_OF_COLUMNS};
     cJSON *rows = json_get(answer, "drift");
     const long long count = json_get_int(answer, "count", 0);
     if (count == 0)
         return;
     while (cJSON_GetArraySize(rows) > STATUS_PROBLEMS)
         cJSON_DeleteItemFromArray(rows, STATUS_PROBLEMS);
-    buffer_appendf(&invocation->out, "\nDrift: %lld %s edited by hand; the next apply of the source undoes that.\n",
-                   count, count == 1 ? "document was" : "documents were");
+    buffer_appendf(&invocation->out,
+                   "\nDrift: %lld %s changed outside of the files; the next apply of the source undoes that.\n", count,
+                   count == 1 ? "document was" : "documents were");
     (void)listing_show(invocation, (struct layout){.columns = columns}, rows); /* the output notes a failure */
 }
 

@@ -19,6 +19,13 @@ struct listing {
     struct error *err;
 };
 
+static char last_empty[FILE_PATH_SIZE];
+
+const char *folder_last_empty(void)
+{
+    return last_empty[0] != '\0' ? last_empty : NULL;
+}
+
 static bool has_ending(const char *name, const char *ending)
 {
     const size_t size = strlen(name), wanted = strlen(ending);
@@ -90,11 +97,13 @@ static enum status list(struct listing *l, const char *folder, int depth)
     if (depth > FOLDER_DEPTH_MAX)
         return error_set(l->err, STATUS_TOO_LARGE, "%s: more than %d levels of folders; is a link in a loop?", folder,
                          FOLDER_DEPTH_MAX);
-    const int count = scandir(folder, &entries, is_visible, compare_entries);
+    const int count = scandir(folder, &entries, NULL, compare_entries);
     if (count < 0)
         return error_set_errno(l->err, STATUS_INVALID, errno, "%s", folder);
+    if (count <= 2) /* "." and ".." */
+        (void)snprintf(last_empty, sizeof last_empty, "%s", folder);
     for (int i = 0; i < count; i++) {
-        if (status == STATUS_OK)
+        if (status == STATUS_OK && is_visible(entries[i]))
             status = add_entry(l, folder, entries[i]->d_name, depth);
         free(entries[i]);
     }

@@ -12,5 +12,7 @@ enum { FOLDER_DEPTH_MAX = 16, FOLDER_ENTRIES_MAX = 1000000 };
  * hidden entries and *.schema.json, and follows links. Warns of mistyped extensions. NOT_FOUND: there is no such file.
  */
 must_use enum status folder_list(const char *folder, cJSON *paths, struct error *err);
+/* The last directory without any entry that folder_list has met; NULL: none. */
+const char *folder_last_empty(void);
 
 #endif

@@ -113,6 +113,7 @@ static enum status add_path(struct manifest *manifest, const char *path, struct 
     else if (!cJSON_AddItemToArray(manifest->paths, cJSON_CreateString(path)))
         return error_no_memory(err);
 
+    manifest->is_in_directory = is_directory;
     scripts->directory = is_directory ? path : NULL;
     for (const cJSON *file = last != NULL ? last->next : manifest->paths->child; file != NULL; file = file->next) {
         const size_t first_item = manifest->count;
@@ -188,6 +189,10 @@ enum status manifest_read_as(const struct arguments *arguments, struct manifest 
     enum status status = manifest.paths != NULL ? STATUS_OK : error_no_memory(err);
     while (status == STATUS_OK && (path = arguments_next(arguments, "file", &cursor)) != NULL)
         status = add_path(&manifest, path, &scripts, err);
+    const bool needs_item = !manifest.may_be_empty && manifest.report == NULL && manifest.is_in_directory;
+    if (status == STATUS_OK && manifest.count == 0 && needs_item)
+        status =
+            error_set(err, STATUS_MALFORMED, "%s: there is no %s in it", scripts.directory, kinds[manifest.plain].noun);
     if (status == STATUS_OK && names)
         status = index_names(&manifest, err);
     if (status == STATUS_OK)
@@ -200,7 +205,9 @@ enum status manifest_read_as(const struct arguments *arguments, struct manifest 
 enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
                           struct error *err)
 {
-    return manifest_read_as(arguments, (struct manifest){.plain = plain}, names, ret, err);
+    /* A source that has lost its last job must still be deployed. */
+    const struct manifest empty = {.plain = plain, .may_be_empty = arguments_has(arguments, "source")};
+    return manifest_read_as(arguments, empty, names, ret, err);
 }
 
 enum status manifest_read_export(const struct arguments *arguments, struct manifest *ret, struct error *err)

@@ -1,6 +1,7 @@
 #include "ctl/plan/fail_on.h"
 
 #include "lib/base/messages/warnings.h"
+#include "lib/base/json_get.h"
 
 enum fail_on fail_on_level(const struct arguments *arguments)
 {
@@ -17,7 +18,7 @@ static bool brings_advice(const struct plan_entry *entry)
 {
     for (struct warning_reader reader = warnings_of(entry->json); warnings_next(&reader);)
         if (reader.warning.is_advice && reader.warning.field[0] != '\0')
-            return plan_entry_is_change(entry);
+            return plan_entry_is_change(entry) && !json_has_true(entry->json, "undoes_drift");
     return false;
 }
 

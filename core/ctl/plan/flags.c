@@ -5,6 +5,7 @@
 #include "ctl/plan/plan.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
+#include "ctl/manifest/folder.h"
 
 static bool has_tags(const cJSON *job, const cJSON *tags)
 {
@@ -71,4 +72,14 @@ int plan_read_flags(struct plan *plan)
     if (code == EXIT_CODE_OK && prunes)
         code = plan_set(plan, "prune", cJSON_CreateTrue());
     return code == EXIT_CODE_OK && has_tag ? read_tags(plan) : code;
+}
+
+int plan_check_directories(const struct plan *plan)
+{
+    if (folder_last_empty() == NULL || plan_count(plan, "delete") == 0)
+        return EXIT_CODE_OK;
+    complain(
+        folder_last_empty(),
+        "the directory is empty, and --prune would delete what it may have had; check out its files, or remove the directory");
+    return EXIT_CODE_REFUSED;
 }

@@ -55,13 +55,16 @@ static void append_code(struct buffer *out, const char *sign, const char *name, 
     buffer_append_string(out, text.size > ENTRY_BYTES_MAX / 8 ? " ...\n" : "\n");
 }
 
-static void append_side(struct buffer *out, const char *sign, const struct plan_field *field, struct bytes text,
-                        size_t end)
+/* A long text gets half of the space that is left, so that it hides no other field. */
+static void append_lines(struct buffer *out, const struct plan_field *field, size_t end)
 {
-    if (!field->has_lines && text.data != NULL)
-        append_code(out, sign, field->name, text);
-    for (struct bytes line; field->has_lines && out->size < end && plan_take_line(&text, &line);)
-        append_code(out, sign, "", line);
+    const size_t own_end = out->size + (end - out->size) / 2;
+    struct bytes rest = buffer_bytes(&field->lines);
+    append_code(out, "# ", field->name, (struct bytes){"", 0});
+    for (struct bytes line; out->size < own_end && plan_take_line(&rest, &line);)
+        append_code(out, "", "", line);
+    if (rest.size > 0)
+        buffer_append_string(out, "# ... chronosctl job diff shows all lines\n");
 }
 
 static void append_fields(struct buffer *out, const cJSON *changes)
@@ -76,11 +79,13 @@ static void append_fields(struct buffer *out, const cJSON *changes)
         plan_field_init(&field, change);
         if (field.is_secret) {
             append_code(out, "! ", field.name, (struct bytes){secret, sizeof secret - 1});
+        } else if (field.has_lines) {
+            append_lines(out, &field, end);
         } else {
-            if (field.has_lines)
-                append_code(out, "# ", field.name, (struct bytes){"", 0});
-            append_side(out, "- ", &field, field.from, end);
-            append_side(out, "+ ", &field, field.to, end);
+            if (field.from.data != NULL)
+                append_code(out, "- ", field.name, field.from);
+            if (field.to.data != NULL)
+                append_code(out, "+ ", field.name, field.to);
         }
         plan_field_deinit(&field);
     }
@@ -135,6 +140,8 @@ static void append_entry(struct buffer *out, const struct plan *plan, const stru
     cJSON_ArrayForEach(one, json_get(entry->json, "standing_warnings"))
         if (cJSON_IsString(one))
             append_item(out, "As before: ", "", one->valuestring);
+    if (json_has_true(entry->json, "undoes_drift"))
+        append_item(out, "", "", "Its file has not changed, so this only undoes drift.");
     if (json_has_true(entry->json, "needs_administrator"))
         append_item(out, "", "", PLAN_NEEDS_ADMINISTRATOR);
     if (out->size > begin)

@@ -57,21 +57,6 @@ bool plan_take_line(struct bytes *rest, struct bytes *ret)
     return true;
 }
 
-static void drop_same_lines(struct bytes *from, struct bytes *to)
-{
-    const char *a = from->data, *b = to->data;
-    const size_t shorter = from->size < to->size ? from->size : to->size;
-    size_t front = 0, back = 0;
-    for (size_t i = 0; i < shorter && a[i] == b[i]; i++)
-        front = a[i] == '\n' ? i + 1 : front;
-    for (size_t i = 1; i <= shorter - front && a[from->size - i] == b[to->size - i]; i++) {
-        const bool begins_a = from->size - i == front || a[from->size - i - 1] == '\n';
-        back = begins_a && (to->size - i == front || b[to->size - i - 1] == '\n') ? i : back;
-    }
-    *from = (struct bytes){a + front, from->size - front - back};
-    *to = (struct bytes){b + front, to->size - front - back};
-}
-
 static struct bytes write_value(const cJSON *value, struct buffer *out)
 {
     buffer_init(out, VALUE_BYTES_MAX);
@@ -95,12 +80,14 @@ void plan_field_init(struct plan_field *field, const cJSON *change)
     field->from = write_value(from, &field->from_text);
     field->to = write_value(to, &field->to_text);
     field->has_lines = has_lines(field->from) || has_lines(field->to);
-    if (field->has_lines && field->from.size > 0 && field->to.size > 0)
-        drop_same_lines(&field->from, &field->to);
+    buffer_init(&field->lines, (size_t)8 * VALUE_BYTES_MAX);
+    if (field->has_lines)
+        plan_diff_lines(field->from, field->to, &field->lines);
 }
 
 void plan_field_deinit(struct plan_field *field)
 {
     buffer_deinit(&field->from_text);
     buffer_deinit(&field->to_text);
+    buffer_deinit(&field->lines);
 }

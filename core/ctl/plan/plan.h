@@ -57,6 +57,11 @@ void plan_report_warnings(const struct plan_entry *entry);
  */
 must_use bool plan_gather_warnings(const struct plan *plan);
 
+/* --- file_changes.c --- */
+
+/* The warnings of the file reader that are about what the plan changes. */
+int plan_count_file_warnings(const struct plan *plan);
+
 /* --- flags.c: those that job apply and job diff share --- */
 
 #define PLAN_FLAGS                                                                                                     \
@@ -67,6 +72,8 @@ must_use bool plan_gather_warnings(const struct plan *plan);
         "tag", 0, FLAG_LIST, "KEY=VALUE", "with --prune: only jobs with this tag; repeatable, all must match"          \
     }
 int plan_read_flags(struct plan *plan);
+/* Refuses a plan that deletes while a directory is empty, as a submodule is that was not checked out. */
+int plan_check_directories(const struct plan *plan);
 
 /* --- text.c, markdown.c: they append to the output --- */
 
@@ -87,16 +94,19 @@ void plan_append_summary(const struct plan *plan, struct buffer *out);
 void plan_append_gaps(const struct plan *plan, struct buffer *out);
 bool plan_effect_is_warning(const cJSON *effect);
 
-/* One change of a field. A text with several lines shows only those between its first and last difference. */
+/* One change of a field. A text with several lines shows only those that differ. */
 struct plan_field {
     const char *name;
     struct buffer from_text, to_text;
     struct bytes from, to; /* data NULL: absent */
     bool is_secret;        /* it differs behind its mask */
     bool has_lines;
+    struct buffer lines; /* with has_lines: see plan_diff_lines */
 };
 void plan_field_init(struct plan_field *field, const cJSON *change);
 void plan_field_deinit(struct plan_field *field);
+/* Appends the lines that differ, each after "- " or "+ ". A line that begins with "@" stands between distant ones. */
+void plan_diff_lines(struct bytes from, struct bytes to, struct buffer *out);
 /* Takes the first line of `rest`. False: there is none. */
 bool plan_take_line(struct bytes *rest, struct bytes *ret);
 

@@ -144,6 +144,10 @@ static int read_entries(struct plan *plan)
             plan->count++;
         }
     qsort(plan->entries, plan->count, sizeof *plan->entries, compare_entries);
+
+    cJSON *warnings = json_get(json_get(plan->json, "summary"), "warnings");
+    if (cJSON_IsNumber(warnings))
+        (void)cJSON_SetNumberHelper(warnings, warnings->valuedouble + plan_count_file_warnings(plan));
     return EXIT_CODE_OK;
 }
 

@@ -33,12 +33,12 @@ static void append_line(const struct plan *plan, enum cell_style style, const ch
 
 /* --- one document --- */
 
-static void append_lines(const struct plan *plan, enum cell_style style, const char *sign, struct bytes text)
+static void append_lines(const struct plan *plan, struct bytes text)
 {
     for (struct bytes line; plan_take_line(&text, &line);) {
         buffer_appendf(&plan->invocation->out, "%s  ", indent);
-        append(plan, style, sign);
-        append_bytes(plan, style, line);
+        const char sign = *(const char *)line.data;
+        append_bytes(plan, sign == '-' ? CELL_BAD : sign == '+' ? CELL_GOOD : CELL_FAINT, line);
         buffer_append_char(&plan->invocation->out, '\n');
     }
 }
@@ -62,8 +62,7 @@ static void append_field(const struct plan *plan, const cJSON *change, bool is_n
         buffer_append_string(out, ": another value of a secret\n");
     } else if (field.has_lines) {
         buffer_append_string(out, ":\n");
-        append_lines(plan, CELL_BAD, "- ", field.from);
-        append_lines(plan, CELL_GOOD, "+ ", field.to);
+        append_lines(plan, buffer_bytes(&field.lines));
     } else {
         buffer_append_string(out, ": ");
         if (!is_new) {

@@ -35,6 +35,17 @@ enum status variable_write(const struct keyring *keyring, const char *name, cons
     return status;
 }
 
+void variable_write_unset(const char *name, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    json_member_string(&w, "name", name);
+    json_member_string(&w, "value", "");
+    json_member_bool(&w, "secret", true);
+    json_member_bool(&w, "unset", true);
+    json_object_end(&w);
+}
+
 static enum status read_document(const char *name, struct bytes document, cJSON **ret, struct variable *ret_variable,
                                  struct error *err)
 {
@@ -45,14 +56,15 @@ static enum status read_document(const char *name, struct bytes document, cJSON 
     if (status == STATUS_OK && !cJSON_IsString(json_get(json, "value")))
         status = error_set(err, STATUS_CORRUPT, "it has no value");
     variable.is_secret = json_has_true(json, "secret");
-    if (status == STATUS_OK && variable.is_secret &&
+    variable.is_unset = json_has_true(json, "unset");
+    if (status == STATUS_OK && variable.is_secret && !variable.is_unset &&
         (!cJSON_IsString(key) || strlen(key->valuestring) >= sizeof variable.key))
         status = error_set(err, STATUS_CORRUPT, "it names no key");
     if (status != STATUS_OK) {
         cJSON_Delete(json);
         return error_wrap(err, "the variable \"%.128s\"", name);
     }
-    if (variable.is_secret)
+    if (variable.is_secret && !variable.is_unset)
         memcpy(variable.key, key->valuestring, strlen(key->valuestring) + 1);
     *ret_variable = variable;
     *ret = json;
@@ -76,7 +88,9 @@ enum status variable_read(const struct keyring *keyring, const char *name, struc
     if (status != STATUS_OK)
         return status;
     const char *text = json_get(json, "value")->valuestring;
-    if (variable.is_secret)
+    if (variable.is_unset)
+        status = error_set(err, STATUS_NOT_FOUND, "it has no value yet; set it with chronosctl variable set");
+    else if (variable.is_secret)
         status = keyring_open(keyring, variable.key, name, (struct bytes){text, strlen(text)}, value, err);
     else
         buffer_append_string(value, text);

@@ -9,8 +9,12 @@
 must_use enum status variable_write(const struct keyring *keyring, const char *name, const char *value, bool is_secret,
                                     struct buffer *out, struct error *err);
 
+/* Appends the document of a secret that has no value yet. */
+void variable_write_unset(const char *name, struct buffer *out);
+
 struct variable {
     bool is_secret;
+    bool is_unset;                  /* a secret without a value and a key, which variable_read refuses as NOT_FOUND */
     char key[SECRET_KEY_NAME_SIZE]; /* "": it is not secret */
 };
 /* Appends the value. Other errors than those of keyring_open: CORRUPT. Errors name the variable. */

@@ -52,7 +52,8 @@ static void warn_on_hosts(const cJSON *input, const cJSON *stored, struct job_do
     if (is_unit_component(job->executor) && job->spec.rules.param_names.size > 0)
         warnings_add(&job->warnings, "no_effect", "/params",
                      "reach only the jobs below, because a unit gets no values");
-    if (asks_for_retry && !can_move)
+    const bool is_export = lease != NULL && json_get(input, "catchup_limit") != NULL; /* it has each default */
+    if (asks_for_retry && !can_move && !is_export)
         warnings_add(&job->warnings, "no_effect", "/on_node_loss",
                      "\"retry\" has no effect, because only a run that can use any of several hosts is repeated");
     if (lease != NULL && strcasecmp(lease, JOB_LEASE_LOSS_CONTINUE) == 0)

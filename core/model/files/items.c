@@ -118,7 +118,8 @@ static bool is_envelope(const cJSON *document)
     if (json_get(document, "name") != NULL)
         return false;
     cJSON_ArrayForEach(member, document)
-        if (kind_of_list(member->string) != KIND_IN_FILES && cJSON_IsObject(cJSON_GetArrayItem(member, 0)))
+        if (kind_of_list(member->string) != KIND_IN_FILES &&
+            (cJSON_IsObject(cJSON_GetArrayItem(member, 0)) || (cJSON_IsArray(member) && member->child == NULL)))
             return true;
     return false;
 }
@@ -214,6 +215,12 @@ static enum status parse_text(struct manifest *manifest, const struct file_text 
         return STATUS_OK;
     }
 
+    if (status == STATUS_MALFORMED && text[0] == '`')
+        return error_set(err, status, "%s begins with a Markdown fence; remove the lines with ```", label);
+    if (status == STATUS_MALFORMED && (text[0] == '/' || text[0] == '#'))
+        return error_set(
+            err, status,
+            "%s begins with a comment, which JSON does not allow; remove it, or if it is YAML, name it .yaml", label);
     const bool is_misnamed = ends_in(label, ".json") && !looks_like_json(text, size, "");
     if (status == STATUS_MALFORMED && is_misnamed)
         return error_set(err, status, "%s does not begin with { or [, as JSON does; if it is YAML, name it .yaml",
@@ -255,7 +262,8 @@ enum status manifest_parse(struct manifest *manifest, const struct file_text *fi
         TRY(add_document(manifest, label, document, err));
 
     const bool has_list = cJSON_IsArray(json_get(cJSON_GetArrayItem(documents, 0), "jobs"));
-    return manifest->count > before || (has_list && manifest->may_be_empty)
+    const bool is_one_of_many = manifest->is_in_directory && file->size > 0; /* a failed redirection leaves 0 bytes */
+    return manifest->count > before || is_one_of_many || (has_list && manifest->may_be_empty)
                ? STATUS_OK
                : error_set(err, STATUS_MALFORMED, "%s: there is no %s in it", label, kinds[manifest->plain].noun);
 }

@@ -35,6 +35,7 @@ struct manifest {
     uint32_t capacity;
     struct map names[KIND_IN_FILES]; /* name: item; filled by manifest_read with `names` */
     bool may_be_empty;               /* a file may have `jobs: []` alone */
+    bool is_in_directory;            /* the present file may have no item */
     const char *input;               /* set if a file was named "-", because standard input can be read only once */
     cJSON *paths;                    /* of the files, also of those in folders */
     /* Gets each error of a file or a name, and reading continues without that part; NULL: the first error ends it. */

@@ -85,7 +85,7 @@ bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZ
         struct variable variable;
         lacks = state_get_resource(&view, RESOURCE_VARIABLE, name, &row, &ignored) == STATUS_OK &&
                 variable_look(name, row.document, &variable, &ignored) == STATUS_OK && variable.is_secret &&
-                !keyring_has(leader->keys, variable.key);
+                !variable.is_unset && !keyring_has(leader->keys, variable.key);
         if (lacks)
             (void)snprintf(why, ERROR_TEXT_SIZE, "secrets.key_file of the leader lacks the key of the variable %.128s",
                            name);

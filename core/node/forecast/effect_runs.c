@@ -10,6 +10,11 @@ enum { SURPRISING_FACTOR = 10 /* between the runs before and after an edit */ };
 
 /* --- rates --- */
 
+static bool differ_greatly(uint64_t before, uint64_t after)
+{
+    return before > 0 && (after >= SURPRISING_FACTOR * before || before >= SURPRISING_FACTOR * after);
+}
+
 struct rate_unit {
     uint64_t days;
     bool is_rounded;
@@ -112,8 +117,7 @@ static void tell_rate(struct forecast_comparison *c, struct forecast_pair job)
 {
     const uint64_t before = job.before->outcome.due, after = job.after->outcome.due;
     const struct rate_unit unit = unit_for(c, before, after);
-    const bool is_surprising =
-        before > 0 && (after >= SURPRISING_FACTOR * before || before >= SURPRISING_FACTOR * after);
+    const bool is_surprising = differ_greatly(before, after);
     const bool counts_from_end = job.after->schedule != NULL && schedule_after_ms(job.after->schedule) > 0;
     const bool is_estimate = counts_from_end || !forecast_job_has_schedule(job.after);
     const bool is_rounded = counts_from_end || (unit.is_rounded && after % c->days != 0);
@@ -125,6 +129,35 @@ static void tell_rate(struct forecast_comparison *c, struct forecast_pair job)
                         (is_surprising ? EFFECT_WARNS : 0) | (is_estimate ? EFFECT_ESTIMATES : 0), "%s%s %s%s. %s",
                         is_rounded ? "About " : "", WORDS(words_count, in_unit(c, unit, after), "run"), unit.words, was,
                         WORDS(words_first, c, job.after));
+}
+
+/* The due times of the schedule alone, in the year from its next one. */
+static uint64_t count_in_year(struct forecast_comparison *c, const struct forecast_job *job)
+{
+    int64_t first_ms;
+    const bool has_rate =
+        job->exists && job->schedule != NULL && forecast_job_has_schedule(job) && schedule_after_ms(job->schedule) == 0;
+    if (!has_rate || !schedule_next(job->schedule, c->now_ms, &first_ms))
+        return 0;
+
+    const struct due_time_count counted = schedule_count(job->schedule, first_ms, first_ms + 365 * DAY_MS);
+    c->model.work += counted.steps;
+    return counted.count;
+}
+
+/* The simulated weeks say nothing about a job that is rare, seasonal, paused or disabled. */
+static void tell_yearly_rate(struct forecast_comparison *c, struct forecast_pair job)
+{
+    const uint64_t had = job.before->outcome.due, has = job.after->outcome.due;
+    const bool is_told = differ_greatly(had, has) && (has > 0 || (had > 1 && job.after->is_enabled));
+    if (!job.before->exists || is_told)
+        return;
+
+    const uint64_t before = count_in_year(c, job.before), after = count_in_year(c, job.after);
+    if (after > 0 && differ_greatly(before, after))
+        forecast_effect_add(c->edits, job.after->member->edit, "runs", EFFECT_WARNS,
+                            "Its schedule has %s a year, was %s.", WORDS(words_count, after, "due time"),
+                            WORDS(words_number, before));
 }
 
 static void tell_duration(struct forecast_comparison *c, struct forecast_pair job, bool is_changed)
@@ -157,6 +190,8 @@ void forecast_tell_runs(struct forecast_comparison *c, struct forecast_pair job,
         tell_no_runs(c, job);
     else if (is_changed)
         tell_rate(c, job);
+    if (has_new_times)
+        tell_yearly_rate(c, job);
     tell_duration(c, job, is_changed);
 }
 
@@ -170,6 +205,23 @@ static void note_first(const struct forecast_comparison *c, const struct forecas
     reach->first_ms = at_ms;
     (void)snprintf(reach->first, sizeof reach->first, " First, %.130s %s %.150s.", job->name,
                    is_lost ? "will not run" : "will run", WORDS(words_when, c, job, at_ms));
+}
+
+/* The due times that both versions of the calendars allow. It stops counting above `enough`. */
+static uint64_t count_kept(struct forecast_comparison *c, struct forecast_pair job, int64_t until_ms, uint64_t enough)
+{
+    uint64_t kept = 0;
+    for (int64_t at_ms = forecast_job_next(job.after, c->now_ms); at_ms < until_ms && kept <= enough;
+         c->model.work += 2) {
+        int64_t before_ms, after_ms;
+        const bool was_out = forecast_job_leaves_out(job.before, at_ms, &before_ms);
+        const bool is_out = forecast_job_leaves_out(job.after, at_ms, &after_ms);
+        const int64_t end_ms = earlier(earlier(until_ms, at_ms + DAY_MS), earlier(before_ms, after_ms));
+        if (!was_out && !is_out)
+            kept += schedule_count(job.after->schedule, at_ms, end_ms).count * job.after->sets;
+        at_ms = forecast_job_next(job.after, end_ms - 1);
+    }
+    return kept;
 }
 
 /* Holidays are far apart, so this compares a whole year. */
@@ -192,6 +244,10 @@ static void compare_calendars(struct forecast_comparison *c, struct forecast_pai
     if (*lost > 0 && find_allowed(job.after, c->now_ms) == NEVER)
         forecast_effect_add(c->edits, job.after->cause, "never", EFFECT_WARNS, "%s will never run: %s.",
                             job.after->name, why_never(c, job.after));
+    else if (*lost + *gained > 0) {
+        const uint64_t kept = count_kept(c, job, until_ms, (*lost + *gained) / (SURPRISING_FACTOR - 1));
+        job.after->cause->reach.is_surprising |= differ_greatly(kept + *lost, kept + *gained);
+    }
 }
 
 void forecast_note_reach(struct forecast_comparison *c, struct forecast_pair job)
@@ -234,8 +290,9 @@ void forecast_tell_reach(struct forecast_comparison *c, struct forecast_edit *ed
     if (reach->jobs > 0 && edit->is_job)
         forecast_effect_add(c->edits, edit, "steps", 0, "After it, %s %s%s.", names, is_one ? "" : "together ", change);
     else if (reach->jobs > 0)
-        forecast_effect_add(c->edits, edit, "calendar", 0, "Within a year, %s%s %s.%s",
-                            edit->is_left_out ? "at least " : "", names, change, reach->first);
+        forecast_effect_add(c->edits, edit, "calendar", reach->is_surprising ? EFFECT_WARNS : 0,
+                            "Within a year, %s%s %s.%s", edit->is_left_out ? "at least " : "", names, change,
+                            reach->first);
     else if (reach->users > 0 && !edit->is_left_out)
         forecast_effect_add(c->edits, edit, "calendar", 0, "This changes no run of its %s within a year.",
                             WORDS(words_count, reach->users, "job"));

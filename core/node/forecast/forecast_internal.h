@@ -43,6 +43,7 @@ struct forecast_edit {
     struct forecast_reach {
         uint32_t jobs, users; /* `users` of a calendar */
         uint64_t lost, gained;
+        bool is_surprising; /* a calendar changes the runs of a job tenfold */
         char names[PLACE_SIZE];
         int64_t first_ms; /* of a calendar: the first due time that differs */
         char first[2 * PLACE_SIZE];

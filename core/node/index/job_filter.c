@@ -10,6 +10,8 @@
 #include "node/job/json_slice.h"
 #include "node/job/masks.h"
 #include "state/jobs/selection.h"
+#include "state/sources/sources.h"
+#include "state/tables.h"
 
 static bool equals(struct bytes a, const char *b)
 {
@@ -69,7 +71,8 @@ bool job_filter_has_prefix(const struct job_filter *filter, struct bytes name)
 bool job_filter_reads_jobs(const struct job_filter *filter)
 {
     return filter->has_enabled || filter->has_watched || filter->prefix[0] != '\0' || filter->executor[0] != '\0' ||
-           filter->words[0] != '\0' || filter->tag_count > 0 || !scope_sees_all(&filter->scope);
+           filter->words[0] != '\0' || filter->source[0] != '\0' || filter->tag_count > 0 ||
+           !scope_sees_all(&filter->scope);
 }
 
 /* A normalised document has such a text without escapes. */
@@ -144,7 +147,14 @@ enum status job_filter_matches_run(const struct job_filter *filter, struct state
     char node[NODE_TEXT_SIZE];
     struct job_marks marks;
     *ret = true;
-    if (filter->statuses == 0 && filter->node[0] == '\0')
+    if (filter->source[0] != '\0') {
+        struct job_spec spec;
+        struct source_row row;
+        TRY(state_get_spec(view, serial, &spec, err));
+        TRY(row_get_or_zeros(view, KEY(&sources_table, MANAGED_JOB, spec.name), &row, err));
+        *ret = strcmp(row.source, filter->source) == 0;
+    }
+    if (!*ret || (filter->statuses == 0 && filter->node[0] == '\0'))
         return STATUS_OK;
     enum status status = state_get_marks(view, serial, &marks, err);
     if (status == STATUS_NOT_FOUND)

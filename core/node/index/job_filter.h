@@ -17,7 +17,8 @@ struct job_filter {
     struct tag_filter {
         char key[JOB_TAG_KEY_MAX + 1], value[JOB_TAG_VALUE_MAX + 1];
     } tags[TAG_FILTERS_MAX];
-    struct scope scope; /* of the caller */
+    struct scope scope;               /* of the caller */
+    char source[SOURCE_NAME_MAX + 1]; /* "": any */
     /* Of the last run: */
     uint32_t statuses;         /* a bit for each; 0: any */
     char node[NODE_TEXT_SIZE]; /* "": any */
@@ -31,7 +32,7 @@ bool text_holds(struct bytes text, const char *words); /* ignores the case of AS
 /* The row's document stays valid. */
 must_use enum status job_filter_matches(const struct job_filter *filter, const struct job_row *row, bool *ret,
                                         struct error *err);
-/* By the last run of the job; reads the view. */
+/* By the source and the last run of the job; reads the view. */
 must_use enum status job_filter_matches_run(const struct job_filter *filter, struct state_view *view, uint64_t serial,
                                             bool *ret, struct error *err);
 

@@ -5,6 +5,7 @@
 #include "state/differences/rows.h"
 #include "state/hosts/match.h"
 #include "state/tables.h"
+#include "state/sources/record.h"
 
 static bool is_own(const struct scope *scope, const struct host_row *host)
 {
@@ -60,6 +61,8 @@ enum status problem_fit_scope(struct state_view *view, const struct scope *scope
 {
     if (problem->key.kind == PROBLEM_FAILING_LINES) /* it names jobs of any scope */
         return scope_sees_all(scope) ? STATUS_OK : STATUS_NOT_FOUND;
+    if (problem->key.kind == PROBLEM_SYSTEM && scope_has_conflict(view, problem->key.serial, scope))
+        return STATUS_OK;
     if (problem->key.kind == PROBLEM_SYSTEM)
         return scope_sees_all(scope) ? STATUS_OK : STATUS_NOT_FOUND;
     if (problem_serial_is_job(problem->key.serial) || scope_is_all(scope))

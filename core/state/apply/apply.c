@@ -6,6 +6,7 @@
 
 #include "state/apply/apply_internal.h"
 #include "state/level.h"
+#include "state/sources/record.h"
 
 enum status apply_malformed(struct apply *a)
 {
@@ -119,9 +120,12 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     a->event_count = 0;
     a->origin.principal[0] = '\0';
     a->origin.audit.action.size = 0;
+    a->origin.deployment.size = 0;
     memset(&a->own, 0, sizeof a->own);
     a->shown.size = 0;
     status = has_fields ? take_tagged(a, command_type_of(entry->command)) : STATUS_OK;
+    if (!status && !result->status && a->origin.deployment.size > 0)
+        status = deployment_check(a);
     if (!status && !result->status)
         status = command_is_idempotent(entry->command) ? carry_out_once(a, command_type_of(entry->command))
                                                        : carry_out(a, command_type_of(entry->command));

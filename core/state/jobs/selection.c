@@ -7,6 +7,9 @@
 
 #include "lib/base/text/json_scan.h"
 #include "state/rows/members.h"
+#include "state/problems/problems.h"
+#include "state/sources/record.h"
+#include "state/tables.h"
 
 /* --- members of a stored document --- */
 
@@ -192,6 +195,11 @@ enum status state_find_selected(struct state_view *view, uint64_t serial, struct
 {
     struct job_spec spec;
     struct job_row row;
+    if (problem_serial_is_system(serial) && names.size == 0) {
+        struct source_conflict conflict;
+        TRY(row_get(view, KEY(&conflicts_table, serial), &conflict, err));
+        return state_document_has_tags(conflict.label, tags) ? STATUS_OK : STATUS_NOT_FOUND;
+    }
     enum status status = state_get_spec(view, serial, &spec, err);
     if (status || (names.size > 0 && !texts_have(names, spec.name)))
         return status ? status : STATUS_NOT_FOUND;

@@ -106,6 +106,7 @@ enum rule {
     /* Skipped runs count with the successes for the limit of a job, and retention cuts the history at an open run. */
     RULE_SKIPS_KEPT_APART = 5,
     RULE_SUCCESS_DUE = 5,     /* the marks forget the due time of a success when a later run ends */
+    RULE_SOURCE_RECORDS = 5,  /* a source is only a label on each document */
     RULE_ONE_ROUND = 5,       /* no job has `one_round_at_a_time` */
     RULE_DECLARED_RIGHTS = 5, /* the options for administrators are OLD_RESTRICTED_OPTIONS, whatever plugins declare */
     RULE_SYSTEM_PROBLEMS = 5, /* each problem belongs to a job or to hosts */

@@ -2,7 +2,8 @@
  *
  * A kind and a subject identify one. It is a row of problems_table under a serial that no job has, so it has its own
  * summary and its own alert, and the code for jobs lists, dismisses and reports it. Only tokens without a scope see it.
- * Notifiers without tags get it as `held` and `recovered`, if they report `held` or `failed`. */
+ * Notifiers without tags get it as `held` and `recovered`, if they report `held` or `failed`.
+ * The conflict of a source also reaches the scopes and notifiers of its documents (state/sources/record.h). */
 #ifndef CHRONOS_STATE_PROBLEMS_SYSTEM_H
 #define CHRONOS_STATE_PROBLEMS_SYSTEM_H
 
@@ -27,7 +28,7 @@ enum system_end {
     X(BACKUP,         "backup",         "has an overdue backup",         ENDS_WITH_CAUSE) \
     X(UPGRADE,        "upgrade",        "has an unfinished upgrade",     ENDS_WITH_CAUSE) \
     X(AGENT_FAILOVER, "agent_failover", "has no failover for its hosts", ENDS_WITH_CAUSE) \
-    X(SOURCE,         "source",         "has a conflict",                ENDS_WITH_CAUSE) \
+    X(SOURCE,         "source",         "has a conflict",                ENDS_WITH_DISMISSAL) \
     X(RESTORE,        "restore",        "needs a review",                ENDS_WITH_DISMISSAL)
 /* clang-format on */
 #define X(symbol, ...) SYSTEM_##symbol,

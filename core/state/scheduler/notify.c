@@ -24,7 +24,7 @@ bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, u
         return false;
     if (notifier->given.tells_of.size == 0)
         return true;
-    return serial < SYSTEM_SERIAL_FIRST && s->config.selects != NULL &&
+    return serial != HOSTS_SERIAL && s->config.selects != NULL &&
            s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
 }
 

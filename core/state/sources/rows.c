@@ -2,10 +2,12 @@
 #include "state/hosts/keys_internal.h"
 #include "state/sources/sources.h"
 #include "state/state_internal.h"
+#include "state/jobs/selection.h"
 
 /* Tags are on disk: append only. */
-static const struct member_field source_fields[] = {STRING(1, source_row, source), STRING(2, source_row, revision),
-                                                    INT(3, source_row, disables)};
+static const struct member_field source_fields[] = {STRING(1, source_row, source),   STRING(2, source_row, revision),
+                                                    INT(3, source_row, disables),    INT(4, source_row, declares),
+                                                    INT(5, source_row, fingerprint), INT(6, source_row, writer)};
 static const struct member_field drift_fields[] = {STRING(1, drift_row, by), INT(2, drift_row, at_ms)};
 
 /* Key: MANAGED_JOB or MANAGED_RESOURCE, name. */
@@ -26,11 +28,20 @@ const struct row_table drift_table = {
     .needs = {&sources_table, {0, 1}, NULL},
 };
 
+bool source_allows_edit(const struct source_row *source, struct bytes before, struct bytes after)
+{
+    return source->declares && texts_equal(document_member(before, "tags"), document_member(after, "tags")) &&
+           texts_equal(document_member(before, "secret"), document_member(after, "secret"));
+}
+
 static void put_source(struct buffer *out, const struct source_row *source)
 {
     put_string(out, source->source);
     put_string(out, source->revision);
-    put_u8(out, source->disables != 0);
+    put_u8(out, (source->disables ? SOURCE_DISABLES : 0) | (source->declares ? SOURCE_DECLARES : 0) |
+                    (source->fingerprint != 0 ? SOURCE_HAS_FINGERPRINT : 0));
+    if (source->fingerprint != 0)
+        put_i64(out, source->fingerprint);
 }
 
 void source_add_field(struct buffer *command, const struct source_row *source)

@@ -13,11 +13,19 @@ struct source_row {
     char source[SOURCE_NAME_MAX + 1]; /* in a command, "": the document has no source any more */
     char revision[SOURCE_NAME_MAX + 1];
     int64_t disables; /* the file has `enabled: false`, so no person has disabled the job */
+    /* Feature level 5: */
+    int64_t declares;    /* the file has a secret variable without its value */
+    int64_t fingerprint; /* of the document as the file had it; 0: unknown */
+    int64_t writer;      /* source_writer of the token that has deployed it */
 };
+enum { SOURCE_DISABLES = 1, SOURCE_DECLARES = 2, SOURCE_HAS_FINGERPRINT = 4 }; /* flags in commands */
 struct drift_row {
     char by[PRINCIPAL_TEXT_SIZE]; /* of the newest edit; "": authentication was off */
     int64_t at_ms;
 };
+
+/* Whether the edit only gives a declared secret its value, which is no drift. */
+bool source_allows_edit(const struct source_row *source, struct bytes before, struct bytes after);
 
 /* Lets a JOB_PUT or RESOURCE_PUT record its source. Call it after the other fields of the command's type. */
 void source_add_field(struct buffer *command, const struct source_row *source);
@@ -31,8 +39,12 @@ void source_command_end(struct buffer *out);
 /* --- apply.c. `name`: as in the key, or that of a notifier's job --- */
 
 struct apply;
+/* Before a put replaces a document with `document`. May clear *is_edit. */
+must_use enum status source_prepare_put(struct apply *a, unsigned kind, const char *name, struct bytes document,
+                                        bool *is_edit);
 /* After a put. `is_edit`: it has changed an existing document. */
 must_use enum status source_follow_put(struct apply *a, unsigned kind, const char *name, bool is_edit);
+/* Call these two while the state still has the document under its old name. */
 must_use enum status source_follow_rename(struct apply *a, const char *before, const char *after);
 must_use enum status source_forget(struct apply *a, unsigned kind, const char *name);
 

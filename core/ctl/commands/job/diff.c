@@ -96,6 +96,8 @@ static int diff_files(struct invocation *invocation)
     if (code == EXIT_CODE_OK && (code = plan_init(&plan, invocation, &manifest)) == EXIT_CODE_OK &&
         (code = plan_read_flags(&plan)) == EXIT_CODE_OK)
         code = plan_send(&plan, false);
+    if (code == EXIT_CODE_OK && (fail_on != NULL || saved != NULL))
+        code = plan_check_directories(&plan);
     if (plan_stop_listening(invocation, &said, code) == EXIT_CODE_OK)
         code = show_plan(&plan, &said);
     buffer_deinit(&said);

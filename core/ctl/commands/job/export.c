@@ -168,6 +168,16 @@ static bool names_variable(const struct buffer *json, const char *name)
     return json->failed != STATUS_OK || memmem(json->data, json->size, reference, (size_t)size) != NULL;
 }
 
+/* A secret without a value keeps the stored one, and its key means nothing to another cluster. */
+static void declare_secret(cJSON *variable)
+{
+    if (!json_has_true(variable, "secret"))
+        return;
+    cJSON_DeleteItemFromObjectCaseSensitive(variable, "value");
+    cJSON_DeleteItemFromObjectCaseSensitive(variable, "key");
+    cJSON_DeleteItemFromObjectCaseSensitive(variable, "unset");
+}
+
 /* Adds the list of this kind to `document`, unless it is empty. `jobs` NULL: all; else those that the jobs name.
  * Variables come last, because notifiers name them, too. */
 static int add_kind(struct invocation *invocation, enum kind kind, const cJSON *jobs, cJSON *document)
@@ -194,7 +204,7 @@ static int add_kind(struct invocation *invocation, enum kind kind, const cJSON *
             kind != KIND_LOCK || json_get_int(item, "version", 0) > 0; /* or only runs name the lock */
         job_strip(item);
         if (kind == KIND_VARIABLE)
-            cJSON_DeleteItemFromObjectCaseSensitive(item, "key"); /* means nothing to another cluster */
+            declare_secret(item);
         bool is_wanted = jobs == NULL || name == NULL ||
                          (kind == KIND_VARIABLE ? names_variable(&text, name) : is_used(jobs, kind, name));
         if (!is_wanted || !is_stored)
@@ -211,7 +221,7 @@ static int add_kind(struct invocation *invocation, enum kind kind, const cJSON *
 /* Puts the lists before the jobs. Takes `jobs`, an object with their list. */
 static int add_resources(struct invocation *invocation, cJSON *jobs, cJSON **ret)
 {
-    static const char *const filters[] = {"tag", "enabled", "disabled", "name-prefix", "executor"};
+    static const char *const filters[] = {"tag", "enabled", "disabled", "name-prefix", "executor", "source"};
     cJSON *document = cJSON_CreateObject(), *list = cJSON_DetachItemFromObjectCaseSensitive(jobs, "jobs");
     bool filtered = false, found = false;
     cJSON_Delete(jobs);
@@ -270,6 +280,11 @@ static void examine_item(struct secrets *secrets, enum kind kind, cJSON *job, bo
     struct buffer places, safe;
     buffer_init(&places, MASKED_TEXT_MAX);
     buffer_init(&safe, 8 * MASKED_TEXT_MAX);
+    if (name != NULL && kind == KIND_VARIABLE && json_has_true(job, "secret"))
+        complain(
+            NULL,
+            "variable \"%s\": the export has no value; on another cluster, run: chronosctl variable set %s --secret",
+            name, name);
     if (name != NULL && job_append_references(&places, job) > 0) {
         append_job(&secrets->references, name, &places);
         secrets->reference_count++;

@@ -41,6 +41,8 @@ int job_list_path(struct invocation *invocation, struct buffer *path)
         query_append(path, "enabled", arguments_switch(arguments, "disabled", true) ? "false" : "true");
     if (arguments_has(arguments, "name-prefix"))
         query_append(path, "name", arguments_text(arguments, "name-prefix"));
+    if (arguments_has(arguments, "source"))
+        query_append(path, "source", arguments_text(arguments, "source"));
     if (arguments_has(arguments, "executor"))
         query_append(path, "executor", arguments_text(arguments, "executor"));
     return code;

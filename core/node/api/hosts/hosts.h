@@ -19,6 +19,8 @@ must_use enum status hosts_append_paused(struct state_view *view, const struct s
  * placement. `team` may be NULL. */
 void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
                 const struct team *team, struct warnings *warnings);
+/* Warns of a job on nodes whose tags no node has. */
+void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, struct warnings *warnings);
 
 /* Checks the `hosts` of a trigger. INVALID with a message: a pattern matches none of the job's hosts, or none is left.
  * `spec` must not borrow from the view. Any thread; it gives up when the budget is spent (lib/base/loop/budget.h). */

@@ -235,6 +235,15 @@ static void warn_of_tags(const struct api *api, const struct scope *scope, const
         }
 }
 
+void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, struct warnings *warnings)
+{
+    if (spec->node_tag_count == 0 || job_runs_on_hosts(&spec->rules))
+        return;
+    if (!has_tagged_node(api, spec))
+        warnings_add(warnings, "no_node_matches", "/placement/tags",
+                     "no node has these tags, so the job cannot run; compare them with chronosctl node list");
+}
+
 /* Of an executor that should run as the team's user. */
 static void warn_of_old_agents(const struct host_table *table, const struct scope *scope, const struct job_spec *spec,
                                struct warnings *warnings)

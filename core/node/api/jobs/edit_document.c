@@ -184,7 +184,7 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
         return error_set_field(
             err, STATUS_FORBIDDEN, "/autonomous",
             "the team \"%s\" has max_running, which only the cluster can keep; turn off \"autonomous\"", team->name);
-    if (!is_new || team->max_jobs == 0)
+    if (!is_new || team->max_jobs == 0 || (edit->change.part != NULL && edit->change.part->has_team_credit))
         return STATUS_OK;
     return change_is_drafted(&edit->change) ? count_for_plan(edit, team, err)
                                             : team_check_size(edit->change.api, team, err);
@@ -203,7 +203,10 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
     withheld_warn(&defaults, change_teams(&edit->change), job, &edit->warnings);
     if (present != NULL)
         withheld_warn_below(&defaults, change_teams(&edit->change), present->row.serial, job, &edit->warnings);
+    const uint32_t count = edit->warnings.count;
     hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
+    if (change_is_drafted(&edit->change) && !edit->change.part->rechecks && edit->warnings.count == count)
+        hosts_warn_of_nodes(edit->change.api, &job->spec, &edit->warnings);
     copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);
 }

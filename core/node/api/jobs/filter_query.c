@@ -44,6 +44,8 @@ enum status job_filter_parse(const struct http_request *request, struct job_filt
     if (status == STATUS_OK)
         status = query_text(request, "node", filter->node, sizeof filter->node, err);
     if (status == STATUS_OK)
+        status = query_text(request, "source", filter->source, sizeof filter->source, err);
+    if (status == STATUS_OK)
         status = query_statuses(request, "last_status", STATUSES_ALL & ~(STATUSES_OPEN | 1 << RUN_SKIPPED),
                                 &filter->statuses, err);
     return status == STATUS_OK ? read_tags(request, filter, err) : status;

@@ -6,7 +6,7 @@
 #include "node/index/job_filter.h"
 
 /* The parameters of the filter, for query_check. */
-#define JOB_FILTER_PARAMETERS "enabled", "watched", "name", "executor", "q", "tag.", "last_status", "node"
+#define JOB_FILTER_PARAMETERS "enabled", "watched", "name", "executor", "q", "tag.", "last_status", "node", "source"
 /* Sets all but the scope. MALFORMED. */
 must_use enum status job_filter_parse(const struct http_request *request, struct job_filter *ret, struct error *err);
 

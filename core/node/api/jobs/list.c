@@ -164,7 +164,7 @@ static enum status write_stored(struct list *list, const struct job_key *key, co
 
 static bool selects_runs(const struct job_filter *filter)
 {
-    return filter->statuses != 0 || filter->node[0] != '\0';
+    return filter->statuses != 0 || filter->node[0] != '\0' || filter->source[0] != '\0';
 }
 
 static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)

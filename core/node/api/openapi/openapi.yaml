@@ -226,6 +226,7 @@ routes:
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
@@ -253,6 +254,7 @@ routes:
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
     "200": application/x-ndjson
@@ -280,8 +282,12 @@ routes:
     refuses: 404 409 412 504
   GET /api/v1/drift:
     id: listDrift
-    summary: List what a source manages and somebody has edited since its last apply
+    summary: List what a source manages and somebody has edited, deleted or taken since its last apply
     "200": DriftList
+  GET /api/v1/sources:
+    id: listSources
+    summary: List the last complete deployment of each source
+    "200": SourceList
   GET /api/v1/jobs/{job}:
     id: getJob
     summary: Read a job
@@ -1624,6 +1630,7 @@ types:
     effects?: list of Effect
     result?: done|not_done|failed|unknown - in the answer to an apply
     secrets_differ?: boolean
+    undoes_drift?: boolean - the document is as it was last deployed, so its warnings do not count
     secrets_not_compared?: boolean
     new_ping_url?: boolean - the job gets a ping URL
     new_hook_url?: boolean - the job gets a hook URL
@@ -1642,9 +1649,19 @@ types:
     revision: text or null
     edited_at: time or null - of the last edit that did not come from the source, until its next apply
     edited_by: text or null
+  Source:
+    name: text
+    revision: text or null
+    deployed_at: time
+    deployed_by: text or null
+    scope: text or null - of the tokens that write this record, in words
+  SourceList:
+    sources: list of Source - the first 1000
+    count: integer
   Drift:
     kind: PlanKind
     name: text
+    change?: edited|deleted|taken
     source: text
     revision: text or null
     edited_at: time
@@ -2423,7 +2440,7 @@ types:
 
   # --- variables ---
   NewVariable:
-    value: text - at most 64 KiB; "********" keeps the value of a secret
+    value?: text - at most 64 KiB; required unless secret is true. Without it, or with "********", a secret keeps its value
     secret?: boolean - default as before; false for a new variable
     tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
   Variable:
@@ -2431,6 +2448,7 @@ types:
     value: text - "********" for a secret
     secret: boolean
     key?: text - name of the key that has encrypted the secret
+    unset?: boolean - the secret is declared, and has no value yet
     warnings?: list of text - in the answer to a change
     warning_details?: list of Warning
     tags?: map of text - absent if it is shared

@@ -11,6 +11,7 @@
 #include "model/resource_scope.h"
 #include "state/draft.h"
 #include "state/jobs/selection.h"
+#include "lib/base/cleanup.h"
 
 static bool begin_view(struct plan *plan, struct state_view *ret)
 {
@@ -70,6 +71,42 @@ static enum status read_stored_job(const struct plan *plan, struct plan_item *it
     return status;
 }
 
+static bool is_secret(const struct plan_item *item, struct bytes document)
+{
+    return item->kind == PLAN_VARIABLE && texts_equal(document_member(document, "secret"), (struct bytes){"true", 4});
+}
+
+/* The files of a source are the whole truth, but a missing line must not give a secret to all teams. A team's files
+ * need no tags, because its token supplies them, so other tokens leave these alone. */
+static enum status judge_omitted_tags(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                      struct bytes stored, struct error *err)
+{
+    const bool omits_tags =
+        item->text.size > 0 && !item->has_tags && item->kind < PLAN_NOTIFIER && item->kind != PLAN_TEAM;
+    if (!plan->has_record || !omits_tags)
+        return STATUS_OK;
+
+    auto_json cJSON *json = NULL;
+    struct scope tags;
+    TRY(document_parse_members(stored, CHANGE_NAMES("tags"), &json, err));
+    if (!scope_read(json, &tags) || scope_is_within(&plan_caller(plan)->scope, &tags))
+        return STATUS_OK;
+
+    struct managed managed;
+    TRY(managed_read(view, plan_kinds[item->kind].managed, item->name, &managed, err));
+    if (managed.source.writer != 0 && managed.source.writer != plan->source.writer)
+        return STATUS_OK;
+
+    item->keeps_tags = item->stored.is_secret;
+    item->resets_tags = !item->stored.is_secret;
+    if (item->keeps_tags)
+        warnings_add(&item->standing, "tags_differ", "/tags",
+                     "the secret keeps its tags; add them to the file, or write tags: {} to share it");
+    else
+        warnings_add(&item->warnings, "tags_differ", "/tags", "the file lacks its tags, so more jobs may use it");
+    return STATUS_OK;
+}
+
 static enum status read_stored(const struct plan *plan, struct plan_item *item, struct state_view *view,
                                struct error *err)
 {
@@ -83,7 +120,8 @@ static enum status read_stored(const struct plan *plan, struct plan_item *item, 
     item->job = resource.job;
     item->stored.version = resource.row.version;
     item->stored.created_ms = resource.row.created_ms;
-    return STATUS_OK;
+    item->stored.is_secret = is_secret(item, resource.row.document);
+    return judge_omitted_tags(plan, item, view, resource.row.document, err);
 }
 
 /* --- before the dry run --- */
@@ -137,6 +175,7 @@ bool plan_check_begin(struct plan_step *step, struct plan_request *ret)
     step->part.draft = plan->draft;
     step->part.teams = plan->has_teams ? &plan->teams : NULL;
     step->part.planned = plan->planned;
+    step->part.resets_tags = item->resets_tags;
     step->part.rechecks = plan->rechecks;
     if (plan->set.is_blind || item->kind == PLAN_TEAM)
         ret->caller.role = item->kind == PLAN_TEAM || item->is_denied_to_editors ? ROLE_ADMINISTRATOR : ROLE_EDITOR;
@@ -250,10 +289,17 @@ static enum status check_scope(const struct plan *plan, const struct plan_item *
                      scope_text(scope, text));
 }
 
-static enum status check_change(struct plan_step *step, const cJSON *answer, struct error *err)
+static enum status check_change(struct plan_step *step, struct state_view *view, const cJSON *answer, struct error *err)
 {
     const struct plan *plan = step->plan;
-    const struct plan_item *item = step->item;
+    struct plan_item *item = step->item;
+    if (step->part.is_read_only && !scope_is_all(&plan_caller(plan)->scope)) /* only a blind caller gets here */
+        return error_set(
+            err, STATUS_FORBIDDEN,
+            "it also serves jobs outside of the scope of your token, so a deployment with this scope cannot change it");
+    item->is_denied_to_editors |= step->part.is_read_only;
+    if (item->kind == PLAN_JOB && item->action == ACTION_UPDATE)
+        TRY(plan_warn_of_losses(plan, item, view, answer, err));
     if (item->action == ACTION_UPDATE && plan->on_conflict == CONFLICT_FAIL)
         return error_set(err, STATUS_EXISTS, "exists already%s",
                          item->has_other_secret ? ", and its secrets differ" : " and is different");
@@ -293,8 +339,22 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     item->is_read_only =
         step->part.is_read_only || (item->kind == PLAN_TEAM && check_team_right(plan, &err) != STATUS_OK);
     item->action = judge(step, view, response, answer);
+    item->gets_tags = step->part.gets_tags;
+    if (plan->has_record && item->text.size > 0 && (item->declares || !is_secret(item, response->body)))
+        item->fingerprint = (int64_t)(hash64(0, item->text.data, item->text.size) >> 1);
+    if (item->action == ACTION_CREATE && item->finished_times != 0 &&
+        item->finished_times == source_hash_times(written)) {
+        item->action = ACTION_SKIP;
+        warnings_add(
+            &item->standing, "job_has_finished", "",
+            "it has finished and was deleted; remove it from the files, or change its schedule to run it again");
+        return;
+    }
     const bool is_put = item->action == ACTION_CREATE || item->action == ACTION_UPDATE;
-    if (is_put && check_change(step, answer, &err) != STATUS_OK) {
+    enum status status = plan_check_taking(plan, item, view, &err);
+    if (status == STATUS_OK && is_put)
+        status = check_change(step, view, answer, &err);
+    if (status) {
         plan_refuse(plan, item, &err);
         return;
     }
@@ -314,6 +374,8 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
         plan_draft_change(step, view);
     if (item->stored.version > 0) /* last, because the draft has no sources */
         plan_check_source(plan, item, view);
+    if (plan_item_is_change(item))
+        plan_compare_deployed(plan, item, response->body);
 }
 
 void plan_check_end(struct plan_step *step, const struct http_response *response)

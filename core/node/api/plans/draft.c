@@ -56,28 +56,56 @@ void plan_draft_deinit(struct plan *plan)
 
 struct entrants {
     uint32_t count;
+    uint32_t pruned; /* jobs of the team that the plan deletes */
     char team[JOB_NAME_TEXT_SIZE];
 };
+
+/* NULL: out of memory. */
+static struct entrants *entrants_of(struct plan *plan, const char *team)
+{
+    const size_t size = strlen(team);
+    struct entrants *entrants = map_get(&plan->entrants, team, size);
+    if (entrants != NULL)
+        return entrants;
+
+    entrants = calloc(1, sizeof *entrants);
+    if (entrants == NULL)
+        return NULL;
+    if (map_put(&plan->entrants, memcpy(entrants->team, team, size), size, entrants, NULL) == STATUS_OK)
+        return entrants;
+    free(entrants);
+    return NULL;
+}
+
+enum status plan_draft_leave_team(struct plan *plan, const char *job, const cJSON *tags, struct error *err)
+{
+    const struct team *team = teams_find(&plan->teams, job, tags);
+    if (team == NULL)
+        return STATUS_OK;
+
+    struct entrants *entrants = entrants_of(plan, team->name);
+    if (entrants == NULL)
+        return error_no_memory(err);
+    entrants->pruned++;
+    return STATUS_OK;
+}
 
 enum status plan_draft_enter_team(struct plan_step *step, struct error *err)
 {
     const struct plan_part *part = &step->part;
-    struct map *all = &step->plan->entrants;
-    const size_t size = strlen(part->team.name);
-    if (size == 0)
+    if (part->team.name[0] == '\0')
         return STATUS_OK;
-    struct entrants *entrants = map_get(all, part->team.name, size);
-    if (entrants == NULL) {
-        entrants = calloc(1, sizeof *entrants);
-        if (entrants == NULL || map_put(all, memcpy(entrants->team, part->team.name, size), size, entrants, NULL)) {
-            free(entrants);
-            return error_no_memory(err);
-        }
-    }
-    const enum status status =
-        team_check_count(entrants->team, part->team.count + entrants->count, part->team.max_jobs, err);
+    struct entrants *entrants = entrants_of(step->plan, part->team.name);
+    if (entrants == NULL)
+        return error_no_memory(err);
+
+    /* Only the final state must fit. If the plan stops before its deletions, the excess counts against the next. */
+    const uint32_t count = part->team.count + entrants->count;
+    const enum status status = team_check_count(entrants->team, count > entrants->pruned ? count - entrants->pruned : 0,
+                                                part->team.max_jobs, err);
+    step->item->has_team_credit = entrants->pruned > 0;
     entrants->count += status == STATUS_OK;
-    if (status && step->plan->prunes)
+    if (status && step->plan->prunes && !step->plan->has_record)
         return error_wrap(err, "new jobs come before old ones are pruned");
     return status;
 }

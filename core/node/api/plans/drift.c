@@ -1,4 +1,5 @@
-/* GET /drift: the documents with a source that somebody has edited by hand. */
+/* GET /drift: the documents with a source that somebody has edited or deleted by hand, or that another source has
+ * taken. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,10 +45,49 @@ static enum status write_kind(struct listing *listing, struct state_view *view, 
         json_object_begin(w);
         json_member_string(w, "kind", plan_kinds[kind].noun);
         json_member_string(w, "name", name);
+        json_member_string(w, "change", "edited");
         managed_write(w, &managed);
         json_object_end(w);
     }
     return rows_end(&rows, or_absent(status));
+}
+
+static enum status write_absence(struct listing *listing, struct rows *rows, const struct source_absence *absence,
+                                 struct json_writer *w)
+{
+    const unsigned kind = (unsigned)key_number(&rows->key, 1);
+    const char *name = key_text(&rows->key, 2);
+    const bool is_taken = absence->reason == ABSENCE_TAKEN;
+    if (!is_taken && absence->reason != ABSENCE_DELETED)
+        return STATUS_OK;
+
+    bool is_drift = scope_has_absence(&listing->scope, kind, name, absence);
+    if (is_drift && is_taken) /* A dismissal deletes this row. */
+        TRY(row_exists(rows->view, KEY(&taken_table, absence->conflict, kind, name), &is_drift, rows->err));
+    if (!is_drift || listing->count++ >= LISTED_MAX)
+        return STATUS_OK;
+
+    struct managed managed = {.drift.at_ms = absence->at_ms};
+    memcpy(managed.source.source, absence->source, sizeof absence->source);
+    memcpy(managed.source.revision, absence->revision, sizeof absence->revision);
+    memcpy(managed.drift.by, absence->by, sizeof absence->by);
+    json_object_begin(w);
+    json_member_string(w, "kind", source_kind_noun(kind));
+    json_member_string(w, "name", name);
+    json_member_string(w, "change", is_taken ? "taken" : "deleted");
+    managed_write(w, &managed);
+    json_object_end(w);
+    return STATUS_OK;
+}
+
+static enum status write_absences(struct listing *listing, struct state_view *view, struct json_writer *w,
+                                  struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&absences_table), err);
+    enum status status = STATUS_OK;
+    for (struct source_absence absence; status == STATUS_OK && rows_next(&rows, &absence);)
+        status = write_absence(listing, &rows, &absence, w);
+    return rows_end(&rows, status);
 }
 
 static enum status write_drift(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -60,6 +100,8 @@ static enum status write_drift(void *data, struct state_view *view, struct buffe
     json_array_begin(&w);
     for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT && status == STATUS_OK; kind++)
         status = write_kind(listing, view, kind, &w, err);
+    if (status == STATUS_OK)
+        status = write_absences(listing, view, &w, err);
     json_array_end(&w);
     json_member_int(&w, "count", listing->count);
     json_object_end(&w);

@@ -51,6 +51,8 @@ enum status plan_find_effects(struct plan *plan, struct state_view *view, struct
 uint32_t plan_count_warnings(const struct plan *plan, const struct plan_item *item)
 {
     const struct forecast_effect *effects;
+    if (item->restores)
+        return 0;
     uint32_t count = item->warnings.count - item->warnings.advice_count;
     for (uint32_t left = item->edit != 0 ? forecast_effects_of(plan->edits, item->edit, &effects) : 0; left > 0; left--)
         count += effects[left - 1].is_warning;

@@ -25,6 +25,8 @@ static void free_contents(struct plan *plan)
     plan_free_items(plan);
     forecast_edits_free(plan->edits);
     plan->edits = NULL;
+    free(plan->settled);
+    plan->settled = NULL;
     free(plan->stamps);
     plan->stamps = NULL;
     if (plan->text != NULL)
@@ -75,9 +77,14 @@ static void send_answer(struct operation *operation, enum status status, const s
     operation_end(operation);
 }
 
-static void finish(struct plan *plan)
+static void on_unlocked(struct plan *plan)
 {
     scan_for(plan->operation, write_answer, send_answer);
+}
+
+static void finish(struct plan *plan)
+{
+    plan_unlock(plan, on_unlocked);
 }
 
 /* False: the plan ends. */
@@ -131,21 +138,44 @@ static void on_checked(struct plan *plan)
         scan_for(plan->operation, review, on_reviewed);
 }
 
-static void on_read(struct operation *operation, enum status status, const struct error *err)
+static void on_arranged(struct operation *operation, enum status status, const struct error *err)
 {
     static const struct plan_phase checking = {plan_check_begin, plan_check_end, on_checked};
     struct plan *plan = operation->data;
+    if (goes_on(plan, status, err))
+        plan_run_phase(plan, &checking);
+}
+
+static enum status arrange(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    (void)out;
+    return plan_arrange(data, view, err);
+}
+
+static void on_locked(struct plan *plan)
+{
+    if (goes_on(plan, STATUS_OK, NULL))
+        scan_for(plan->operation, arrange, on_arranged);
+}
+
+static void on_read(struct operation *operation, enum status status, const struct error *err)
+{
+    struct plan *plan = operation->data;
+    plan->has_record =
+        plan->source.source[0] != '\0' && cluster_feature_level(plan->api->config.cluster) >= LEVEL_EVERYDAY;
+    plan->source.writer = plan->has_record ? source_writer(&plan_caller(plan)->scope) : 0;
     if (!status && (plan->source.source[0] != '\0' || plan->disowns) &&
         cluster_feature_level(plan->api->config.cluster) < LEVEL_POLICY)
         plan_stop(plan, STATUS_CONFLICT, "a source " JOB_NEEDS_LEVEL_4);
     if (goes_on(plan, status, err))
-        plan_run_phase(plan, &checking);
+        plan_lock(plan, on_locked);
 }
 
 static enum status read_request(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     (void)out;
-    return plan_read(data, view, err);
+    (void)view;
+    return plan_read(data, err);
 }
 
 static void on_current(struct operation *operation, const struct outcome *outcome)

@@ -1,6 +1,8 @@
 /* A plan: what a set of documents would create, change and delete (docs/reference/plans.md). Its phases:
  *
- *   read.c, prune.c   pool   make the items, in an order in which the node accepts them
+ *   read.c            pool   makes the items
+ *   lock.c            loop   only to apply it: takes the lock of the source, until the answer
+ *   record.c, prune.c pool   add renames and deletions; read.c finds an order in which the node accepts the items
  *   check.c           loop   makes a dry run of each item's request, on a draft that has the items before it
  *                            warnings.c adds what one item shows
  *   review.c          pool   looks at the finished draft; slips.c seeks slips, and effects.c asks the forecast
@@ -50,14 +52,21 @@ struct plan_item {
     bool is_linked;             /* checks of other jobs may read this one */
     bool stays_disabled;        /* although the document does not say so */
     bool is_renamed, is_read_only;
-    bool is_denied_to_editors; /* in the plan of a blind caller */
+    bool is_denied_to_editors;                    /* in the plan of a blind caller */
+    bool has_tags, declares;                      /* the document says `tags`; it is a variable without `value` */
+    bool gets_tags, resets_tags, has_team_credit; /* see plan_part */
+    bool keeps_tags;                              /* a secret has tags that its file lacks */
+    bool stays_unmanaged; /* the caller may change it, but not give it to a source, which could prune it */
+    bool restores;        /* its file is as it was deployed, so the change only undoes drift */
+    int64_t fingerprint, deployed_fingerprint; /* see source_row */
+    int64_t finished_times;                    /* see source_absence; 0: no job of this name has finished */
 
     /* What the state had at the check: */
     struct {
         int64_t version; /* 0: there was nothing */
         int64_t created_ms;
         uint64_t serial;
-        bool is_enabled;
+        bool is_enabled, is_secret;
     } stored;
     struct id job;    /* of a job or notifier */
     uint32_t version; /* after the write */
@@ -131,6 +140,19 @@ struct plan {
     uint32_t stamp_count, stamp_capacity;
     bool has_stamps;
 
+    /* The record of the source: */
+    bool has_record; /* the plan has a source, and the cluster has feature level 5 */
+    bool has_lock, has_pruned, is_deployed_by_editor;
+    bool is_older; /* a later revision has replaced this one */
+    struct deployment deployment;
+    uint64_t waits_until_ns; /* monotonic; for the lock */
+    struct plan_settled {    /* an item of DEPLOY_SETTLE */
+        unsigned kind;
+        char name[JOB_NAME_TEXT_SIZE];
+        const char *new_name;
+    } * settled;
+    uint32_t settled_count, settled_capacity;
+
     struct plan_item **items; /* by rank */
     uint32_t count, capacity;
     struct map names[PLAN_KIND_COUNT]; /* name: item */
@@ -158,8 +180,8 @@ struct plan {
     struct plan_item *repeated[PLAN_AT_ONCE]; /* come before `next` */
     uint32_t repeated_count, next, running;
     size_t running_bytes;
-    bool is_asleep;                      /* until the next answer */
-    void (*recorded)(struct plan *plan); /* see plan_record_source */
+    bool is_asleep;                  /* until the next answer */
+    void (*then)(struct plan *plan); /* the `done` of plan_lock, plan_record_source or plan_unlock */
 
     uint32_t counts[ACTION_COUNT];
     size_t answer_bytes; /* of fields and documents so far */
@@ -203,8 +225,29 @@ uint64_t plan_stamp(const struct plan_item *item);
 
 /* --- read.c, prune.c: scans --- */
 
-must_use enum status plan_read(struct plan *plan, struct state_view *view, struct error *err);
+must_use enum status plan_read(struct plan *plan, struct error *err);
+/* Adds what depends on the state, and sorts the items. */
+must_use enum status plan_arrange(struct plan *plan, struct state_view *view, struct error *err);
 must_use enum status plan_add_pruned(struct plan *plan, struct state_view *view, struct error *err);
+
+/* --- record.c --- */
+
+must_use enum status plan_read_record(struct plan *plan, struct state_view *view, struct error *err); /* a scan */
+bool scope_has_absence(const struct scope *scope, unsigned kind, const char *name,
+                       const struct source_absence *absence);
+
+/* --- lock.c. `done` follows also after plan_stop, and at once if there is nothing to do --- */
+
+void plan_lock(struct plan *plan, void (*done)(struct plan *plan));
+void plan_unlock(struct plan *plan, void (*done)(struct plan *plan));
+/* Proposes the command as a part of the deployment. */
+must_use enum status plan_propose(struct plan *plan, struct buffer *command, operation_step step, struct error *err);
+
+/* --- losses.c --- */
+
+/* `job`: the answer of the dry run of an update. The draft does not have it yet. */
+must_use enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                         const cJSON *job, struct error *err);
 
 /* --- steps.c --- */
 
@@ -221,6 +264,8 @@ bool plan_write_begin(struct plan_step *step, struct plan_request *ret);
 void plan_write_end(struct plan_step *step, const struct http_response *response);
 /* Records the source of the documents that were not written, and then calls `done`. */
 void plan_record_source(struct plan *plan, void (*done)(struct plan *plan));
+void plan_check_recorded(struct plan *plan, const struct outcome *outcome); /* stops the plan after a failure */
+struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item);
 /* Keeps what the answer says about a job or resource, from its JSON in an answer. */
 void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes shown, bool with_document);
 
@@ -234,8 +279,13 @@ void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool
 /* `shown`: the job as its route shows it. */
 void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, struct state_view *view,
                            struct bytes shown);
+/* FORBIDDEN: the item takes a job from another source, and the caller may not delete it. Before plan_draft_change. */
+must_use enum status plan_check_taking(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                       struct error *err);
 /* A document that gets another source becomes an update. */
 void plan_check_source(struct plan *plan, struct plan_item *item, struct state_view *view);
+/* The last step for a change: what follows from earlier deployments. `shown`: the answer of the dry run. */
+void plan_compare_deployed(const struct plan *plan, struct plan_item *item, struct bytes shown);
 
 /* --- slips.c --- */
 
@@ -256,6 +306,8 @@ void plan_draft_deinit(struct plan *plan);
 void plan_draft_change(struct plan_step *step, struct state_view *view);
 /* Counts the job for the team that it enters. FORBIDDEN: that is full. */
 must_use enum status plan_draft_enter_team(struct plan_step *step, struct error *err);
+/* Counts a job that the plan will prune. */
+must_use enum status plan_draft_leave_team(struct plan *plan, const char *job, const cJSON *tags, struct error *err);
 
 /* --- effects.c --- */
 

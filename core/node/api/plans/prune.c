@@ -33,7 +33,7 @@ static enum status add(struct plan *plan, enum plan_kind kind, const char *name,
 }
 
 /* No file can have a watched job. */
-static enum status is_chosen_job(const struct plan *plan, struct state_view *view, const char *name, bool *ret,
+static enum status is_chosen_job(struct plan *plan, struct state_view *view, const char *name, bool *ret,
                                  struct error *err)
 {
     struct job_label label;
@@ -45,8 +45,10 @@ static enum status is_chosen_job(const struct plan *plan, struct state_view *vie
     job_label_of_document(row.document, &label);
     *ret = scope_matches(&plan->prune_tags, name, label.tags) &&
            scope_matches(&plan_caller(plan)->scope, name, label.tags);
+    if (*ret && plan->has_record)
+        status = plan_draft_leave_team(plan, name, label.tags, err);
     job_label_deinit(&label);
-    return STATUS_OK;
+    return status;
 }
 
 /* Tags choose only jobs. Another scope may use the same name for its source. */

@@ -143,6 +143,9 @@ static enum status read_item(struct plan *plan, enum plan_kind kind, uint32_t in
     if (item != NULL) {
         item->index = index;
         item->text = text;
+        item->has_tags = json_get_given(json, "tags") != NULL;
+        item->declares = kind == PLAN_VARIABLE &&
+                         (json_get_given(json, "value") == NULL || json_has_string(json, "value", PLUGIN_SECRET_MASK));
         if (status == STATUS_OK)
             status = check_name(plan, item, &refusal);
         if (status == STATUS_OK && kind == PLAN_JOB)
@@ -407,7 +410,7 @@ static void sort_items(struct plan *plan)
         qsort(plan->items, plan->count, sizeof *plan->items, compare_items);
 }
 
-enum status plan_read(struct plan *plan, struct state_view *view, struct error *err)
+enum status plan_read(struct plan *plan, struct error *err)
 {
     struct buffer options;
     cJSON *json = NULL;
@@ -419,13 +422,22 @@ enum status plan_read(struct plan *plan, struct state_view *view, struct error *
         status = read_options(plan, json, err);
     cJSON_Delete(json);
     buffer_deinit(&options);
+    return status;
+}
+
+enum status plan_arrange(struct plan *plan, struct state_view *view, struct error *err)
+{
+    plan->has_teams = plan->names[PLAN_TEAM].count > 0;
+    if (plan->has_teams || plan->prunes)
+        TRY(teams_load(&plan->teams, view, err));
+
+    enum status status = STATUS_OK;
+    if (plan->has_record)
+        status = plan_read_record(plan, view, err);
     if (status == STATUS_OK && plan->prunes)
         status = plan_add_pruned(plan, view, err);
     if (status == STATUS_OK)
         status = complete_graph(plan, view, err);
-    plan->has_teams = plan->names[PLAN_TEAM].count > 0;
-    if (status == STATUS_OK && plan->has_teams)
-        status = teams_load(&plan->teams, view, err);
     if (status == STATUS_OK)
         sort_items(plan);
     return status;

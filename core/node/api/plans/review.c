@@ -83,6 +83,25 @@ static enum status check_lock_unused(struct plan *plan, struct plan_item *item, 
     return status == STATUS_CONFLICT ? STATUS_OK : status;
 }
 
+/* --- tags: a resource and its jobs may get them in one plan --- */
+
+static enum status check_users(struct plan *plan, struct plan_item *item, struct state_view *view, struct error *err)
+{
+    const struct resource_type *type = plan->types[item->kind];
+    const struct state *real = view->state;
+    struct resource resource;
+    view->state = draft_over(plan->draft, real);
+    enum status status = type->get(view, item->name, &resource, err);
+    if (status == STATUS_OK)
+        status = resource_check_users(type, view, item->name, resource.row.document, &plan_caller(plan)->scope, err);
+    view->state = real;
+
+    if (status != STATUS_CONFLICT)
+        return or_absent(status);
+    plan_refuse(plan, item, err);
+    return STATUS_OK;
+}
+
 /* --- a saved plan --- */
 
 static int compare_stamps(const void *a, const void *b)
@@ -119,6 +138,8 @@ enum status plan_review(struct plan *plan, struct state_view *view, struct error
         struct plan_item *item = plan->items[i];
         if (item->kind == PLAN_LOCK && item->action == ACTION_DELETE)
             status = check_lock_unused(plan, item, view, err);
+        else if (item->gets_tags && plan_item_is_change(item))
+            status = check_users(plan, item, view, err);
         else if (plan->on_conflict == CONFLICT_REPLACE && !plan->allows_past) /* a restore renames nothing */
             status = warn_of_renames(plan, item, view, err);
     }

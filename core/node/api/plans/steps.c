@@ -62,7 +62,9 @@ static const char *query_of(const struct plan_step *step)
 {
     const struct plan *plan = step->plan;
     const bool is_dry_run = step->part.draft != NULL;
-    if (step->item->kind == PLAN_JOB && (plan->allows_past || step->item->disables) &&
+    /* A repository keeps jobs whose time has passed, and must still suit an empty cluster. */
+    const bool may_have_ended = plan->has_record && step->item->stored.version == 0;
+    if (step->item->kind == PLAN_JOB && (plan->allows_past || may_have_ended || step->item->disables) &&
         cluster_feature_level_agreed(plan->api->config.cluster) >= LEVEL_ROUNDS)
         return is_dry_run ? "allow_past=true&dry_run=true" : "allow_past=true";
     return is_dry_run ? "dry_run=true" : "";
@@ -150,10 +152,12 @@ static void begin_step(struct plan *plan, struct plan_item *item)
     *step = (struct plan_step){.plan = plan,
                                .item = item,
                                .part = {.set = &plan->set,
-                                        .source = plan->source,
+                                        .source = plan_source_of(plan, item),
+                                        .deployment = plan->deployment.source[0] != '\0' ? &plan->deployment : NULL,
+                                        .resets_tags = item->resets_tags,
+                                        .has_team_credit = item->has_team_credit,
                                         .is_by_hand = plan->source.source[0] == '\0' && !plan->disowns,
                                         .is_small = plan->rechecks || plan->count < SMALL_MAX}};
-    step->part.source.disables = item->disables;
     buffer_init(&step->part.document, ENTRY_SIZE_MAX);
     buffer_init(&step->part.spec, ENTRY_SIZE_MAX);
     buffer_init(&step->part.depends, ENTRY_SIZE_MAX);

@@ -11,6 +11,7 @@
 #include "node/api/request/answer.h"
 #include "model/fields.h"
 #include "state/draft.h"
+#include "lib/base/cleanup.h"
 
 enum {
     WHO_TEXT_SIZE = PRINCIPAL_TEXT_SIZE + TIME_TEXT_SIZE + 16,
@@ -103,6 +104,9 @@ void plan_take_warnings(const struct plan *plan, struct plan_item *item, const c
 {
     for (struct warning_reader r = warnings_of(answer); warnings_next(&r);) {
         const bool stays_disabled = !plan->rechecks && strcmp(r.warning.code, "stays_disabled") == 0;
+        /* A new job has no earlier rate that would reveal this slip. */
+        if (item->action == ACTION_CREATE && plan->has_record && strcmp(r.warning.code, "every_minute") == 0)
+            r.warning.is_advice = false;
         if (stays_disabled || warnings_have(old, r.text))
             warnings_copy(&item->standing, &r);
         else
@@ -141,6 +145,10 @@ void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool
         return;
     const enum disabled_reason reason = row.disabled_reason;
     const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
+    struct managed managed;
+    if (is_enabled && managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, &ignored) == STATUS_OK &&
+        managed.source.disables)
+        return; /* Its own file had disabled it. */
     if (is_of_person && is_enabled)
         warnings_add(&item->warnings, "enables_job", "", "this enables the job, which was disabled %s",
                      name_disabler(view, row, who));
@@ -182,6 +190,15 @@ static void warn_of_runs(struct plan_item *item, struct state_view *view, int64_
                      name_editor("", marks.last_run_ms, when));
 }
 
+static void warn_of_calls(struct plan_item *item, struct bytes job)
+{
+    auto_json cJSON *counts = document_member_parse(job, "call_counts");
+    const long long count = json_get_int(counts, "waiting", 0) + json_get_int(counts, "failed", 0);
+    if (count > 0)
+        warnings_add(&item->warnings, "deletes_calls", "", "this deletes its %lld waiting or failed %s", count,
+                     count == 1 ? "call" : "calls");
+}
+
 /* A job that its file has disabled was retired on purpose. */
 static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, struct state_view *view, int64_t now_ms)
 {
@@ -210,6 +227,7 @@ void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, stru
     const int64_t now_ms = cluster_wall_ms(plan->api->config.cluster);
     warn_of_cron_line(plan, item, shown);
     warn_of_runs(item, view, now_ms);
+    warn_of_calls(item, shown);
     warn_of_lost_stop(plan, item, view, now_ms);
 }
 
@@ -234,13 +252,52 @@ static void add_source_field(struct plan *plan, struct plan_item *item, const ch
     buffer_deinit(&fields);
 }
 
+/* The source could prune the job, so the rules are those of DELETE. */
+enum status plan_check_taking(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                              struct error *err)
+{
+    const bool is_stored_job = item->kind == PLAN_JOB && item->stored.version > 0;
+    const bool gives_source = plan->source.source[0] != '\0' || plan->disowns;
+    if (!is_stored_job || !gives_source || plan_caller(plan)->role == ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+
+    struct managed managed;
+    TRY(managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, err));
+    if (strcmp(managed.source.source, plan->source.source) == 0)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    struct job_row row;
+    enum status status = state_get_spec(view, item->stored.serial, &spec, err);
+    if (status == STATUS_OK)
+        status = state_get_job(view, &item->job, &row, err);
+    if (status)
+        return or_absent(status);
+    if (spec.rules.approval_role != ROLE_ADMINISTRATOR && document_member(row.document, "cron_entry").size == 0)
+        return STATUS_OK;
+
+    const bool is_for_editor = !plan->set.is_blind || plan->is_deployed_by_editor;
+    if (managed.source.source[0] == '\0' && is_for_editor) {
+        item->stays_unmanaged = true;
+        warnings_add(&item->standing, "stays_unmanaged", "",
+                     "only an administrator may delete this job, or give it to a source");
+        return STATUS_OK;
+    }
+    item->is_denied_to_editors = plan->set.is_blind;
+    if (plan->set.is_blind)
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN,
+                     "only an administrator may delete this job, or take it from the source \"%s\"",
+                     managed.source.source);
+}
+
 /* An editor's apply leaves the source of an unchanged team as it is, so a viewer's plan does, too. */
 void plan_check_source(struct plan *plan, struct plan_item *item, struct state_view *view)
 {
     char who[WHO_TEXT_SIZE];
     struct managed managed;
     struct error ignored; /* the write reports it */
-    if (plan->source.source[0] == '\0' || item->is_read_only ||
+    if (plan->source.source[0] == '\0' || item->is_read_only || item->stays_unmanaged ||
         (item->kind == PLAN_TEAM && plan->set.is_blind && item->action == ACTION_UNCHANGED) ||
         managed_read(view, plan_kinds[item->kind].managed, plan_stored_name(item), &managed, &ignored) != STATUS_OK)
         return;
@@ -248,14 +305,36 @@ void plan_check_source(struct plan *plan, struct plan_item *item, struct state_v
     const bool takes_over = strcmp(source, plan->source.source) != 0;
     if (takes_over && source[0] != '\0')
         warnings_add(&item->warnings, "changes_source", "", "this takes it over from the source \"%s\"", source);
-    else if (takes_over)
+    else if (takes_over && !item->declares)
         warnings_add(&item->warnings, "changes_source", "", "this takes over a %s that was made without a source",
                      plan_kinds[item->kind].noun);
+    item->deployed_fingerprint = managed.drift.at_ms != 0 && !takes_over ? managed.source.fingerprint : 0;
     if (managed.drift.at_ms != 0 && plan_item_is_change(item))
-        warnings_add(&item->warnings, "undoes_edit", "", "this undoes an edit made %s",
-                     name_editor(managed.drift.by, managed.drift.at_ms, who));
+        warnings_add(item->has_uncompared_secret ? &item->standing : &item->warnings, "undoes_edit", "",
+                     "this undoes an edit made %s", name_editor(managed.drift.by, managed.drift.at_ms, who));
     if (!takes_over)
         return;
     item->action = ACTION_UPDATE;
     add_source_field(plan, item, source);
+}
+
+void plan_compare_deployed(const struct plan *plan, struct plan_item *item, struct bytes shown)
+{
+    const uint32_t count = item->warnings.count;
+    if (item->action == ACTION_DELETE && item->stored.is_secret)
+        warnings_add(&item->warnings, "deletes_secret", "",
+                     "this deletes the secret value, which a revert may not bring back");
+    if (plan->is_older)
+        warnings_add(&item->warnings, "older_revision", "",
+                     "this goes back to the revision %s, which a later deployment has replaced", plan->source.revision);
+    const bool needs_administrator = item->is_denied_to_editors || (item->kind == PLAN_TEAM && plan->set.is_blind);
+    if (needs_administrator && plan->is_deployed_by_editor)
+        warnings_add(&item->warnings, "deployment_refuses", "",
+                     "an editor deploys this source, so the deployment will refuse this change");
+
+    /* The fingerprint would tell a blind caller whether it has guessed a secret. */
+    const bool is_hidden = plan->set.is_blind && !item->declares && shown.size > 0 &&
+                           memmem(shown.data, shown.size, PLUGIN_SECRET_MASK, strlen(PLUGIN_SECRET_MASK)) != NULL;
+    const bool is_as_deployed = item->fingerprint != 0 && item->fingerprint == item->deployed_fingerprint;
+    item->restores = is_as_deployed && !is_hidden && item->warnings.count == count;
 }

@@ -5,6 +5,7 @@
 #include "node/api/plans/plan.h"
 #include "node/job/json_slice.h"
 #include "state/jobs/selection.h"
+#include "node/api/request/share_use.h"
 
 enum { SOURCES_AT_ONCE = 512 }; /* documents in one entry of the log */
 
@@ -73,65 +74,127 @@ void plan_write_end(struct plan_step *step, const struct http_response *response
 
 static void record_next(struct operation *operation);
 
-static void on_recorded(struct operation *operation, const struct outcome *outcome)
+struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item)
+{
+    struct source_row source = plan->source;
+    if (item->stays_unmanaged || source.source[0] == '\0')
+        return (struct source_row){.source = ""};
+    source.disables = item->disables;
+    source.declares = plan->has_record && item->declares;
+    source.fingerprint = item->fingerprint;
+    return source;
+}
+
+void plan_check_recorded(struct plan *plan, const struct outcome *outcome)
 {
     struct error err;
-    if (operation_check(outcome, "the token has ended", &err) != STATUS_OK)
-        plan_stop(operation->data, err.code, "the source was not recorded: %s", err.message);
+    if (outcome->status == STATUS_OK && outcome->result.status == STATUS_CANCELLED)
+        plan_stop(plan, STATUS_CONFLICT, PLAN_LOST_LOCK);
+    else if (operation_check(outcome, "the token has ended", &err) != STATUS_OK)
+        plan_stop(plan, err.code, "the source was not recorded: %s", err.message);
+}
+
+static void on_recorded(struct operation *operation, const struct outcome *outcome)
+{
+    plan_check_recorded(operation->data, outcome);
     record_next(operation);
 }
 
-/* False: the state has it already. */
-static bool add_source(struct plan *plan, const struct plan_item *item, struct state_view *view, struct buffer *command)
+static bool is_recorded(const struct source_row *stored, const struct source_row *wanted)
+{
+    return strcmp(stored->source, wanted->source) == 0 && strcmp(stored->revision, wanted->revision) == 0 &&
+           stored->disables == wanted->disables && stored->declares == wanted->declares &&
+           stored->fingerprint == wanted->fingerprint && (wanted->writer == 0 || stored->writer == wanted->writer);
+}
+
+/* Adds nothing if the state has the source already. */
+static enum status add_source(struct plan *plan, const struct plan_item *item, struct state_view *view,
+                              struct buffer *command, struct error *err)
 {
     const uint32_t version = item->action == ACTION_UNCHANGED ? (uint32_t)item->stored.version : item->version;
-    struct source_row wanted = plan->source;
+    if (version == 0 || item->is_read_only || item->stays_unmanaged)
+        return STATUS_OK;
+
+    const struct source_row wanted = plan_source_of(plan, item);
     struct managed managed;
-    struct error ignored; /* then it is written */
-    wanted.disables = item->disables;
-    if (version == 0 || item->is_read_only ||
-        (managed_read(view, plan_kinds[item->kind].managed, item->name, &managed, &ignored) == STATUS_OK &&
-         strcmp(managed.source.source, wanted.source) == 0 && strcmp(managed.source.revision, wanted.revision) == 0 &&
-         (wanted.source[0] == '\0' || managed.source.disables == wanted.disables) && managed.drift.at_ms == 0))
-        return false;
+    TRY(managed_read(view, plan_kinds[item->kind].managed, item->name, &managed, err));
+    const bool moves = managed.source.source[0] != '\0' && strcmp(managed.source.source, wanted.source) != 0;
+    if (managed.drift.at_ms != 0 ? item->keeps_tags && !moves : is_recorded(&managed.source, &wanted))
+        return STATUS_OK;
+    if (moves && !share_takes_entry(plan->api, plan_caller(plan), SHARE_AUDIT_BYTES, AUDIT_ENTRY_BYTES_MIN))
+        return error_set(err, STATUS_TOO_MANY, "the scope of your token has used up its share of the audit log");
+
     source_command_add(command, plan_kinds[item->kind].managed, item->name, version, &wanted);
-    return true;
+    return STATUS_OK;
+}
+
+/* Leaves the command empty if the next items need none. */
+static enum status encode_sources(struct plan *plan, struct buffer *command, struct error *err)
+{
+    const struct turn_slice slice = turn_slice_begin();
+    const uint32_t end = plan->count - plan->next > SOURCES_AT_ONCE ? plan->next + SOURCES_AT_ONCE : plan->count;
+    struct state_view view;
+    TRY(state_view_begin(cluster_state(plan->api->config.cluster), &view, err));
+
+    source_command_begin(command);
+    const size_t empty = command->size;
+    enum status status;
+    do
+        status = add_source(plan, plan->items[plan->next++], &view, command, err);
+    while (status == STATUS_OK && plan->next < end && !turn_slice_is_over(slice));
+    state_view_end(&view);
+
+    if (command->failed)
+        return error_no_memory(err);
+    if (command->size == empty)
+        buffer_clear(command);
+    else
+        source_command_end(command);
+    return status;
+}
+
+static void encode_settled(struct plan *plan, struct buffer *command)
+{
+    deploy_settle_begin(command);
+    for (uint32_t i = 0; i < SOURCES_AT_ONCE && plan->settled_count > 0; i++) {
+        const struct plan_settled *settled = &plan->settled[--plan->settled_count];
+        const struct plan_item *renamed = plan_find(plan, PLAN_JOB, settled->new_name);
+        const bool stays_finished = renamed != NULL && renamed->action == ACTION_SKIP;
+        deploy_settle_add(command, settled->kind, settled->name, stays_finished ? settled->new_name : "");
+    }
+    deploy_settle_end(command);
 }
 
 static void record_next(struct operation *operation)
 {
     struct plan *plan = operation->data;
-    const struct turn_slice slice = turn_slice_begin();
-    struct state_view view;
-    struct error err;
-    uint32_t count = 0;
-    if (plan->error.code == STATUS_OK && plan->next < plan->count &&
-        state_view_begin(cluster_state(plan->api->config.cluster), &view, &err) != STATUS_OK)
-        plan_stop(plan, err.code, "%s", err.message);
-    if (plan->error.code != STATUS_OK || plan->next == plan->count) {
-        plan->recorded(plan);
+    const bool is_done = plan->next == plan->count && plan->settled_count == 0;
+    if (plan->error.code != STATUS_OK || is_done) {
+        plan->then(plan);
         return;
     }
+
     struct buffer *command = api_scratch(plan->api, ENTRY_SIZE_MAX);
-    source_command_begin(command);
-    do
-        count += add_source(plan, plan->items[plan->next++], &view, command);
-    while (plan->next < plan->count && count < SOURCES_AT_ONCE && !turn_slice_is_over(slice));
-    source_command_end(command);
-    state_view_end(&view);
-    operation->step = on_recorded;
-    if (count > 0 &&
-        (command->failed ? error_no_memory(&err)
-                         : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err)) == STATUS_OK)
-        return;
-    if (count > 0)
-        plan_stop(plan, err.code, "the source was not recorded: %s", err.message);
+    struct error err;
+    enum status status = STATUS_OK;
+    if (plan->next < plan->count)
+        status = encode_sources(plan, command, &err);
+    else
+        encode_settled(plan, command);
+
+    if (status == STATUS_OK && command->size > 0) {
+        status = plan_propose(plan, command, on_recorded, &err);
+        if (status == STATUS_OK)
+            return;
+    }
+    if (status)
+        plan_stop(plan, status, "the source was not recorded: %s", err.message);
     operation_yield(operation, record_next);
 }
 
 void plan_record_source(struct plan *plan, void (*done)(struct plan *plan))
 {
-    plan->recorded = done;
+    plan->then = done;
     plan->next = plan->source.source[0] != '\0' || plan->disowns ? 0 : plan->count;
     record_next(plan->operation);
 }

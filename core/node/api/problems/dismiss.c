@@ -6,6 +6,7 @@
 #include "node/api/request/route.h"
 #include "node/index/problem_list.h"
 #include "state/level.h"
+#include "state/sources/record.h"
 
 enum { SHOWN_MAX = 64 * 1024 };
 
@@ -57,12 +58,13 @@ static enum status begin_reading(const struct change *change, struct health_read
 }
 
 /* Other scopes may use the same hosts. */
-static enum status check_scope(const struct change *change, struct error *err)
+static enum status check_scope(const struct change *change, struct state_view *view, struct error *err)
 {
     const struct bytes text = change->match.params[0];
     struct id id;
     if (scope_is_all(&change->caller->scope) || !id_parse(PROBLEM_ID_PREFIX, text.data, text.size, &id) ||
-        problem_serial_is_job(problem_id_serial(&id)))
+        problem_serial_is_job(problem_id_serial(&id)) ||
+        scope_has_conflict(view, problem_id_serial(&id), &change->caller->scope))
         return STATUS_OK;
     return error_set(err, STATUS_FORBIDDEN,
                      "only an operator without a scope can dismiss a problem of hosts or of the cluster");
@@ -76,7 +78,7 @@ static enum status build_dismissal(struct change *change, struct state_view *vie
     struct problem problem;
     if (change->body.errors->count > 0)
         return STATUS_INVALID;
-    enum status status = check_scope(change, err);
+    enum status status = check_scope(change, view, err);
     if (status || (status = begin_reading(change, &reader, err)))
         return status;
     status = problem_of_path(&reader, view, change->match.params[0], &owner, &problem, err);

@@ -221,6 +221,8 @@ static enum status propose(struct change *change, operation_step step, struct er
     if (change->part != NULL && change->part->source.source[0] != '\0' && change->request.method != METHOD_DELETE &&
         !change->command->failed)
         source_add_field(change->command, &change->part->source);
+    if (change->part != NULL && change->part->deployment != NULL)
+        deployment_add_field(change->command, change->part->deployment);
     if (change->has_key && !change->is_partial) {
         change->key.http_status = (uint16_t)change->http_status;
         command_add_idempotency(change->command, &change->key);
@@ -274,6 +276,8 @@ static enum status judge_result(struct change *change, struct error *err)
             HOOK_DELIVERIES_MAX, HOOK_DELIVERY_KEPT_HOURS, IDEMPOTENCY_ROWS_MAX / 2);
     if (status == STATUS_IDEMPOTENCY_KEY_REUSED || status == STATUS_IDEMPOTENCY_KEYS_FULL)
         return idempotency_refused(status, err);
+    if (status == STATUS_CANCELLED && change->part != NULL)
+        return error_set(err, STATUS_CONFLICT, PLAN_LOST_LOCK);
     if (status == STATUS_OK)
         change->owes_key = change->has_key && change->is_partial;
     if (change->type->applied != NULL)

@@ -5,12 +5,17 @@
 
 #include "model/document.h"
 #include "state/resources/team.h"
-#include "state/sources/sources.h"
+#include "state/sources/record.h"
+
+#define PLAN_LOST_LOCK "another deployment of the source has taken over"
 
 struct plan_part {
     const struct job_set *set;
-    struct source_row source; /* `source` "": none */
-    bool is_by_hand;          /* the plan says nothing about sources */
+    struct source_row source;            /* `source` "": none */
+    bool is_by_hand;                     /* the plan says nothing about sources */
+    const struct deployment *deployment; /* NULL: the plan is none */
+    bool resets_tags;                    /* a resource without `tags` gets those of a new one */
+    bool has_team_credit;                /* the plan prunes a job of the team to make space for this one */
 
     /* Only while the plan checks. The request is then a dry run, also a DELETE. */
     struct draft *draft;       /* the state after the documents before this one; NULL: the plan writes */
@@ -24,6 +29,7 @@ struct plan_part {
     struct buffer document, spec, depends; /* as they would be stored; empty: another node has checked the job */
     int64_t uses[SHARE_COUNT];
     bool is_read_only;
+    bool gets_tags; /* the plan must check that the jobs that name the resource have them */
     struct {
         char name[JOB_NAME_TEXT_SIZE]; /* "": the job enters no team with max_jobs */
         uint32_t count, max_jobs;

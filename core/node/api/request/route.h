@@ -76,6 +76,7 @@ enum route_flags {
     X(variable_routes)                                                                                                 \
     X(team_routes)                                                                                                     \
     X(plan_routes)                                                                                                     \
+    X(source_routes)                                                                                                   \
     X(drift_routes)                                                                                                    \
     X(token_routes)                                                                                                    \
     X(session_routes)                                                                                                  \

@@ -253,11 +253,24 @@ static enum status build_with_tags(struct resource_edit *edit, struct state_view
         return status;
     if (edit->is_read_only && !change_is_blind(&edit->change))
         return build_read_only(edit, view, present, err);
-    if (edit->changes_tags && resource_tags(edit->change.json) != NULL)
+    const bool gets_tags = edit->changes_tags && resource_tags(edit->change.json) != NULL;
+    if (edit->change.part != NULL)
+        edit->change.part->gets_tags = gets_tags;
+    else if (gets_tags)
         edit->reviews |= REVIEW_TAGS;
     if (present == NULL)
         change_use(&edit->change, edit->type->share, 1);
     return edit->type->build(edit, view, present, err);
+}
+
+static enum status warn_of_source(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
+{
+    struct managed managed;
+    TRY(managed_read(view, resource_managed_kind(edit->type), edit->name, &managed, err));
+    if (source_allows_edit(&managed.source, present->row.document, buffer_bytes(&edit->written)))
+        return STATUS_OK;
+    return managed_warn(view, resource_managed_kind(edit->type), edit->name, &edit->warnings, err);
 }
 
 static enum status build_from(struct resource_edit *edit, struct state_view *view, const struct resource *present,
@@ -290,7 +303,7 @@ static enum status build_from(struct resource_edit *edit, struct state_view *vie
                    (int64_t)edit->written.size - (present != NULL ? (int64_t)present->row.document.size : 0));
     const bool is_same = is_unchanged(edit, present);
     if (present != NULL && !is_same && edit->action == RESOURCE_REPLACE && change_is_by_hand(change) &&
-        (status = managed_warn(view, resource_managed_kind(edit->type), edit->name, &edit->warnings, err)))
+        (status = warn_of_source(edit, view, present, err)))
         return status;
     if (change->is_dry_run)
         return preview(edit, present, err);

@@ -128,6 +128,9 @@ void resource_append_tags(struct resource_edit *edit);
 /* For a `build` that deletes: CONFLICT with the names of the jobs in the scope, if any job names the resource. */
 must_use enum status resource_check_unused(struct state_view *view, enum resource_kind kind, const char *name,
                                            const struct scope *scope, struct error *err);
+/* CONFLICT if a job names the resource, and lacks the tags of `document`. */
+must_use enum status resource_check_users(const struct resource_type *type, struct state_view *view, const char *name,
+                                          struct bytes document, const struct scope *scope, struct error *err);
 /* A scan_read; `data` is the edit. */
 enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err);
 

@@ -91,20 +91,21 @@ static enum status keep_lacking(struct state_view *view, struct resource_users *
     return status;
 }
 
-static enum status check_tags(const struct resource_edit *edit, struct state_view *view, struct error *err)
+enum status resource_check_users(const struct resource_type *type, struct state_view *view, const char *name,
+                                 struct bytes document, const struct scope *scope, struct error *err)
 {
-    const enum resource_kind kind = edit->type->scoped_as;
+    const enum resource_kind kind = type->scoped_as;
     struct resource_users users = {.serials = NULL};
     char listed[LISTED_SIZE];
     cJSON *written = NULL;
-    enum status status = json_parse(edit->written.data, edit->written.size, &written, err);
+    enum status status = json_parse(document.data, document.size, &written, err);
     if (status == STATUS_OK && (kind != RESOURCE_NOTIFIER || notifier_is_of_team(view, written)))
-        status = resource_users_find(view, kind, edit->name, UINT32_MAX, &users, err);
+        status = resource_users_find(view, kind, name, UINT32_MAX, &users, err);
     if (status == STATUS_OK)
         status = keep_lacking(view, &users, resource_tags(written), err);
     if (status == STATUS_OK && users.count > 0)
         status = error_set(err, STATUS_CONFLICT, "jobs name the %s and lack its tags; change them first: %s",
-                           edit->type->noun, list_users(view, &users, &edit->change.caller->scope, listed));
+                           type->noun, list_users(view, &users, scope, listed));
     resource_users_deinit(&users);
     cJSON_Delete(written);
     return status;
@@ -229,7 +230,8 @@ enum status resource_review(void *data, struct state_view *view, struct buffer *
     if ((edit->reviews & REVIEW_READERS) != 0 && (status = check_jobs(edit, view, err)) == STATUS_OK)
         status = check_runs(edit, view, err);
     if ((edit->reviews & REVIEW_TAGS) != 0 && status == STATUS_OK)
-        status = check_tags(edit, view, err);
+        status = resource_check_users(edit->type, view, edit->name, buffer_bytes(&edit->written),
+                                      &edit->change.caller->scope, err);
     if ((edit->reviews & REVIEW_UNUSED) != 0 && status == STATUS_OK)
         status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->change.caller->scope, err);
     return status;

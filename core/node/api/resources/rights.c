@@ -101,6 +101,8 @@ static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
     const cJSON *before = resource_tags(stored);
     if (json_get_given(edit->change.json, "tags") != NULL)
         return true;
+    if (edit->change.part != NULL && edit->change.part->resets_tags && !edit->is_read_only)
+        stored = before = NULL;
     if (before != NULL && (is_scoped(edit) || edit->type->scoped_as != RESOURCE_NOTIFIER))
         return put_tags(edit->change.json, cJSON_Duplicate(before, true));
     return stored != NULL || !is_scoped(edit) ||

@@ -29,6 +29,19 @@ static bool has_current_key(const struct resource_edit *edit, const struct varia
     return keyring_current(edit->change.api->config.keys, key) && strcmp(key, before->key) == 0;
 }
 
+/* A mask, or a reference that nothing will resolve. `is_strict` also finds one inside a longer text. */
+static bool is_placeholder(const char *value, bool is_strict)
+{
+    static const char spaces[] = " \t\r\n";
+    const char *begin = value + strspn(value, spaces);
+    const char *end = begin + strspn(begin, "*");
+    if (strncmp(begin, "${", 2) == 0 && strchr(begin, '}') != NULL)
+        end = strchr(begin, '}') + strspn(strchr(begin, '}'), "}");
+    if (end - begin >= 3 && end[strspn(end, spaces)] == '\0')
+        return true;
+    return is_strict && (secret_text_has_reference(value) || strstr(value, PLUGIN_SECRET_MASK) != NULL);
+}
+
 static void warn_of_value(struct resource_edit *edit, const char *value, bool is_secret)
 {
     if (is_secret && value[0] != '\0' && strlen(value) < RUN_SECRET_MIN)
@@ -38,6 +51,9 @@ static void warn_of_value(struct resource_edit *edit, const char *value, bool is
         warnings_add(&edit->warnings, "reference_stays_text", "/value",
                      "looks like a reference to another store of secrets but is plain text; let that store write a "
                      "file and use ${file:/path} in the job");
+    else if (is_secret && secret_text_has_reference(value))
+        warnings_add(&edit->warnings, "reference_stays_text", "/value",
+                     "has a reference, but the value of a variable is plain text; put the reference into the job");
 }
 
 /* An approval binds the version of a secret's value, which another key or tag does not change. */
@@ -90,6 +106,19 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     return status;
 }
 
+static enum status write_unset(struct resource_edit *edit, struct error *err)
+{
+    if (cluster_feature_level_agreed(edit->change.api->config.cluster) < LEVEL_EVERYDAY)
+        return error_set_field(err, STATUS_INVALID, "/value",
+                               "is required below feature level 5; set the secret first");
+
+    warnings_add(&edit->warnings, "secret_not_set", "/value",
+                 "is not set yet, so jobs that use it fail; set it: chronosctl variable set %s --secret", edit->name);
+    variable_write_unset(edit->name, &edit->written);
+    resource_append_tags(edit);
+    return STATUS_OK;
+}
+
 static enum status write_variable(struct resource_edit *edit, const struct resource *present, struct error *err)
 {
     struct field_errors *errors = edit->change.body.errors;
@@ -99,9 +128,18 @@ static enum status write_variable(struct resource_edit *edit, const struct resou
     if (status)
         return status;
     variable_document_read(edit->change.json, edit->name, before.is_secret, &wanted, errors);
+    const bool is_of_file = edit->change.part != NULL;
+    const bool is_guarded = !wanted.keeps_value && (before.is_secret || (wanted.is_secret && is_of_file));
+    if (is_guarded && is_placeholder(wanted.value, is_of_file))
+        field_errors_add(
+            errors, "/value",
+            "is a reference or a mask, and that text would become the secret; leave the value out, keep \"secret\": true, and set it with chronosctl variable set");
     if (errors->count > 0)
         return STATUS_INVALID;
-    const bool is_hidden = before.is_secret && change_is_blind(&edit->change);
+    wanted.keeps_value |= wanted.is_declared;
+    if (wanted.keeps_value && (present == NULL || before.is_unset))
+        return write_unset(edit, err);
+    const bool is_hidden = before.is_secret && !wanted.is_declared && change_is_blind(&edit->change);
     wanted.keeps_value &= !is_hidden;
     status = write_wanted(edit, is_hidden ? NULL : present, &wanted, err);
     if (is_hidden ||

@@ -320,11 +320,10 @@ static enum status rename_job(struct apply *a, const struct job *job, const char
 {
     if (strcmp(job->spec.name, name) == 0)
         return STATUS_OK;
+    TRY(source_follow_rename(a, job->spec.name, name));
     enum status status = delete_name(a, job->spec.name);
     if (!status && has_rule(a, RULE_NAMES_FOLLOW))
         status = pauses_follow_name(a, job->spec.name, name);
-    if (!status)
-        status = source_follow_rename(a, job->spec.name, name);
     return status ? status : put_name(a, name, &job->spec.id);
 }
 
@@ -440,7 +439,8 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
     enum status status = apply_need(a, KEY(&jobs_table, &put->id), &before);
     if (status)
         return status;
-    const bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
+    bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
+    TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
     status = edit_job(a, put, due, job);
     return status ? status : source_follow_put(a, MANAGED_JOB, put->spec.name, is_edit);
 }
@@ -616,9 +616,9 @@ static enum status remove_job(struct apply *a, struct job *job)
     /* Runs that continue still need the document of their version. */
     enum status status = job->marks.active > 0 ? keep_version(a, job) : STATUS_OK;
     if (!status)
-        status = delete_name(a, job->spec.name);
-    if (!status)
         status = source_forget(a, MANAGED_JOB, job->spec.name);
+    if (!status)
+        status = delete_name(a, job->spec.name);
     if (!status)
         status = forget_rules(a, &job->spec);
     if (!status)

@@ -4,6 +4,7 @@
 
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
+#include "state/sources/record.h"
 
 struct kind_count {
     enum system_kind kind;
@@ -68,6 +69,8 @@ enum status system_problem_dismiss(struct job_problems *p, struct problem *probl
 {
     p->recovery.problem = problem->id;
     problem_about(problem, 0, false, p->about);
+    if (system_kind_of(p->serial) == SYSTEM_SOURCE)
+        TRY(conflict_forget(p->a, p->serial));
     if (system_kind_end(system_kind_of(p->serial)) == ENDS_WITH_DISMISSAL)
         return problem_delete(p, &problem->key);
 

@@ -69,8 +69,11 @@ enum status apply_resource_put(struct apply *a)
                                 .updated_by = {principal, principal[0] != '\0' ? strlen(principal) + 1 : 0},
                                 .document = put.document};
     a->result->version = (uint32_t)row.version;
+    bool is_edit = !is_new;
+    if (is_edit)
+        TRY(source_prepare_put(a, MANAGED_RESOURCE(put.kind), put.name, put.document, &is_edit));
     status = apply_put_published(a, CHANGE_RESOURCE, key, &row);
-    return status ? status : source_follow_put(a, MANAGED_RESOURCE(put.kind), put.name, !is_new);
+    return status ? status : source_follow_put(a, MANAGED_RESOURCE(put.kind), put.name, is_edit);
 }
 
 enum status apply_resource_delete(struct apply *a)
@@ -95,6 +98,6 @@ enum status apply_resource_delete(struct apply *a)
         return status;
     if (is_used)
         return apply_refuse(a, STATUS_CONFLICT);
-    status = apply_delete_published(a, CHANGE_RESOURCE, key);
-    return status ? status : source_forget(a, MANAGED_RESOURCE(command.kind), command.name);
+    TRY(source_forget(a, MANAGED_RESOURCE(command.kind), command.name));
+    return apply_delete_published(a, CHANGE_RESOURCE, key);
 }

@@ -1,0 +1,72 @@
+/* Warns of valid edits of a job that silently remove a safeguard: its notifier, or the secret of its hook. */
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+#include "model/resource_scope.h"
+#include "node/api/plans/plan.h"
+#include "state/jobs/selection.h"
+#include "state/tables.h"
+
+static bool names_notifier(const cJSON *job, const char *name)
+{
+    const cJSON *one;
+    cJSON_ArrayForEach(one, json_get(job, "notify")) {
+        if (cJSON_IsString(one) && strcmp(one->valuestring, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A job that also gains a notifier has moved on purpose. */
+static enum status warn_of_notifier(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                    const cJSON *old_tags, const cJSON *job, struct error *err)
+{
+    char lost[JOB_NAME_TEXT_SIZE] = "";
+    bool gains = false;
+    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
+    enum status status = STATUS_OK;
+    for (struct id id; rows_next(&rows, &id);) {
+        struct job_row notifier;
+        status = state_get_job(view, &id, &notifier, err);
+        if (status)
+            break;
+
+        auto_json cJSON *tags = document_member_parse(notifier.document, "tags");
+        if (!scope_sees(&plan_caller(plan)->scope, tags))
+            continue;
+        const char *name = key_text(&rows.key, 0) + strlen(NOTIFIER_PREFIX);
+        const bool had = tags_include(old_tags, tags);
+        const bool has = tags_include(json_get(job, "tags"), tags);
+        const bool loses = had && !has && !names_notifier(job, name);
+        gains |= has && !had;
+        if (loses)
+            (void)resource_name_read((struct bytes){name, strlen(name)}, lost);
+    }
+    TRY(rows_end(&rows, status));
+
+    if (lost[0] != '\0' && !gains)
+        warnings_add_about(&item->warnings, "loses_notifier", "/tags", SUBJECT("notifier", lost),
+                           "with these tags, the notifier \"%s\" does not report the job any more", lost);
+    return STATUS_OK;
+}
+
+enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                const cJSON *job, struct error *err)
+{
+    struct job_row row;
+    const enum status status = state_get_job(view, &item->job, &row, err);
+    if (status)
+        return or_absent(status);
+
+    auto_json cJSON *old_hook = document_member_parse(row.document, "hook");
+    auto_json cJSON *old_tags = document_member_parse(row.document, "tags");
+    const cJSON *hook = json_get_given(job, "hook");
+    const bool loses_secret =
+        hook != NULL && json_get_given(old_hook, "secret") != NULL && json_get_given(hook, "secret") == NULL;
+    if (loses_secret)
+        warnings_add(&item->warnings, "hook_loses_secret", "/hook",
+                     "without a secret, everybody who knows the URL can start the job");
+
+    if (tags_include(json_get(job, "tags"), old_tags))
+        return STATUS_OK;
+    return warn_of_notifier(plan, item, view, old_tags, job, err);
+}

@@ -1,0 +1,240 @@
+"""The record of a source, declared secrets, and what a review counts (docs/reference/plans.md)."""
+import json
+import random
+import re
+import unittest
+
+from world import Node
+
+from ctl import DIFFERENT, REFUSED, USAGE
+from harness import ROOT, Receiver
+from test_plans import ROOT_TOKEN, PlanCase, actions, entry, job
+
+WEB, DATA = {"team": "web"}, {"team": "data"}
+
+
+def codes(plan, name):
+    return [one["code"] for one in entry(plan, name).get("warning_details", [])]
+
+
+class SourceCase(PlanCase):
+    def new_node(self):
+        node = Node()
+        key = node.work / "key"
+        key.write_text("5a" * 32 + "\n")
+        key.chmod(0o600)
+        node.config = f"secrets: {{key_file: {key}}}\n"
+        return node.require_token(ROOT_TOKEN)
+
+    def deploy(self, *jobs, **more):
+        return self.apply(**{"jobs": jobs, "source": "git", "prune": True, **more})
+
+    def review(self, *jobs, **more):
+        return self.plan(**{"jobs": jobs, "source": "git", "prune": True, **more})
+
+    def counted(self, *jobs, **more):
+        return self.review(*jobs, **more)["summary"]["warnings"]
+
+    def problems(self, token=ROOT_TOKEN):
+        return self.call("GET", "problems", token=token)["problems"]
+
+
+class Secrets(SourceCase):
+    READER = job("dump", env={"P": "${var:PW}"}, command='test "$P" = correct-horse', retry_policy={"max_attempts": 1})
+
+    def run_reader(self):
+        return self.node.ended(self.node.trigger("dump")["id"])
+
+    def test_a_declared_secret(self):
+        declared = [{"name": "PW", "secret": True}]
+        self.assertEqual(codes(self.deploy(self.READER, variables=declared), "PW"), ["secret_not_set"])
+        self.assertEqual(actions(self.review(self.READER, variables=declared)), {})
+        self.assertIn("no value yet", self.run_reader()["error"])
+        self.assertNotIn("warnings", self.call("PUT", "variables/PW", {"value": "correct-horse"}))
+        self.assertEqual((self.drift(), actions(self.deploy(self.READER, variables=declared)), self.run_reader()["status"]), ([], {}, "success"))
+        self.assertEqual(json.loads(self.ctl("job", "export", "-o", "json")[0])["variables"], declared)
+        self.assertEqual(codes(self.review(), "PW"), ["deletes_secret"])
+
+    def test_no_placeholder_replaces_a_secret(self):
+        self.deploy(self.READER, variables=[{"name": "PW", "secret": True, "value": "correct-horse"}])
+        viewer = self.token("eye", "viewer")
+        for value in "${file:/etc/pw}", "${env:PW}\n", "${PW}", "${{ secrets.PW }}", "${vault:a/b}", "********\n", "***":
+            self.call("PUT", "variables/PW", {"value": value}, status=[422])
+            self.assertEqual(actions(self.plan(viewer, variables=[{"name": "PW", "value": value}])), {"PW": "refuse"})
+        self.apply(status=422, variables=[{"name": "PW", "value": "Bearer ${env:PW}"}])
+        self.assertEqual(self.run_reader()["status"], "success")
+
+    def test_another_team_gets_no_secret_of_a_guide(self):
+        other, count = self.token("other", "editor", tags={"team": "other"}), 0
+        for guide in sorted((ROOT / "docs/guides").glob("*.md")):
+            for name, flags in re.findall(r"chronosctl variable set (\w+) (--secret[^<`#\n]*)", guide.read_text()):
+                with self.subTest(guide=guide.name, variable=name):
+                    self.ctl("variable", "set", name, *flags.split(), stdin="correct-horse")
+                    self.call("POST", "jobs", job(name, tags={"team": "other"}, env={"P": f"${{var:{name}}}"}), other, [422])
+                    self.call("DELETE", f"variables/{name}")
+                    count += 1
+        self.assertGreaterEqual(count, 4)
+
+
+class Record(SourceCase):
+    def test_former_names(self):
+        self.deploy(job("a"), job("child", depends_on=["a"]))
+        identifier = self.job("a")["id"]
+        for one in job("b", previous_name="a"), job("c", previous_name="b"), job("a"), job("c"):
+            self.deploy(one, job("child", depends_on=[one["name"]]))
+            self.assertEqual(self.job(one["name"])["id"], identifier)
+        self.assertEqual(codes(self.review(job("a"), prune=False), "a"), ["possible_rename"])
+        self.assertEqual(actions(self.review(job("a"), job("c")))["a"], "create")
+
+    def test_a_deletion_by_hand_is_drift(self):
+        web, data = self.token("web", "editor", tags=WEB), self.token("data", "editor", tags=DATA)
+        self.deploy(job("a", tags=WEB), job("b", tags=WEB))
+        for name in "ab":
+            self.call("DELETE", f"jobs/{name}", token=web)
+        self.deploy(token=data)
+        self.deploy(prune=False)
+        self.assertEqual((self.drift(web), self.drift(data)), ([("job", "a", "web"), ("job", "b", "web")], []))
+        self.deploy(job("a", tags=WEB))
+        self.assertEqual((self.names(), self.drift()), (["a"], []))
+
+    def test_a_finished_job(self):
+        once = job("once", schedule="@every 10s", max_runs=1, after_last="delete")
+        timed = job("timed", schedule="@at 2035-01-01T00:36:00Z", after_last="delete")
+        self.deploy(once, timed)
+        self.node.clock.step(120)
+        for changed in {}, {"description": "x"}, {"name": "new", "previous_name": "once"}, {"name": "new"}:
+            self.assertEqual((actions(self.deploy({**once, **changed}, timed)), self.names(), self.drift()), ({}, [], []))
+        self.assertEqual(actions(self.deploy({**once, "name": "new", "max_runs": 2})), {"new": "create"})
+        self.assertEqual([actions(self.deploy(timed, source="fresh")) for _ in range(2)], [{"timed": "create"}, {}])
+
+    def test_a_team_learns_that_its_job_was_taken(self):
+        web, data = self.token("web", "editor", tags=WEB), self.token("data", "editor", tags=DATA)
+        receiver = self.enterContext(Receiver())
+        for name, token in ("web", web), ("data", data):
+            self.call("PUT", f"notifiers/{name}", {"webhook": {"url": f"{receiver.url}/{name}"}}, token)
+        endings = (lambda: self.deploy(token=web), lambda: self.call("POST", f"problems/{self.problems()[0]['id']}/dismiss", {"comment": "agreed"}, web))
+        for ending in endings:
+            receiver.received.clear()
+            self.deploy(job("a", tags=WEB), token=web)
+            self.deploy(job("a", tags=DATA), source="wiki")
+            self.deploy(source="wiki")
+            self.node.clock.step(400)
+            (problem,) = self.problems(web)
+            self.assertEqual((problem["kind"], self.drift(web), self.problems(data), self.drift(data)), ("source", [("job", "a", "root")], [], []))
+            self.assertIn('has taken its job "a"', self.ctl("status", token=web)[0])
+            self.call("POST", f"problems/{problem['id']}/dismiss", {"comment": "no"}, data, [403])
+            ending()
+            self.node.clock.step(400)
+            self.assertEqual((self.problems(), self.drift()), ([], []))
+            self.assertEqual([(path[-3:], json.loads(body)["events"][0]["event"]) for _, path, _, body in receiver.received], [("web", "held"), ("web", "recovered")])
+        self.assertEqual(self.audit().count("source.take"), 2)
+
+    def test_taking_needs_the_right_to_delete(self):
+        editor, gate = self.token("pen", "editor"), job("gate", approval={"role": "administrator"})
+        self.node.create(**gate)
+        self.deploy({**gate, "description": "x"}, token=editor, source="wiki")
+        self.assertNotIn("managed_by", self.job("gate"))
+        self.deploy(gate)
+        self.deploy(gate, token=editor, source="wiki", status=422)
+        self.assertIn("deployment_refuses", codes(self.review(gate, token=self.token("eye", "viewer"), source="wiki"), "gate"))
+        self.apply(jobs=[gate], disown=True)
+        self.assertEqual((self.audit().count("source.disown"), self.problems()), (1, []))
+
+    def test_revisions(self):
+        self.node.create(**job("by-hand"))
+        self.deploy(job("a"), revision="one")
+        self.deploy(job("a"), job("b"), revision="two")
+        web = self.token("web", "editor", tags=WEB)
+        self.deploy(token=web, revision="theirs")
+        self.assertEqual(codes(self.review(job("a"), revision="one"), "b"), ["older_revision"])
+        self.assertEqual([[one["revision"] for one in self.call("GET", "sources", token=token)["sources"]] for token in (ROOT_TOKEN, web)],
+                         [["two", "theirs"], ["theirs"]])
+        self.assertEqual({one["after"]["revision"] for one in self.call("GET", "audit?action=source.deploy")["entries"]}, {"one", "two"})
+        self.assertEqual(self.out("job", "list", "--source", "git", "-o", "name").split(), ["a", "b"])
+
+
+class FinalState(SourceCase):
+    def test_a_job_moves_with_its_resources(self):
+        def files(**tags):
+            return {"jobs": [job("a", env={"V": "${var:V}"}, exclude=["off"], locks=["db"], notify=["chat"], **tags)],
+                    "variables": [{"name": "V", "value": "1", **tags}], "calendars": [{"name": "off", "days": ["12-25"], **tags}],
+                    "locks": [{"name": "db", "capacity": 1, **tags}], "notifiers": [{"name": "chat", "command": "true", **tags}]}
+        for tags in {}, {"tags": WEB}, {"tags": DATA}, {}:
+            self.deploy(**files(**tags))
+            self.assertEqual((actions(self.review(**files(**tags))), self.call("GET", "variables/V").get("tags")), ({}, tags.get("tags")))
+        self.node.create(**job("other", env={"V": "${var:V}"}))
+        self.assertEqual(actions(self.deploy(**files(tags=WEB), status=422))["V"], "refuse")
+
+    def test_a_secret_keeps_its_tags(self):
+        self.deploy(variables=[{"name": "PW", "secret": True}])
+        self.call("PUT", "variables/PW", {"value": "correct-horse", "tags": WEB})
+        self.deploy(variables=[{"name": "PW", "secret": True}])
+        self.assertEqual((self.call("GET", "variables/PW")["tags"], self.drift()), (WEB, [("variable", "PW", "root")]))
+
+    def test_a_full_team_replaces_a_job(self):
+        self.apply(teams=[{"name": "web", "max_jobs": 1}])
+        for name in "ab":
+            self.deploy(job(name, tags=WEB))
+        self.deploy(job("c", tags=WEB), job("d", tags=WEB), status=422)
+        self.assertEqual(self.names(), ["b"])
+
+    def test_files_and_directories_without_jobs(self):
+        directory = self.node.work / "jobs"
+        (directory / "module").mkdir(parents=True)
+        (directory / "a.yaml").write_text("jobs: []\n")
+        (directory / "b.yaml").write_text("# name: b\n")
+        self.deploy(job("a"))
+        words = ("job", "apply", "-f", str(directory), "--source", "git", "--prune", "--yes")
+        self.ctl(*words[:4], code=USAGE)
+        self.assertIn("the directory is empty", self.err(*words, code=REFUSED))
+        (directory / "module").rmdir()
+        self.ctl(*words)
+        self.assertEqual(self.names(), [])
+
+
+class Review(SourceCase):
+    def test_what_counts(self):
+        self.apply(notifiers=[{"name": "chat", "command": "true", "tags": WEB}], variables=[{"name": "S", "value": "correct-horse", "secret": True}])
+        for before, after, count in (({"schedule": "0 3 1 7 *"}, {"schedule": "* 3 1 7 *"}, 1), ({"schedule": "0 3 1 7 *"}, {"schedule": "0 3 1 1,7 *"}, 0),
+                                     ({"enabled": False}, {"enabled": False, "schedule": "* 3 * * *"}, 1), ({}, {"schedule": "0 3 * 1 *"}, 1),
+                                     ({"enabled": False}, {}, 0), ({}, {"placement": {"tags": {"disk": "sdd"}}}, 1), ({"tags": WEB}, {"tags": {"team": "wbe"}}, 1),
+                                     ({"hook": {"secret": "${var:S}"}}, {"hook": True}, 1)):
+            self.deploy(job("a", **before))
+            self.assertEqual(self.counted(job("a", **after)), count, after)
+        slip = job("new", schedule="* 3 * * *")
+        self.assertEqual([self.counted({**slip, **more}, prune=False) for more in ({}, {"ignore_advice": ["every_minute"]})], [1, 0])
+        self.call("POST", "jobs/a/calls", {"key": "k", "delay": "24h"}, status=[201, 202])
+        self.assertEqual(codes(self.review(), "a"), ["deletes_calls"])
+
+    def test_a_calendar(self):
+        def files(days):
+            return {"jobs": [job("a", exclude=["off"], tags=WEB)], "calendars": [{"name": "off", "days": [days]}]}
+        self.deploy(**files("07-10/07-13"))
+        self.assertEqual([self.counted(**files(days)) for days in ("07-01/08-31", "07-13/07-10")], [0, 1])
+        self.assertEqual(actions(self.review(**files("07-10"), token=self.token("eye", "viewer", tags=WEB))), {"off": "refuse"})
+
+    def test_drift_counts_only_for_a_touched_job(self):
+        self.deploy(job("a"))
+        self.call("PATCH", "jobs/a", {"schedule": "@hourly"})
+        viewer = self.token("eye", "viewer")
+        self.assertEqual([self.counted(one, job("b"), token=viewer) for one in (job("a"), job("a", description="x"))], [0, 2])
+
+    def test_warnings_of_the_reader(self):
+        text = "- name: a\n  schedule: '@daily'\n  timeout: 1m\n  command:\n    cd /srv\n    make clean\n- {name: b, schedule: '@daily', command: one}\n"
+        self.ctl("job", "apply", "-f", self.file("a.yaml", text), "--fail-on", "warning", code=REFUSED)
+        self.ctl("job", "apply", "-f", self.file("a.yaml", text))
+        for old, new, code in ("one", "two", 0), ("1m", "2m", 0), ("clean", "all", REFUSED):
+            self.ctl("job", "diff", "-f", self.file("a.yaml", text.replace(old, new)), "--fail-on", "warning", code=code)
+
+    def test_a_diff_has_exactly_the_changed_lines(self):
+        numbers = random.Random(1)
+        for _ in range(5):
+            old, new = ([f"echo {i}" for i in range(60) if numbers.random() < 0.9] for _ in range(2))
+            self.apply(jobs=[job("a", command="\n".join(old))])
+            text = self.ctl("job", "diff", "-f", self.file("a.json", json.dumps(job("a", command="\n".join(new)))), "-o", "markdown", code=DIFFERENT)[0]
+            self.assertEqual([re.findall(rf"^\{sign} (echo \d+)$", text, re.M) for sign in "-+"],
+                             [[line for line in old if line not in new], [line for line in new if line not in old]])
+
+
+if __name__ == "__main__":
+    unittest.main()
