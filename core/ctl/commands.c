@@ -88,7 +88,7 @@ static const struct command *const commands[] = {
     &command_pause_list, &command_pause_get, &command_pause_create, &command_pause_delete,
     &command_cluster_status, &command_cluster_join, &command_cluster_transfer_leadership,
         &command_cluster_snapshot, &command_cluster_restore,
-    &command_node_list, &command_node_delete,
+    &command_node_list, &command_node_drain, &command_node_delete,
     &command_executor_list, &command_executor_get, &command_executor_release,
     &command_plugin_check, &command_plugin_list,
     &command_context_list, &command_context_use,

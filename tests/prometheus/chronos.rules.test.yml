@@ -101,14 +101,23 @@ tests:
       - {series: 'chronos_raft_peers{job="chronos",instance="n2"}', values: '3x40'}
       - {series: 'chronos_raft_peers_reachable{job="chronos",instance="n1"}', values: '3x10 2x30'}
       - {series: 'chronos_raft_peers_reachable{job="chronos",instance="n2"}', values: '3x10 2x30'}
+      - {series: 'chronos_raft_peers{job="chronos",instance="n1",state="reachable"}', values: '_x11 2x30'}
+      - {series: 'chronos_raft_peers{job="chronos",instance="n2",state="reachable"}', values: '_x11 2x30'}
     promql_expr_test:
       - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 20m
         exp_samples:
-          - {labels: '{alertname="ChronosClusterDegraded"}', value: 2} # the dead member still counts in chronos_raft_peers
+          - {labels: '{alertname="ChronosClusterDegraded"}', value: 2}
           - {labels: '{alertname="ChronosNodeDown"}', value: 1}
           - {labels: '{alertname="ChronosNodeUnreachable"}', value: 2}
           - {labels: '{alertname="ChronosQuorumAtRisk"}', value: 1}
+      - expr: 'max(chronos_raft_peers{job="chronos"} - chronos_raft_peers_reachable{job="chronos"})' # of the dashboard
+        eval_time: 20m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: 'chronos_raft_peers < 3', eval_time: 5m, exp_samples: []} # a rule that users have written
+      - expr: 'count(count_over_time((chronos_raft_peers < 3)[5m:30s]) >= 10)' # it holds for five minutes
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 2}]
     alert_rule_test:
       - {alertname: ChronosClusterDegraded, eval_time: 9m, exp_alerts: []}
       - alertname: ChronosClusterDegraded

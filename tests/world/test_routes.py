@@ -249,6 +249,9 @@ class Samples:
         job = self.job(schedule="@yearly", autonomous=True, cron_entry="cron_01m83nfykj065bdd188gn904xm", placement={"hosts": ["*"], "all": True})
         return "cron/release", {"jobs": [job]}
 
+    def patchNode(self):
+        return "cluster/nodes/node-1", {"drained": False}
+
     def createPause(self):
         return "pauses", {"jobs": [self.job()]}
 

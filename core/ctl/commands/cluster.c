@@ -24,6 +24,8 @@ static void cell_state(struct cell *cell)
     const char *removed = cell->arg, *state = json_get_text(cell->object, "state");
     if (removed != NULL && json_has_string(cell->object, "id", removed))
         cell_put(cell, CELL_PLAIN, "Removed"); /* the node's own list of members is older */
+    else if (json_get_string(cell->object, "drained_at") != NULL)
+        buffer_appendf(cell->text, "%s, drained", state);
     else if (strcmp(state, "Leader") == 0)
         cell_put(cell, CELL_GOOD, state);
     else

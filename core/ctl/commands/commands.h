@@ -33,7 +33,7 @@ extern const struct command command_notifier_list, command_notifier_get, command
 extern const struct command command_pause_list, command_pause_get, command_pause_create, command_pause_delete;
 extern const struct command command_cluster_status, command_cluster_join, command_cluster_transfer_leadership,
     command_cluster_snapshot, command_cluster_restore, command_cluster_nodes;
-extern const struct command command_node_list, command_node_delete;
+extern const struct command command_node_list, command_node_drain, command_node_delete;
 extern const struct command command_executor_list, command_executor_get, command_executor_release;
 extern const struct command command_plugin_check, command_plugin_list;
 extern const struct command command_context_list, command_context_use;

@@ -112,12 +112,21 @@ static int add_cluster(struct bundle *bundle, unsigned server, const char *node)
     add_json(bundle, node, "status.json", status);
     cJSON_ArrayForEach(member, json_get(status, "nodes"))
         add_name(bundle->members, json_get_string(member, "node_id"));
+    const bool has_hosts = json_get_int(json_get(status, "hosts"), "all", 0) > 0;
     cJSON_Delete(status);
     code = get(bundle, server, "/api/v1/cluster/nodes?limit=1000", &nodes);
     if (code != EXIT_CODE_OK)
         return code;
     add_json(bundle, node, "nodes.json", nodes);
     cJSON_Delete(nodes);
+    if (!has_hosts)
+        return EXIT_CODE_OK;
+    cJSON *hosts;
+    code = get(bundle, server, "/api/v1/hosts?limit=1000", &hosts);
+    if (code != EXIT_CODE_OK)
+        return code;
+    add_json(bundle, node, "hosts.json", hosts);
+    cJSON_Delete(hosts);
     return EXIT_CODE_OK;
 }
 

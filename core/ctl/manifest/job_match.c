@@ -4,6 +4,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
+#include "lib/options/secret_text.h"
 #include "model/fields.h"
 #include "model/resource_document.h"
 
@@ -53,7 +54,7 @@ static bool stands_for_value(const char *text, const char *at)
 static bool is_masked(const cJSON *value)
 {
     const char *text = cJSON_IsString(value) ? value->valuestring : "", *at = text;
-    if (strcmp(text, mask) == 0)
+    if (strcmp(text, mask) == 0 || secret_url_has_masked_path(text))
         return true;
     for (; (at = strstr(at, mask)) != NULL; at += strspn(at, "*"))
         if (at[sizeof mask - 1] != '*' && stands_for_value(text, at))

@@ -28,7 +28,8 @@ enum {
 #define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
 #define UNWATCHED "unwatched" /* stands for `recovered` with that reason: the alert ends, but nothing has succeeded */
 
-#define SYSTEM "system" /* these two stand for `held` and `recovered` of a system problem */
+#define INTERRUPTED "interrupted" /* state/runs/interruption.h */
+#define SYSTEM "system"           /* these two stand for `held` and `recovered` of a system problem */
 #define SYSTEM_ENDED "system_ended"
 
 /* In the order in which a message lists them. */
@@ -46,6 +47,7 @@ static const struct {
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
+    {INTERRUPTED, "run was interrupted", "runs were interrupted"},
     {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
     {"unusual", "run was unusual", "runs were unusual"},
@@ -66,6 +68,13 @@ static int number_of(const cJSON *object, const char *name)
 static bool is_lost_line(const cJSON *event)
 {
     return json_has_string(event, "event", "unusual") && json_has_string(event, "reason", LOST_LINE);
+}
+
+static bool is_interruption(const cJSON *event)
+{
+    return json_has_string(event, "event", "unusual") &&
+           json_has_string(event, "status", run_status_name(RUN_PENDING)) && json_get(event, "reason") != NULL &&
+           !is_lost_line(event);
 }
 
 static bool is_unwatched(const cJSON *event)
@@ -273,6 +282,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "approval") == 0) {
         buffer_append_string(out, " waits for approval");
+    } else if (is_interruption(event)) {
+        buffer_append_string(out, " was interrupted and starts again");
     } else if (strcmp(kind, "unusual") == 0) {
         buffer_append_string(out, is_lost_line(event) ? " has lost its crontab line" : " had an unusual run");
         append_places(out, event);
@@ -462,6 +473,8 @@ static int kind_of(const cJSON *event)
                                              : json_get_text(event, "event");
     if (is_about_system(event))
         name = json_has_string(event, "event", "recovered") ? SYSTEM_ENDED : SYSTEM;
+    if (is_interruption(event))
+        name = INTERRUPTED;
     int kind = 0;
     while (kind < KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
         kind++;

@@ -102,6 +102,7 @@ struct http_stats {
     uint64_t connections_accepted, connections_refused, requests, responses_by_class[6], bytes_in, bytes_out, timeouts,
         connections_shed; /* connections closed because of max_output_total_bytes */
     uint32_t connections_open, requests_waiting, streams_open;
+    int64_t certificate_begins_s;   /* Unix time */
     int64_t certificate_expires_s;  /* Unix time; INT64_MAX: no TLS */
     struct histogram request_times; /* from a complete request to the first byte of its response */
 };

@@ -322,6 +322,7 @@ void http_server_set_tls(struct http_server *server, struct tls_context *tls)
     tls_context_free(server->tls);
     server->tls = tls;
     server->stats.certificate_expires_s = tls_context_expires_s(tls);
+    server->stats.certificate_begins_s = tls_context_begins_s(tls);
 }
 
 void http_server_drain(struct http_server *server)

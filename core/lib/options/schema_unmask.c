@@ -80,7 +80,11 @@ static enum status restore_text(struct unmasking *u, cJSON *value, const cJSON *
         (is_as_shown(u, text, before, rule) ||
          (rule != MASK_CONTENT && (is_as_shown(u, text, before, MASK_PATH) || is_as_shown_before(u, text, before)))))
         return replace(u, value, before);
-    return restore_inside(u, value, before, rule);
+    TRY(restore_inside(u, value, before, rule));
+    const bool is_stored = before != NULL && strcmp(before, value->valuestring) == 0;
+    if (rule != MASK_CONTENT && !is_stored && secret_url_has_masked_path(value->valuestring))
+        return fail_nothing_stored(u);
+    return STATUS_OK;
 }
 
 /* Skips the search in a value without masks. */

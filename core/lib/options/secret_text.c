@@ -116,3 +116,10 @@ enum status secret_text_restore(const char *text, const char *stored, enum secre
                      "\" keeps a stored secret only if its name occurs once in the stored text and once in the new "
                      "one; write the values");
 }
+
+bool secret_url_has_masked_path(const char *text)
+{
+    const size_t size = sizeof mask, end = strcspn(text, "?#"); /* `size` counts the slash in place of the NUL */
+    const bool is_url = strncmp(text + strcspn(text, ": "), "://", strlen("://")) == 0;
+    return is_url && end > size && memcmp(text + end - size, "/" PLUGIN_SECRET_MASK, size) == 0;
+}

@@ -67,4 +67,7 @@ size_t secret_value_reference_size(const char *text);
 /* The position of the next character; a reference counts as one character. */
 size_t secret_step(const char *text, size_t at);
 
+/* Whether the text is a URL with the mask in place of the end of its path, as that of a chat is shown. */
+bool secret_url_has_masked_path(const char *text);
+
 #endif

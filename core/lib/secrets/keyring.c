@@ -231,6 +231,19 @@ static enum status open_with(const struct key *key, const char *context, struct 
     return status;
 }
 
+void keyring_names(const struct keyring *keyring, char out[SECRET_KEYS_MAX * SECRET_KEY_NAME_SIZE + 1])
+{
+    out[0] = '\0';
+    if (keyring == NULL)
+        return;
+
+    pthread_mutex_t *lock = &((struct keyring *)(uintptr_t)keyring)->lock;
+    (void)pthread_mutex_lock(lock);
+    for (uint32_t i = 0; i < keyring->count; i++)
+        out = stpcpy(stpcpy(out, keyring->keys[i].name), " ");
+    (void)pthread_mutex_unlock(lock);
+}
+
 bool keyring_has(const struct keyring *keyring, const char *name)
 {
     struct key key;

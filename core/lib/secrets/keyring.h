@@ -7,6 +7,7 @@
 
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
+#include "lib/base/limits.h"
 
 enum {
     SECRET_KEY_SIZE = 32,
@@ -29,6 +30,8 @@ void keyring_copy(struct keyring *keyring, const struct keyring *from);
 
 /* Writes the name of the key that encrypts. False: there is none. */
 bool keyring_current(const struct keyring *keyring, char out[SECRET_KEY_NAME_SIZE]);
+/* Writes the names of all keys, each followed by a space. */
+void keyring_names(const struct keyring *keyring, char out[SECRET_KEYS_MAX * SECRET_KEY_NAME_SIZE + 1]);
 bool keyring_has(const struct keyring *keyring, const char *key);
 /* Appends the encrypted text in base64, which can be decrypted only with the same `context`. NOT_FOUND: there is no
  * key. */

@@ -383,6 +383,13 @@ int64_t tls_context_expires_s(const struct tls_context *context)
     return ASN1_TIME_to_tm(X509_get0_notAfter(own), &at) == 1 ? (int64_t)timegm(&at) : 0;
 }
 
+int64_t tls_context_begins_s(const struct tls_context *context)
+{
+    struct tm at;
+    const X509 *own = SSL_CTX_get0_certificate(context->ssl);
+    return own != NULL && ASN1_TIME_to_tm(X509_get0_notBefore(own), &at) == 1 ? (int64_t)timegm(&at) : 0;
+}
+
 int64_t tls_context_crl_expires_s(const struct tls_context *context)
 {
     return context->crl_expires_s;

@@ -29,6 +29,7 @@ void tls_context_free(struct tls_context *context); /* accepts NULL */
 void tls_thread_deinit(void);
 /* Expiry of this node's certificate, Unix time; 0: it cannot be read. */
 int64_t tls_context_expires_s(const struct tls_context *context);
+int64_t tls_context_begins_s(const struct tls_context *context); /* likewise for its start */
 
 /* The earliest next update of the revocation lists, Unix time; INT64_MAX: none. An expired list stays in use. */
 int64_t tls_context_crl_expires_s(const struct tls_context *context);

@@ -165,6 +165,11 @@ int64_t transport_tls_expires_s(const struct transport *transport)
     return transport->tls != NULL ? tls_context_expires_s(transport->tls) : INT64_MAX;
 }
 
+int64_t transport_tls_begins_s(const struct transport *transport)
+{
+    return transport->tls != NULL ? tls_context_begins_s(transport->tls) : 0;
+}
+
 int64_t transport_crl_expires_s(const struct transport *transport)
 {
     return transport->tls != NULL ? tls_context_crl_expires_s(transport->tls) : INT64_MAX;

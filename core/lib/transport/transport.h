@@ -73,6 +73,7 @@ void transport_set_self(struct transport *transport, const struct hello *self);
 void transport_set_tls(struct transport *transport, struct tls_context *tls);
 /* Expiry of this node's certificate, Unix time; INT64_MAX: no TLS. */
 int64_t transport_tls_expires_s(const struct transport *transport);
+int64_t transport_tls_begins_s(const struct transport *transport);  /* 0: no TLS */
 int64_t transport_crl_expires_s(const struct transport *transport); /* see tls_context_crl_expires_s */
 
 struct transport_peer {

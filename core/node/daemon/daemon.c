@@ -54,6 +54,7 @@ static void on_cluster_stopped(void *arg)
     service_close(&node->service);
     zone_watch_close(&node->zone_watch);
     key_watch_close(&node->key_watch);
+    condition_watch_close(&node->condition_watch);
     job_review_close(&node->job_review);
     turn_watch_close(&node->turn_watch);
     backup_executor_close();
@@ -215,6 +216,8 @@ static enum status start(struct node *node, struct error *err)
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks time zones");
     if (status == STATUS_OK && node->restore.drill == DRILL_NONE && !key_watch_start(&node->key_watch))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks tokens and certificates");
+    if (status == STATUS_OK && node->restore.drill == DRILL_NONE)
+        condition_watch_start(&node->condition_watch, node);
     if (status == STATUS_OK && !job_review_start(&node->job_review, &node->loop, node->cluster, node->runner))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks the stored jobs");
     return status;

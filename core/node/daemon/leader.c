@@ -25,6 +25,8 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
         scheduler_change(leader->scheduler, &changes->items[i]);
         if (changes->items[i].kind == CHANGE_NODE || changes->items[i].kind == CHANGE_NODE_GONE)
             backup_job_nodes_changed(&leader->backup);
+        if (changes->items[i].kind == CHANGE_NODE && leader->leads)
+            shutdown_handover_follow_drain(leader->handover);
     }
     if (has_resources)
         twin_hold_read(&leader->hold);
@@ -72,7 +74,7 @@ const struct team *leader_team_of(void *cluster, const struct teams *teams, uint
     return team;
 }
 
-bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE])
+bool leader_lacks_key(void *arg, const char *keys, struct bytes variables, char why[ERROR_TEXT_SIZE])
 {
     const struct leader *leader = arg;
     struct state_view view;
@@ -85,7 +87,8 @@ bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZ
         struct variable variable;
         lacks = state_get_resource(&view, RESOURCE_VARIABLE, name, &row, &ignored) == STATUS_OK &&
                 variable_look(name, row.document, &variable, &ignored) == STATUS_OK && variable.is_secret &&
-                !variable.is_unset && !keyring_has(leader->keys, variable.key);
+                !variable.is_unset &&
+                !(keys != NULL ? strstr(keys, variable.key) != NULL : keyring_has(leader->keys, variable.key));
         if (lacks)
             (void)snprintf(why, ERROR_TEXT_SIZE, "secrets.key_file of the leader lacks the key of the variable %.128s",
                            name);
@@ -121,6 +124,8 @@ static void on_lead(void *arg, bool leading)
     leader->leads = leading;
     scheduler_lead(leader->scheduler, leading);
     backup_job_lead(&leader->backup);
+    if (leading)
+        shutdown_handover_follow_drain(leader->handover);
     if (leading)
         outage_watch_begin(&leader->outages, leader->cluster);
     uint32_t count = leading ? scheduler_node_names(leader->scheduler, nodes) : 0;

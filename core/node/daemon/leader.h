@@ -6,6 +6,7 @@
 #include "node/api/api.h"
 #include "node/backup/job.h"
 #include "node/daemon/outage_watch.h"
+#include "node/daemon/shutdown_handover.h"
 #include "node/daemon/twin_hold.h"
 #include "replication/cluster/cluster.h"
 #include "replication/cluster/node.h"
@@ -18,6 +19,7 @@ struct leader {
     const char *page_url;        /* borrowed */
     struct trace *trace;         /* NULL: no traces are sent */
     const struct keyring *keys;
+    struct shutdown_handover *handover;
     bool leads;
     const struct clock *clock;
     struct backup_job backup;
@@ -35,6 +37,6 @@ bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, stru
 /* `team_of` of scheduler_config; arg is the cluster. */
 const struct team *leader_team_of(void *cluster, const struct teams *teams, uint64_t serial);
 /* `lacks_key` of scheduler_config; arg is the leader. */
-bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);
+bool leader_lacks_key(void *arg, const char *keys, struct bytes variables, char why[ERROR_TEXT_SIZE]);
 
 #endif

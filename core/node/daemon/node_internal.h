@@ -4,6 +4,7 @@
 
 #include "node/api/api.h"
 #include "node/backup/executor.h"
+#include "node/daemon/condition/watch.h"
 #include "replication/cluster/node.h"
 #include "node/daemon/key_watch.h"
 #include "node/daemon/daemon.h"
@@ -49,6 +50,7 @@ struct node {
     struct starting starting;
     struct zone_watch zone_watch;
     struct key_watch key_watch;
+    struct condition_watch condition_watch;
     struct job_review job_review;
     struct scheduler_loading scheduler_loading;
     struct turn_watch turn_watch;

@@ -402,6 +402,7 @@ static enum status read_output(void *arg, const struct output_range *range, stru
 void parts_attach(struct node *node)
 {
     node->leader.api = node->api;
+    node->leader.handover = &node->handover;
     node->leader.page_url = node->page_url;
     cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
     cluster_attach_output(node->cluster, read_output, node->runner);

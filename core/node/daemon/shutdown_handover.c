@@ -4,7 +4,7 @@
 #include "lib/base/timer.h"
 #include "replication/cluster/members.h"
 
-enum { LOOK_MS = 100 };
+enum { LOOK_MS = 100, DRAINED_LOOK_MS = 1000, DRAINED_RETRY_MS = 10000 };
 
 /* A stopping node takes no runs: its capacity is 0. It must not become the leader, because it would hand over again at
  * once, and nothing can be committed while leadership moves. */
@@ -12,7 +12,8 @@ static bool goes_on(struct state_view *view, const struct cluster_member *member
 {
     struct node_row node;
     struct error err;
-    return !member->is_draining && state_get_node(view, member->name, &node, &err) == STATUS_OK && node.capacity > 0;
+    return !member->is_draining && state_get_node(view, member->name, &node, &err) == STATUS_OK && node.capacity > 0 &&
+           node.drained_ms == 0;
 }
 
 /* The member with most of the log can take over soonest. */
@@ -26,6 +27,8 @@ static const char *find_successor(const struct shutdown_handover *handover, cons
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct cluster_member *member = &cluster->members[i];
         bool may_lead = !member->is_leader && member->is_voter && member->is_reachable && goes_on(&view, member);
+        if (!handover->is_stopping && !cluster_member_can_lead(handover->cluster, member))
+            continue;
         if (may_lead && (best == NULL || member->match_index > best->match_index))
             best = member;
     }
@@ -55,6 +58,40 @@ static void look(uv_timer_t *timer)
         handover->is_under_way = true;
 }
 
+static bool is_drained_leader(const struct cluster *cluster)
+{
+    struct state_view view;
+    struct node_row node;
+    struct error ignored; /* the next read or write of the state reports it */
+    struct cluster_status status;
+    cluster_status_get(cluster, &status);
+    if (!status.is_leader || status.member_count == 1)
+        return false;
+    if (state_view_begin(cluster_state(cluster), &view, &ignored) != STATUS_OK)
+        return false;
+
+    const enum status found = state_get_node(&view, cluster_node_id(cluster), &node, &ignored);
+    state_view_end(&view);
+    return found == STATUS_OK && node.drained_ms != 0;
+}
+
+/* Nothing is committed during a transfer, so a failed one is not repeated at once. */
+static void look_if_drained(uv_timer_t *timer)
+{
+    const struct shutdown_handover *handover = timer->data;
+    if (!is_drained_leader(handover->cluster))
+        return;
+
+    look(timer);
+    timer_start(timer, look_if_drained, handover->is_under_way ? DRAINED_RETRY_MS : DRAINED_LOOK_MS, 0);
+}
+
+void shutdown_handover_follow_drain(struct shutdown_handover *handover)
+{
+    if (!handover->is_stopping)
+        timer_start(&handover->timer, look_if_drained, 0, 0);
+}
+
 void shutdown_handover_init(struct shutdown_handover *handover, uv_loop_t *loop, struct cluster *cluster)
 {
     *handover = (struct shutdown_handover){.cluster = cluster};
@@ -64,6 +101,7 @@ void shutdown_handover_init(struct shutdown_handover *handover, uv_loop_t *loop,
 
 void shutdown_handover_begin(struct shutdown_handover *handover)
 {
+    handover->is_stopping = true;
     timer_start(&handover->timer, look, LOOK_MS, LOOK_MS);
     /* At once, because the cluster part may stop in this turn and would hand over to any member. */
     look(&handover->timer);

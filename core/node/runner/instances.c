@@ -6,7 +6,9 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "lib/secrets/keyring.h"
 #include "node/runner/runner_internal.h"
+#include "state/level.h"
 
 struct instance *instance_find(const struct runner *runner, const char *executor)
 {
@@ -93,6 +95,24 @@ static void on_announced(void *arg, uint64_t session, const struct outcome *outc
     announce(runner);
 }
 
+static void name_keys(const struct runner *runner, char out[NODE_KEYS_SIZE])
+{
+    keyring_names(runner->config.keys, out);
+    if (out[0] != '\0' && cluster_feature_level(runner->cluster) < LEVEL_EVERYDAY)
+        out[0] = '\0';
+}
+
+void runner_follow_keys(struct runner *runner)
+{
+    char keys[NODE_KEYS_SIZE];
+    name_keys(runner, keys);
+    if (strcmp(keys, runner->announced_keys) == 0)
+        return;
+
+    runner->announce_wanted = true;
+    attempts_wake(&runner->attempts); /* the loop announces */
+}
+
 void announce(struct runner *runner)
 {
     struct error err;
@@ -109,6 +129,8 @@ void announce(struct runner *runner)
     const uint32_t detaching = detaching_of(runner, &node);
     node.detaching = cluster_feature_level(runner->cluster) >= DETACH_LEVEL ? detaching : 0;
     runner->is_detaching_untold = node.detaching != detaching;
+    name_keys(runner, node.keys);
+    memcpy(runner->announced_keys, node.keys, sizeof node.keys);
     buffer_clear(command);
     node_up_encode(&node, command);
     reattach_name(runner, command);

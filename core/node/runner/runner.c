@@ -71,6 +71,7 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
         return;
     starts_apply(runner, changes);
     detach_follow_state(runner, changes);
+    runner_follow_keys(runner);
     if (runner->reports.refused)
         attempts_wake(&runner->attempts); /* the cluster works again: send the reports */
 }

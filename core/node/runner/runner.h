@@ -58,6 +58,8 @@ struct runner_ops runner_ops(struct runner *runner);
 
 /* The node's own row, for NODE_UP and the API. */
 void runner_node(const struct runner *runner, struct node_row *ret);
+/* Announces the row again if the keys for secrets have changed. The runner also checks that after each batch. */
+void runner_follow_keys(struct runner *runner);
 /* Whether this node can run attempts of the executor now, as in its row. */
 bool runner_offers(const struct runner *runner, const char *executor);
 /* "ok", "wedged" (a call does not return), "failed" or "quarantined"; NULL: this node does not have the executor.
@@ -133,6 +135,7 @@ struct trial {
     struct id id; /* the executor gets it as that of the run and of the job */
     const char *name;
     struct bytes document; /* of a job: its executor and config count */
+    struct bytes context;  /* the events of a notification, as take_message writes them; empty: it is none */
     int64_t timeout_ms;
     const struct team *team;   /* of the caller; NULL: none */
     const struct scope *scope; /* of the caller, for variables with tags; NULL: all jobs */

@@ -123,6 +123,8 @@ struct runner {
     } postponed;
     /* announced_is_withdrawal: the NODE_UP in flight has capacity 0. */
     bool announce_wanted, announce_in_flight, announced_is_withdrawal;
+    char announced_keys[NODE_KEYS_SIZE];
+    bool is_drained;            /* as its row says */
     bool is_detaching_untold;   /* the feature level was too low to announce which executors detach */
     bool has_held_waits;        /* see detach_tell_held */
     uint64_t announced_session; /* the newest session whose NODE_UP is applied; 0: none */

@@ -89,6 +89,12 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         instances_watch(runner);
 }
 
+static bool is_internal(const struct open_run *run)
+{
+    return strncmp(run->job_name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0 ||
+           strcmp(run->job_name, BACKUP_JOB) == 0;
+}
+
 static void begin(struct runner *runner, const struct open_run *run)
 {
     struct error err;
@@ -109,6 +115,8 @@ static void begin(struct runner *runner, const struct open_run *run)
         attempt_never_ran(runner, attempt, RUN_CANCELLED, run->cancel, "");
     else if (runner->stage != RUNNER_OPEN)
         attempt_give_back(runner, attempt, REASON_SHUTDOWN);
+    else if (runner->is_drained && !is_internal(run)) /* the leader placed it just before the drain */
+        attempt_give_back(runner, attempt, REASON_NO_NODE);
     else
         start(runner, attempt, run);
 }
@@ -243,8 +251,10 @@ void starts_reload(void *arg)
             attempt_disown(runner, attempt);
     }
     strikes_load(runner, &view);
-    if (state_get_node(&view, runner->node_id, &node, &err) == STATUS_OK)
+    if (state_get_node(&view, runner->node_id, &node, &err) == STATUS_OK) {
+        runner->is_drained = node.drained_ms != 0;
         reattach_node(runner, &node);
+    }
     state_view_end(&view);
     starts_walk(runner);
     detach_follow_state(runner, NULL);
@@ -254,7 +264,11 @@ static void node_changed(struct runner *runner, struct bytes row)
 {
     struct node_row node;
     struct error ignored; /* the state has decoded the row */
-    if (runner->reattaching.is_pending && node_row_decode(row, &node, &ignored) == STATUS_OK)
+    if (node_row_decode(row, &node, &ignored) != STATUS_OK)
+        return;
+    if (strcmp(node.name, runner->node_id) == 0)
+        runner->is_drained = node.drained_ms != 0;
+    if (runner->reattaching.is_pending)
         reattach_node(runner, &node);
 }
 

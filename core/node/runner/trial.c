@@ -41,7 +41,8 @@ static enum status add(struct runner *runner, const struct trial *trial, struct 
     const struct clock *clock = runner->config.clock;
     struct open_run run = {.execution = trial->id,
                            .job = trial->id,
-                           .trigger = TRIGGER_MANUAL,
+                           .trigger = trial->context.size > 0 ? TRIGGER_NOTIFICATION : TRIGGER_MANUAL,
+                           .extras.context = trial->context,
                            .attempt = 1,
                            .scheduled_ms = clock_read_wall_ms(clock)};
     size_t size = utf8_cut(trial->name, strlen(trial->name), sizeof run.job_name - 1);

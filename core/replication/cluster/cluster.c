@@ -463,6 +463,11 @@ bool cluster_crl_is_old(const struct cluster *cluster)
     return cluster->transport != NULL && transport_crl_expires_s(cluster->transport) <= cluster_wall_ms(cluster) / 1000;
 }
 
+int64_t cluster_tls_begins_s(const struct cluster *cluster)
+{
+    return cluster->transport != NULL ? transport_tls_begins_s(cluster->transport) : 0;
+}
+
 int64_t cluster_tls_expires_s(const struct cluster *cluster)
 {
     return cluster->transport != NULL ? transport_tls_expires_s(cluster->transport) : INT64_MAX;

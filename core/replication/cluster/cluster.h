@@ -67,6 +67,9 @@ struct cluster_member {
      * not since the start. */
     int64_t last_contact_ms;
     const char *http_address; /* as in struct hello; "": unknown */
+    bool has_report; /* the next two are known: on the leader, for itself and for members that send heartbeats */
+    bool is_behind;  /* it has not applied what was committed a second earlier */
+    enum disk_state disk;
 };
 
 struct cluster_status {

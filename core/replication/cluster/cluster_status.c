@@ -1,6 +1,7 @@
 /* The status of this node and its cluster. */
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "lib/base/clock.h"
 #include "replication/cluster/cluster_internal.h"
@@ -60,6 +61,8 @@ static void describe_members(const struct cluster *cluster, const struct raft_st
             to->went_back = raft->suspect_until > 0;
         }
         to->is_clock_known = is_self || lease_clock_offset(cluster->lease, member->id, &to->clock_ahead_ms);
+        to->disk = is_self ? ret->disk : DISK_OK;
+        to->has_report = is_self || lease_member_report(cluster->lease, member->id, &to->disk, &to->is_behind);
         describe_contact(cluster, raft, member->id, to);
         if (to->is_leader) {
             ret->leader_node = member->name;
@@ -107,6 +110,12 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
     if (ret->leader_contact_ms < 0)
         ret->leader_contact_ms = consensus_started_ms(cluster->consensus);
     describe_members(cluster, &status.core, ret);
+}
+
+bool cluster_member_can_lead(const struct cluster *cluster, const struct cluster_member *member)
+{
+    const bool has_skew = member->is_clock_known && llabs(member->clock_ahead_ms) > cluster->config.clock_tolerance_ms;
+    return member->has_report && !member->is_behind && member->disk == DISK_OK && !has_skew;
 }
 
 bool cluster_awaits_admission(const struct cluster *cluster)

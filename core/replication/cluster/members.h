@@ -8,6 +8,8 @@
 /* --- members --- */
 
 bool cluster_has_member(const struct cluster *cluster, const char *name); /* in the newest configuration */
+/* For the leader: whether the member would keep leadership, as far as its log, disk and clock are concerned. */
+bool cluster_member_can_lead(const struct cluster *cluster, const struct cluster_member *member);
 
 /* Changes of membership. Any node can be asked; the leader makes them. */
 /* Connects to the node at `address`, which belongs to no cluster yet, and admits it if its name is `name`: first as
@@ -66,6 +68,7 @@ uint32_t cluster_list_snapshots(const struct cluster *cluster, struct cluster_sn
 
 /* Expiry of this node's certificate for links, Unix time; INT64_MAX: it has none. */
 int64_t cluster_tls_expires_s(const struct cluster *cluster);
+int64_t cluster_tls_begins_s(const struct cluster *cluster); /* likewise for its start; 0: it has none */
 /* The revocation list for links is past its next update. It stays in use, but newer revocations may be missing. */
 bool cluster_crl_is_old(const struct cluster *cluster);
 /* Refused connections of other nodes since the start, by reason. Returns the number of reasons, at most

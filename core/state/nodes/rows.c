@@ -5,21 +5,33 @@
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
 
-enum { NODE_FIELD_DETACHING = 1 };
+enum { NODE_FIELD_DETACHING = 1, NODE_FIELD_KEYS, NODE_FIELD_DRAINED };
 
-static void put_detaching(struct buffer *out, uint32_t detaching)
+static bool has_fields(const struct node_row *node)
 {
-    uint8_t value[4];
-    size_t begin = fields_begin(out);
-    store_le32(value, detaching);
-    put_field(out, NODE_FIELD_DETACHING, (struct bytes){value, sizeof value});
+    return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0;
+}
+
+static void put_node_fields(struct buffer *out, const struct node_row *node)
+{
+    uint8_t detaching[4], drained[8];
+    store_le32(detaching, node->detaching);
+    store_le64(drained, (uint64_t)node->drained_ms);
+
+    const size_t begin = fields_begin(out);
+    if (node->detaching != 0)
+        put_field(out, NODE_FIELD_DETACHING, (struct bytes){detaching, sizeof detaching});
+    if (node->keys[0] != '\0')
+        put_field(out, NODE_FIELD_KEYS, (struct bytes){node->keys, strlen(node->keys)});
+    if (node->drained_ms != 0)
+        put_field(out, NODE_FIELD_DRAINED, (struct bytes){drained, sizeof drained});
     fields_end(out, begin);
 }
 
 void node_row_encode(const struct node_row *node, struct buffer *out)
 {
     assert(node->executor_count <= NODE_EXECUTORS_MAX && node->tag_count <= NODE_TAGS_MAX);
-    put_u8(out, node->detaching != 0 ? ROW_FORMAT_TAGGED : ROW_FORMAT);
+    put_u8(out, has_fields(node) ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_string(out, node->name);
     put_u64(out, node->session);
     put_u32(out, node->capacity);
@@ -32,8 +44,8 @@ void node_row_encode(const struct node_row *node, struct buffer *out)
     put_u8(out, (uint8_t)node->tag_count);
     for (uint32_t i = 0; i < node->tag_count; i++)
         put_string(out, node->tags[i]);
-    if (node->detaching != 0)
-        put_detaching(out, node->detaching);
+    if (has_fields(node))
+        put_node_fields(out, node);
 }
 
 static void take_tag(struct reader *r, char out[NODE_TAG_TEXT_SIZE])
@@ -65,6 +77,10 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
     for (uint16_t tag = 0; next_field(&fields, &tag, &value);)
         if (tag == NODE_FIELD_DETACHING && value.size == 4)
             node.detaching = load_le32(value.data);
+        else if (tag == NODE_FIELD_KEYS && value.size > 0 && value.size < sizeof node.keys)
+            memcpy(node.keys, value.data, value.size);
+        else if (tag == NODE_FIELD_DRAINED && value.size == 8)
+            node.drained_ms = (int64_t)(load_le64(value.data) & INT64_MAX);
     r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)

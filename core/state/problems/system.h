@@ -24,10 +24,11 @@ enum system_end {
     X(NODE_DISK,      "node_disk",      "is low on disk space",          ENDS_WITH_CAUSE) \
     X(NODE_CLOCK,     "node_clock",     "has clock skew",                ENDS_WITH_CAUSE) \
     X(CERTIFICATE,    "certificate",    "needs a new certificate",       ENDS_WITH_CAUSE) \
-    X(SECRETS_KEY,    "secrets_key",    "lacks a key for secrets",       ENDS_WITH_CAUSE) \
+    X(SECRETS_KEY,    "secrets_key",    "has different secret keys",     ENDS_WITH_CAUSE) \
     X(BACKUP,         "backup",         "has an overdue backup",         ENDS_WITH_CAUSE) \
     X(UPGRADE,        "upgrade",        "has an unfinished upgrade",     ENDS_WITH_CAUSE) \
     X(AGENT_FAILOVER, "agent_failover", "has no failover for its hosts", ENDS_WITH_CAUSE) \
+    X(NODE_DRAINED,   "node_drained",   "is still drained",              ENDS_WITH_CAUSE) \
     X(SOURCE,         "source",         "has a conflict",                ENDS_WITH_DISMISSAL) \
     X(RESTORE,        "restore",        "needs a review",                ENDS_WITH_DISMISSAL)
 /* clang-format on */

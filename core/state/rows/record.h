@@ -403,6 +403,7 @@ struct dropped_range {
 
 /* Table `nodes`, key = name. */
 enum { NODE_EXECUTORS_MAX = 32 };
+enum { NODE_KEYS_SIZE = SECRET_KEYS_MAX * 17 + 1 };
 struct node_row {
     char name[NODE_TEXT_SIZE];
     uint64_t session;
@@ -415,6 +416,9 @@ struct node_row {
     uint32_t tag_count;
     char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE]; /* sorted */
     uint32_t detaching; /* level 3, 0 below it: bit i is set if attempts of executors[i] can outlive the node */
+    /* Level 5: */
+    char keys[NODE_KEYS_SIZE]; /* keyring_names of its keys for secrets */
+    int64_t drained_ms;        /* state/nodes/maintenance.h: when its drain began; 0: it takes runs */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

@@ -57,7 +57,8 @@ int detached_choose_node(const struct scheduler *s, const struct run *run)
     for (int step = 1; step <= (int)s->node_count; step++) {
         const int i = (run->last_node + step) % (int)s->node_count;
         const struct node *node = &s->nodes[i];
-        if ((nodes & 1U << i) == 0 || node->health != NODE_PLACEABLE || node->is_held || node->capacity == 0)
+        if ((nodes & 1U << i) == 0 || node->health != NODE_PLACEABLE || node->is_held || node->is_drained ||
+            node->capacity == 0)
             continue;
         if (best < 0 || (!run->is_refused && i != run->last_node && node->active < s->nodes[best].active))
             best = i;

@@ -103,13 +103,15 @@ void hold_follow_step(struct scheduler *s, const struct run *run)
 /* --- one job --- */
 
 /* A new leader does not know for how long a node was lost, so a held job stays held until one of its nodes answers. */
-static bool lacks_node(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+static bool lacks_node(const struct scheduler *s, const struct job *job, uint32_t with_keys, bool is_held,
+                       char why[ERROR_TEXT_SIZE])
 {
-    const uint32_t fitting = demand_nodes(s, job->demand);
+    const uint32_t fitting = with_keys != 0 ? with_keys : demand_nodes(s, job->demand);
     const uint32_t usable = is_held ? s->holds.answering : s->holds.known & ~s->holds.long_lost;
     if ((fitting & usable) != 0 || (s->holds.known == 0 && !is_held))
         return false;
-    int size = snprintf(why, ERROR_TEXT_SIZE, "%s has ", fitting != 0 ? "no running node" : "no node");
+    int size = snprintf(why, ERROR_TEXT_SIZE, "%s has %s", fitting != 0 ? "no running node" : "no node",
+                        fitting != demand_nodes(s, job->demand) ? "the keys of its secrets and " : "");
     demand_describe(job->demand, why + size, ERROR_TEXT_SIZE - (size_t)size);
     return true;
 }
@@ -134,14 +136,15 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
     if (has_stuck_run(s, job, why))
         return true;
     if (rules != NULL && (rules->ping_grace_ms > 0 || rules->watched))
-        return true; /* it runs elsewhere */
-    if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
-        s->config.lacks_key(s->config.key_arg, rules->variables, why))
-        return true;
+        return true;                /* it runs elsewhere */
     (void)job_follow_teams(s, job); /* the demand is current either way */
+    const uint32_t with_keys = nodes_with_keys(s, job, job->demand);
+    if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL && with_keys == 0 &&
+        s->config.lacks_key(s->config.key_arg, NULL, rules->variables, why))
+        return true;
     if (rules != NULL && rules->hosts.size > 0)
         return hosts_find_hold(s, job->rules, is_held, why);
-    (void)lacks_node(s, job, is_held, why); /* it writes the answer */
+    (void)lacks_node(s, job, with_keys, is_held, why); /* it writes the answer */
     return true;
 }
 

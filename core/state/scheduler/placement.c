@@ -128,6 +128,8 @@ void node_changed(struct scheduler *s, const struct node_row *row)
     bool new_session = node->session != row->session || node->health == NODE_FREE;
     memcpy(node->name, row->name, sizeof node->name);
     node->capacity = row->capacity;
+    node->is_drained = row->drained_ms != 0;
+    memcpy(node->keys, row->keys, sizeof node->keys);
     node->lease_ms = row->lease_ms;
     node->executor_count = row->executor_count;
     memcpy(node->executors, row->executors, sizeof node->executors);
@@ -158,13 +160,13 @@ static bool is_better(const struct node *a, const struct node *b)
 }
 
 /* A node that is silent for a moment still counts: its run waits for it, or is lost with it. A node that the leader
- * has given up does not count, nor does one without any capacity, because it is shutting down. */
+ * has given up does not count, nor does one that is drained, or has no capacity because it is shutting down. */
 uint32_t nodes_of_all(struct scheduler *s, struct job *job)
 {
     (void)job_follow_teams(s, job); /* the demand is current either way */
     uint32_t nodes = demand_nodes(s, job->demand);
     for (uint32_t i = 0; i < s->node_count; i++)
-        if (s->nodes[i].health == NODE_LOST || s->nodes[i].capacity == 0)
+        if (s->nodes[i].health == NODE_LOST || s->nodes[i].capacity == 0 || s->nodes[i].is_drained)
             nodes &= ~(1U << i);
     return nodes;
 }
@@ -184,6 +186,52 @@ static uint32_t placeable_nodes(const struct scheduler *s)
     return nodes;
 }
 
+static bool keys_differ(const struct scheduler *s)
+{
+    const struct node *before = NULL;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        if (s->nodes[i].health == NODE_FREE)
+            continue;
+        if (before != NULL && strcmp(before->keys, s->nodes[i].keys) != 0)
+            return true;
+        before = &s->nodes[i];
+    }
+    return false;
+}
+
+uint32_t nodes_with_keys(const struct scheduler *s, const struct job *job, struct demand *demand)
+{
+    const bool has_variables = job != NULL && job->rules != NULL && job->rules->given.variables.size > 0;
+    const bool is_choice = has_variables && s->config.lacks_key != NULL && !demand->head.is_on_hosts;
+    if (!is_choice || !keys_differ(s))
+        return 0;
+
+    char ignored[ERROR_TEXT_SIZE];
+    uint32_t nodes = demand_nodes(s, demand);
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if (s->config.lacks_key(s->config.key_arg, s->nodes[i].keys, job->rules->given.variables, ignored))
+            nodes &= ~(1U << i);
+    return nodes;
+}
+
+/* If no node has the keys, any node may take the run, which then fails and says why. */
+static uint32_t keep_able(const struct scheduler *s, const struct job *job, struct demand *demand, uint32_t nodes)
+{
+    const uint32_t able = nodes_with_keys(s, job, demand);
+    return able != 0 ? nodes & able : nodes;
+}
+
+/* A drained node still sends notifications and makes backups if no other node can. */
+static uint32_t without_drained(const struct scheduler *s, const struct asking *asking)
+{
+    uint32_t nodes = asking->nodes;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        nodes &= ~((uint32_t)s->nodes[i].is_drained << i);
+
+    const bool has_no_other = asking->demand->head.is_internal && (nodes & demand_nodes(s, asking->demand)) == 0;
+    return has_no_other ? asking->nodes : nodes;
+}
+
 static int choose(const struct scheduler *s, const struct asking *asking, enum reason *ret_reason)
 {
     if (asking->demand->head.is_on_hosts) { /* a command must name a node, and apply does not look at it */
@@ -192,10 +240,10 @@ static int choose(const struct scheduler *s, const struct asking *asking, enum r
                                                           : REASON_NONE;
         return *ret_reason == REASON_NONE && s->node_count > 0 ? 0 : -1;
     }
-    const uint32_t nodes = asking->nodes & demand_nodes(s, asking->demand);
+    const uint32_t open = without_drained(s, asking), nodes = open & demand_nodes(s, asking->demand);
     int best = -1;
     if (nodes == 0) {
-        *ret_reason = (asking->nodes & asking->demand->nodes_without_team) != 0 ? REASON_TEAM_NODES : REASON_NO_NODE;
+        *ret_reason = (open & asking->demand->nodes_without_team) != 0 ? REASON_TEAM_NODES : REASON_NO_NODE;
         return -1;
     }
     if (team_is_full(asking->demand)) {
@@ -214,7 +262,8 @@ static int choose(const struct scheduler *s, const struct asking *asking, enum r
 static int choose_for_job(struct scheduler *s, struct job *job, uint32_t nodes, bool catchup, enum reason *ret_reason)
 {
     (void)job_follow_teams(s, job); /* the demand is current either way */
-    const struct asking asking = {job->demand, job_share_find(s, job->serial), catchup, nodes};
+    const struct asking asking = {job->demand, job_share_find(s, job->serial), catchup,
+                                  keep_able(s, job, job->demand, nodes)};
     const int node = choose(s, &asking, ret_reason);
     return s->runs_lack_teams ? -1 : node;
 }
@@ -234,7 +283,8 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
  * use up all their attempts. */
 int node_choose_for(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
-    const struct asking any = {run->demand, run->share, run->trigger == TRIGGER_CATCHUP, placeable_nodes(s)};
+    const struct asking any = {run->demand, run->share, run->trigger == TRIGGER_CATCHUP,
+                               keep_able(s, run->job, run->demand, placeable_nodes(s))};
     struct asking others = any;
     if (run->phase != PHASE_READY || run->node < 0 || run->pinned)
         return choose(s, &any, ret_reason);

@@ -37,8 +37,9 @@ struct scheduler_config {
     /* Begins a view of the newest state. False, or NULL: deadlines are not judged now. */
     bool (*begin_view)(void *arg, struct state_view *ret);
     void *arg;
-    /* Whether this node lacks the key of one of the variables (texts); then it writes `why`. NULL: it never does. */
-    bool (*lacks_key)(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);
+    /* Whether a node with these `keys` (as in its row; NULL: this node) lacks the key of one of the variables (texts);
+     * then it writes `why`. NULL: it never does. */
+    bool (*lacks_key)(void *arg, const char *keys, struct bytes variables, char why[ERROR_TEXT_SIZE]);
     void *key_arg;
     /* An enabled job is held from now on (scheduler_job_held). On the thread of the call that found it; may be NULL. */
     void (*held)(const char *job, const char *why);

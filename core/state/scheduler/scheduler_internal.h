@@ -258,6 +258,7 @@ struct node {
     uint64_t session;
     enum node_health health;
     bool is_held;    /* is to leave: no new runs, in any session */
+    bool is_drained; /* state/nodes/maintenance.h */
     bool is_watched; /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;
@@ -272,6 +273,7 @@ struct node {
     char executors[NODE_EXECUTORS_MAX][EXECUTOR_TEXT_SIZE];
     uint32_t tag_count;
     char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE];
+    char keys[NODE_KEYS_SIZE];
 };
 
 /* What a command in flight refers to. */
@@ -535,6 +537,7 @@ struct pending_event {
     struct id job;             /* likewise */
     bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
     bool is_of_lost_line;                  /* a host has left an adopted job */
+    bool is_interruption;                  /* state/runs/interruption.h */
     int64_t closes, remains;               /* as in event_row */
     struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */
@@ -790,6 +793,8 @@ bool team_is_full(const struct demand *demand); /* by max_running */
 /* placement.c */
 int node_find(const struct scheduler *s, const char *name);
 void node_left(struct scheduler *s, struct bytes name);
+/* The nodes that fit the job and have the keys of all its secrets, if the keys of the nodes differ; otherwise 0. */
+uint32_t nodes_with_keys(const struct scheduler *s, const struct job *job, struct demand *demand);
 void node_changed(struct scheduler *s, const struct node_row *row);
 int node_choose(struct scheduler *s, struct job *job, bool catchup, enum reason *ret_reason);
 /* As node_choose for a waiting run: avoids the node that lost the run or gave it back, if possible. */

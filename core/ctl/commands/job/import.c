@@ -48,8 +48,13 @@ static int import_plan(struct import *import, struct plan *plan, const char *on_
     const bool is_dry_run = arguments_switch(&import->invocation->arguments, "dry-run", false);
     int code = plan_set(plan, "on_conflict", cJSON_CreateString(on_conflict));
     if (code != EXIT_CODE_OK || (code = plan_set(plan, "allow_past", cJSON_CreateTrue())) != EXIT_CODE_OK ||
-        (code = plan_set(plan, "show", cJSON_CreateString("all"))) != EXIT_CODE_OK ||
-        (code = plan_send(plan, !is_dry_run)) != EXIT_CODE_OK)
+        (code = plan_set(plan, "show", cJSON_CreateString("all"))) != EXIT_CODE_OK)
+        return code;
+    if (arguments_switch(&import->invocation->arguments, "skip-missing-secrets", false))
+        code = import_skip_missing_secrets(import, plan);
+    if (code == EXIT_CODE_OK)
+        code = plan_send(plan, !is_dry_run);
+    if (code != EXIT_CODE_OK)
         return code;
     const bool is_refused = plan_count(plan, "refuse") > 0;
     import->would = is_dry_run || is_refused;
@@ -58,6 +63,13 @@ static int import_plan(struct import *import, struct plan *plan, const char *on_
         take_entry(import, plan, &plan->entries[i]);
     repeats_end();
     code = import_show(import);
+    if (import_lacks_secrets(plan))
+        complain(NULL,
+                 "an export has no secrets; --skip-missing-secrets imports everything else, and lists what is missing");
+    if (cJSON_GetArraySize(import->left_out) > 0)
+        complain(NULL,
+                 "%d left out; write the secrets into the file or set them in the cluster, then repeat the import",
+                 cJSON_GetArraySize(import->left_out));
     if (plan->stopped != NULL && !is_refused)
         complain(NULL, "%s", plan->stopped);
     return is_refused || plan->stopped != NULL ? EXIT_CODE_REFUSED : code;
@@ -86,6 +98,7 @@ static int run_job_import(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = import.items != NULL ? import_plan(&import, &plan, conflict) : complain_no_memory();
     plan_deinit(&plan);
+    cJSON_Delete(import.left_out);
     free(import.items);
     manifest_deinit(&import.manifest);
     return code;
@@ -96,6 +109,7 @@ static int run_job_import(struct invocation *invocation)
 static const struct flag import_flags[] = {
     JOB_FILES_FLAG,
     {"on-conflict", 0, FLAG_TEXT, "POLICY", "a job exists and is different: fail (default), skip or replace"},
+    {"skip-missing-secrets", 0, FLAG_SWITCH, NULL, "leave out and list what needs a masked secret"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "print what would be done, change nothing"},
     END_OF_FLAGS,
 };

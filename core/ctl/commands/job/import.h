@@ -17,8 +17,17 @@ struct import {
     struct invocation *invocation;
     struct manifest manifest;
     struct import_item *items; /* one for each item of the manifest */
+    cJSON *left_out;           /* {kind, name, needs} of each item that lacks a secret; NULL: nobody has asked */
     bool would;                /* nothing is changed: a dry run, or the server refuses a job */
 };
+
+/* --- import_secrets.c --- */
+
+struct plan;
+/* Whether the server refuses an item that has a mask in place of a secret. */
+bool import_lacks_secrets(const struct plan *plan);
+/* Removes these items from the manifest, and those that need them, and lists them. Returns an exit code. */
+int import_skip_missing_secrets(struct import *import, struct plan *plan);
 
 /* Prints the result of each item, and the totals. Returns an exit code. */
 int import_show(struct import *import);

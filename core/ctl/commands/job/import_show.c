@@ -118,6 +118,8 @@ static int show_document(struct import *import)
         done = rows != NULL && add_row(rows, import, i);
     }
     count_fates(import, counts);
+    if (done && import->left_out != NULL)
+        done = cJSON_AddItemReferenceToObject(answer, "left_out", import->left_out);
     done = done && cJSON_AddBoolToObject(answer, "imported", !import->would) != NULL;
     for (int fate = FATE_NOT_DONE; fate < FATE_COUNT && done; fate++)
         done = cJSON_AddNumberToObject(answer, fate == FATE_NOT_DONE ? "not_done" : import_fate_word(fate, false),

@@ -105,10 +105,11 @@ static void warn_of_pauses(struct warnings *warnings, const struct scheduler_pau
 
 /* Messages for people. */
 static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
-                           const struct scheduler_pause *pauses, uint32_t pause_count)
+                           struct state_view *view, const struct scheduler_pause *pauses, uint32_t pause_count)
 {
     struct warnings warnings = {.count = 0};
     cluster_warnings_write(api, status, &warnings);
+    warn_of_drained_nodes(status, view, &warnings);
     warn_of_pauses(&warnings, pauses, pause_count);
     if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
         warnings_add(&warnings, "cron_keeps_running", "", "no pause stops the watched lines of cron");
@@ -191,7 +192,7 @@ static void handle_cluster_status(void *arg, const struct http_request *request,
     json_member_int(&w, "leader_contact_ms", status.leader_contact_ms);
     write_pauses(&w, pauses, pause_count);
     json_member_bool(&w, "has_backup_job", has_backup_job(&view));
-    write_warnings(api, &w, &status, pauses, pause_count);
+    write_warnings(api, &w, &status, &view, pauses, pause_count);
     hosts_append_counts(api, &api->caller.scope, &body);
     copies_append_counts(api, &api->caller.scope, &body);
     json_object_end(&w);

@@ -6,6 +6,9 @@
 #include "node/api/request/context.h"
 #include "replication/cluster/members.h"
 
+/* A certificate with a very short life is a problem only in its last hours, so the status names it before. */
+enum { EXPIRES_SOON_S = 24 * 3600 };
+
 static void warn_of_twin(const struct cluster *cluster, const struct cluster_status *status, struct warnings *w)
 {
     struct twin twin;
@@ -46,9 +49,13 @@ static void warn_of_disk(const struct cluster_member *member, struct warnings *w
 static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now_ms, struct warnings *w)
 {
     char time[TIME_TEXT_SIZE];
-    if (expires_s > now_ms / 1000)
+    if (expires_s > now_ms / 1000 + EXPIRES_SOON_S)
         return;
     time_format(expires_s * 1000, time);
+    if (expires_s > now_ms / 1000) {
+        warnings_add(w, "certificate_expires", "", "this node's certificate for %s expires at %s", what, time);
+        return;
+    }
     warnings_add(w, "certificate_expired", "",
                  "this node's certificate for %s expired at %s: new connections fail; renew it", what, time);
 }

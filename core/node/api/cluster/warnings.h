@@ -7,5 +7,7 @@
 
 /* Appends them to the list, the most urgent first. */
 void cluster_warnings_write(const struct api *api, const struct cluster_status *status, struct warnings *w);
+/* drain.c */
+void warn_of_drained_nodes(const struct cluster_status *status, struct state_view *view, struct warnings *w);
 
 #endif

@@ -3,11 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/api/cluster/describe.h"
 #include "node/api/hosts/installer.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
+#include "node/api/request/idempotency.h"
 #include "node/api/request/operation.h"
 #include "node/api/search/search.h"
+#include "node/runner/runner.h"
 #include "state/level.h"
 
 enum {
@@ -233,6 +236,67 @@ bool delegate_to_member(struct api *api, const struct http_request *request, con
     struct operation *operation = operation_begin(api, request, on_outcome, pass, discard);
     if (operation != NULL) /* otherwise an answer was sent */
         send_request(operation);
+    return true;
+}
+
+void delegate_keep(const struct api *api, const struct http_request *request, struct buffer *message)
+{
+    const bool is_of_client = !api->is_passed && !subrequest_has(request->token);
+    const bool may_pass = is_of_client && api->config.runner != NULL && request->body.size <= REQUEST_MAX / 2;
+    if (!may_pass || cluster_feature_level(api->config.cluster) < LEVEL_EVERYDAY)
+        return;
+
+    struct cluster_status cluster;
+    cluster_status_get(api->config.cluster, &cluster);
+    if (cluster.is_leader)
+        return;
+
+    buffer_init(message, REQUEST_MAX);
+    encode_request(api, request, message);
+}
+
+/* Only then can it check each config that this node has accepted. */
+static bool has_our_executors(const struct api *api, const char *name)
+{
+    struct state_view view;
+    struct node_row own, other;
+    struct error ignored; /* this node keeps trying the edit itself */
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    const enum status status = state_get_node(&view, name, &other, &ignored);
+    state_view_end(&view);
+    if (status != STATUS_OK)
+        return false;
+
+    runner_node(api->config.runner, &own);
+    for (uint32_t i = 0; i < own.executor_count; i++)
+        if (executor_is_for_jobs(own.executors[i]) && !has_executor(&other, own.executors[i]))
+            return false;
+    return true;
+}
+
+bool delegate_to_leader(struct operation *operation, struct buffer *message)
+{
+    struct cluster_status cluster;
+    cluster_status_get(operation->api->config.cluster, &cluster);
+    const bool may_pass = !cluster.is_leader && cluster.leader_node != NULL && message->failed == STATUS_OK;
+    if (!may_pass || !has_our_executors(operation->api, cluster.leader_node))
+        return false;
+
+    struct pass *pass = calloc(1, sizeof *pass);
+    if (pass == NULL)
+        return false;
+    (void)stpcpy(pass->node, cluster.leader_node);
+    buffer_init(&pass->answer, OUTPUT_PIECE_MAX);
+    pass->request = *message;
+    *message = (struct buffer){.size = 0};
+
+    idempotency_release(operation); /* the leader holds the key from here on */
+    operation->discard(operation->data);
+    operation->data = pass;
+    operation->discard = discard;
+    operation->step = on_outcome;
+    send_request(operation);
     return true;
 }
 

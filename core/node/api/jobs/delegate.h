@@ -8,4 +8,11 @@
 /* True: an answer will follow. False: no member that can be reached has the executor. */
 must_use bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor);
 
+/* A follower loses each race for a job against edits on the leader. So it keeps the request of an edit, and passes that
+ * to the leader, where it waits for its turn. The leader keeps nothing. `message` starts zeroed. */
+void delegate_keep(const struct api *api, const struct http_request *request, struct buffer *message);
+struct operation;
+/* True: the operation has discarded its data, and will send the leader's answer. */
+must_use bool delegate_to_leader(struct operation *operation, struct buffer *message);
+
 #endif

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/api/jobs/delegate.h"
 #include "node/api/request/executor_check.h"
 #include "node/job/masks.h"
 
@@ -11,6 +12,8 @@ enum status edit_read(struct change *change, const struct http_request *request,
     struct edit *edit = edit_of(change);
     edit->kind = (enum edit_kind)change->type->variant;
     edit->reference = (struct bytes){"", 0};
+    if (change->type->variant != EDIT_CREATE && !edit_starts_run((enum edit_kind)change->type->variant))
+        delegate_keep(change->api, request, &edit->request);
     edit->is_brief = subrequest_is_brief(&change->api->subrequests, request->token);
     buffer_init(&edit->overrides, JOB_DOCUMENT_MAX);
     buffer_init(&edit->only_hosts, HOST_PATTERNS_BYTES_MAX);
@@ -30,6 +33,7 @@ void edit_deinit(struct change *change)
     struct edit *edit = edit_of(change);
     edit_queue_leave(change);
     team_census_unreserve(change->api->indexes.team_census, &edit->reservation);
+    buffer_deinit(&edit->request);
     buffer_deinit(&edit->overrides);
     buffer_deinit(&edit->only_hosts);
     given_deinit(&edit->given);
@@ -161,6 +165,14 @@ static enum status explain_too_many(const struct edit *edit, struct error *err)
     return error_set(err, STATUS_TOO_MANY, "there are %d jobs already, which is the limit", JOBS_MAX);
 }
 
+static void pass_to_leader(struct change *change)
+{
+    if (delegate_to_leader(change->operation, &edit_of(change)->request))
+        return;
+    buffer_clear(&edit_of(change)->request);
+    change_confirm(change);
+}
+
 enum status edit_judge(struct change *change, struct state_view *view, struct error *err)
 {
     const struct edit *edit = edit_of(change);
@@ -168,6 +180,9 @@ enum status edit_judge(struct change *change, struct state_view *view, struct er
     (void)view;
     if (status == STATUS_OK)
         return STATUS_OK;
+    const bool loses_again = is_raced(edit->kind, status) && change->tries > 0;
+    if (loses_again && edit->request.size > 0)
+        return change_defer(change, pass_to_leader);
     if (is_raced(edit->kind, status))
         return change_retry(change, err);
     if (status == STATUS_CONFLICT && edit->kind == EDIT_REPLAY)

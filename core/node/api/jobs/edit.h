@@ -85,6 +85,7 @@ struct edit {
     uint32_t execution_count;
     char name[JOB_NAME_TEXT_SIZE]; /* the job's new name */
     struct edit_queue *queue;      /* the queue of its job, or NULL */
+    struct buffer request;         /* of delegate_keep */
     struct edit *next_in_queue;
     uint64_t waits_until_ns; /* monotonic */
     bool is_watched;         /* a timer ends its wait */

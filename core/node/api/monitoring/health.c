@@ -27,6 +27,7 @@ static void handle_health(void *arg, const struct http_request *request, const s
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
     json_member_string(&w, "disk", disk_name(status.disk));
     json_member_bool(&w, "removed", status.is_removed);
+    json_member_bool(&w, "quorum", status.is_ready && !status.is_removed);
     json_object_end(&w);
     answer_json(api, request->token, 200, &body, NULL);
 }

@@ -87,6 +87,8 @@ static void cluster_metrics(const struct api *api, struct buffer *out)
     cluster_status_get(api->config.cluster, &status);
     gauge(out, "chronos_raft_is_leader", "1 if this node is the leader.", status.is_leader);
     gauge(out, "chronos_raft_peers", "Members of the cluster, this node included.", status.member_count);
+    if (reachable_count(&status) < status.member_count) /* so that `chronos_raft_peers < 3` fires */
+        buffer_appendf(out, "chronos_raft_peers{state=\"reachable\"} %u\n", reachable_count(&status));
     gauge(out, "chronos_raft_peers_reachable", "Members that answer, this node included.", reachable_count(&status));
     gauge(out, "chronos_raft_term", "Term of this node.", (double)status.term);
     gauge(out, "chronos_raft_commit_index", "Newest committed log entry.", (double)status.commit_index);

@@ -198,6 +198,11 @@ routes:
     summary: The members, with their tags and executors
     takes: limit cursor
     "200": NodePage
+  PATCH /api/v1/cluster/nodes/{node}:
+    id: patchNode
+    summary: Drain a node for maintenance, or end that
+    body: NodePatch
+    "204":
   DELETE /api/v1/cluster/nodes/{node}:
     id: removeNode
     summary: Remove a member
@@ -1276,6 +1281,7 @@ types:
     node_id: text
     disk: ok|low|critical
     removed: boolean - this node was removed from the cluster
+    quorum: boolean - it has a leader that accepts changes
   Live:
     live: boolean
   Ready:
@@ -1322,9 +1328,12 @@ types:
     executors: list of text
     capacity: integer - runs at the same time; 0 while it stops
     since: time or null - its last start
+    drained_at: time or null - since then it gets no new runs, for maintenance
     last_contact_ms: integer or null - since this node's last contact with it; null if there was none since this node started
     running: integer - its current runs
     http_address: text or null - URL of its API for other machines; null if it is unknown or only local
+  NodePatch:
+    drained: boolean
   LeavingNode:
     like: Node
   NodePage:
@@ -2649,7 +2658,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|source|restore
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null

@@ -37,6 +37,7 @@ enum route_flags {
     X(cluster_routes)                                                                                                  \
     X(snapshot_routes)                                                                                                 \
     X(snapshot_file_routes)                                                                                            \
+    X(node_drain_routes)                                                                                               \
     X(node_routes)                                                                                                     \
     X(executor_routes)                                                                                                 \
     X(executor_try_routes)                                                                                             \

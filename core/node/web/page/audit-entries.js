@@ -42,6 +42,7 @@ const ACTIONS = {
   "executor.test": "tried options, without a job, with the executor",
   "node.join": "added the node",
   "node.remove": "deleted the node",
+  "node.update": "changed the drain of the node",
   "leader.transfer": "handed over leadership to",
   "snapshot.create": "wrote",
   "session.create": "signed in",

@@ -5,6 +5,7 @@
 
 #include "state/rounds/apply/pipelines.h"
 #include "state/runs/apply/detach.h"
+#include "state/runs/interruption.h"
 #include "state/runs/recall.h"
 #include "state/runs/warning.h"
 
@@ -151,8 +152,7 @@ static enum status end_interrupted(struct apply *a, const struct open_run *run, 
 /* True if the node gave up the attempt without being asked to. */
 static bool is_node_loss(const struct run_report *report)
 {
-    return report->reason == REASON_SHUTDOWN || report->reason == REASON_NODE_LOSS ||
-           report->reason == REASON_NODE_RESTART;
+    return reason_is_interruption(report->reason);
 }
 
 static enum status finish_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,

@@ -4,6 +4,7 @@
 #include "lib/base/time_order.h"
 #include "state/calls/apply_internal.h"
 #include "state/hosts/read.h"
+#include "state/nodes/maintenance.h"
 #include "state/restore/kept.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
@@ -11,6 +12,7 @@
 #include "state/runs/apply/detach.h"
 #include "state/runs/apply/gate.h"
 #include "state/runs/apply/unstarted.h"
+#include "state/runs/interruption.h"
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/trends/apply_internal.h"
@@ -347,6 +349,7 @@ enum status apply_node_up(struct apply *a)
     enum status status = found.size > 0 ? keep_found(a, reader_of(found.data, found.size), &node) : STATUS_OK;
     if (status)
         return status;
+    TRY(node_keep_drain(a, &node));
     node.since_ms = a->wall_ms;
     status = apply_put(a, KEY(&nodes_table, node.name), &node);
     if (status)
@@ -568,8 +571,9 @@ enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks
     if (again) {
         run_move(run, PHASE_READY, reason);
         run->takeovers++;
-        status = free_locks(a, run);
-        return status ? status : save_open(a, run);
+        TRY(free_locks(a, run));
+        TRY(save_open(a, run));
+        return note_interruption(a, run, reason);
     }
     struct run_end end = plain_end(a, cancelled ? RUN_CANCELLED : RUN_LOST, cancelled ? run->cancel : reason);
     status = finish_run(a, run, true, marks, &end);

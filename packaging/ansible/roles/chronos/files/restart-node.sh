@@ -1,5 +1,5 @@
 #!/bin/sh
-# Restarts this node once all members are there, and waits until they are again. The restart returns when the node is up to date.
+# Drains and restarts the node $1 once all members are there, and waits until they are again. The restart returns when the node is up to date.
 set -eu
 
 is_whole() {
@@ -15,6 +15,13 @@ await_whole() {
     return 1
 }
 
+# A drain needs feature level 5. A node that somebody else has drained stays so.
 await_whole
+level=$(echo "$status" | sed -n 's/^Level: *feature level //p')
+if [ "$level" -ge 5 ]; then
+    chronosctl node list | awk -v name="$1" '$1 == name' | grep -q ', drained' || trap 'chronosctl node drain "$1" --undo' EXIT
+    chronosctl node drain "$1" --wait
+    await_whole
+fi
 systemctl restart chronos
 await_whole

@@ -1,0 +1,191 @@
+/* node drain: prepares a node for a restart that interrupts no run. */
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+
+/* The leader keeps its role if the other nodes have a full disk or a wrong clock, which this program cannot see. */
+enum { HANDOVER_WAIT_MS = 15000 };
+
+static int get(struct invocation *invocation, const char *path, cJSON **ret)
+{
+    return rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, ret, NULL);
+}
+
+static const cJSON *find_node(const cJSON *page, const char *name)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(page, "nodes"))
+        if (json_has_string(node, "id", name))
+            return node;
+    return NULL;
+}
+
+static bool takes_runs(const cJSON *node)
+{
+    return json_has_true(node, "reachable") && json_has_true(node, "voter") && json_get_int(node, "capacity", 0) > 0 &&
+           json_get_string(node, "drained_at") == NULL;
+}
+
+static bool some_node_takes_runs(const cJSON *page)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(page, "nodes"))
+        if (takes_runs(node))
+            return true;
+    return false;
+}
+
+static bool has_successor(const cJSON *page)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(page, "nodes"))
+        if (takes_runs(node) && json_has_string(node, "state", "Leader"))
+            return true;
+    return false;
+}
+
+static int show_runs(struct invocation *invocation, const char *name, int64_t count)
+{
+    auto_buffer struct buffer path = {.size = 0};
+    auto_json cJSON *page = NULL;
+    api_path(&path, "executions", NULL, "?status=running,pending&limit=10");
+    query_append(&path, "node", name);
+    const int code = get(invocation, path.data, &page);
+
+    const cJSON *run;
+    complain(NULL, "waiting for %lld %s on %s", (long long)count, count == 1 ? "run" : "runs", name);
+    cJSON_ArrayForEach(run, json_get(page, "executions"))
+        complain(NULL, "  %s  %s", json_get_text(run, "id"), json_get_text(run, "job_name"));
+    return code;
+}
+
+struct waiting {
+    const char *name;
+    int64_t shown; /* the number of runs that was printed last */
+    int64_t waited_ms;
+    bool is_over;
+};
+
+static int look(struct invocation *invocation, struct waiting *waiting)
+{
+    auto_json cJSON *page = NULL;
+    const int code = get(invocation, "/api/v1/cluster/nodes", &page);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *node = find_node(page, waiting->name);
+    if (json_get_string(node, "drained_at") == NULL) {
+        complain(NULL, "node \"%s\" is not drained any more: somebody has ended the drain or removed the node",
+                 waiting->name);
+        return EXIT_CODE_REFUSED;
+    }
+
+    const int64_t running = json_get_int(node, "running", 0);
+    if (running > 0 && !json_has_true(node, "reachable")) {
+        complain(NULL, "node \"%s\" is unreachable, and its commands may still run", waiting->name);
+        return EXIT_CODE_REFUSED;
+    }
+
+    const bool awaits_handover = some_node_takes_runs(page) && !has_successor(page);
+    waiting->is_over = running == 0 && (!awaits_handover || waiting->waited_ms >= HANDOVER_WAIT_MS);
+    if (waiting->is_over && awaits_handover)
+        complain(NULL, "warning: no other node has become the leader; see chronosctl status");
+    if (running == 0 || running == waiting->shown)
+        return EXIT_CODE_OK;
+
+    waiting->shown = running;
+    return show_runs(invocation, waiting->name, running);
+}
+
+static int wait_until_idle(struct invocation *invocation, const char *name)
+{
+    struct waiting waiting = {.name = name};
+    for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
+        waiting.waited_ms += pause_ms;
+        const int code = look(invocation, &waiting);
+        if (code != EXIT_CODE_OK || waiting.is_over)
+            return code;
+    }
+}
+
+static int set_drained(struct invocation *invocation, const char *name, bool is_drained)
+{
+    auto_buffer struct buffer path = {.size = 0};
+    api_path(&path, "cluster/nodes", name, NULL);
+    const struct request request = {.method = "PATCH",
+                                    .path = path.data,
+                                    .body = is_drained ? "{\"drained\":true}" : "{\"drained\":false}",
+                                    .once = true};
+
+    struct response response;
+    const int code = rest_call(invocation, NULL, &request, &response);
+    if (code == EXIT_CODE_OK)
+        response_deinit(&response);
+    return code;
+}
+
+/* The server has accepted the name, so it is safe to print. */
+static int show_result(struct invocation *invocation, const char *name)
+{
+    auto_json cJSON *page = NULL;
+    const int code = get(invocation, "/api/v1/cluster/nodes", &page);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *node = find_node(page, name);
+    const bool is_drained = json_get_string(node, "drained_at") != NULL;
+    if (is_drained && !some_node_takes_runs(page))
+        complain(NULL, "warning: no other node takes runs, so they wait until node drain --undo");
+
+    if (invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", name);
+    else if (invocation->format != FORMAT_TABLE)
+        return node != NULL ? invocation_show(invocation, node) : EXIT_CODE_OK;
+    else if (is_drained)
+        buffer_appendf(&invocation->out,
+                       "node \"%s\" will get no new runs until node drain --undo; %lld still running\n", name,
+                       (long long)json_get_int(node, "running", 0));
+    else
+        buffer_appendf(&invocation->out, "node \"%s\" will get new runs again\n", name);
+    return EXIT_CODE_OK;
+}
+
+static int run_node_drain(struct invocation *invocation)
+{
+    const char *name = invocation->arguments.operands[0];
+    const bool is_undone = arguments_switch(&invocation->arguments, "undo", false);
+    const bool waits = arguments_switch(&invocation->arguments, "wait", false);
+    if (is_undone && waits)
+        return complain_usage("--undo and --wait exclude each other");
+
+    int code = set_drained(invocation, name, !is_undone);
+    if (code == EXIT_CODE_OK && waits)
+        code = wait_until_idle(invocation, name);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return show_result(invocation, name);
+}
+
+static const struct flag drain_flags[] = {
+    {"undo", 0, FLAG_SWITCH, NULL, "let the node get new runs again"},
+    {"wait", 0, FLAG_SWITCH, NULL, "wait until its runs have ended and another node leads"},
+    END_OF_FLAGS,
+};
+
+const struct command command_node_drain = {
+    .group = "node",
+    .name = "drain",
+    .operands = "NODE",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = drain_flags,
+    .run = run_node_drain,
+    .summary = "Stop new runs on a node and hand over leadership, for maintenance",
+    .examples = "chronosctl node drain chronos-2 --wait\n"
+                "chronosctl node drain chronos-2 --undo\n",
+    .details = "Running commands continue. The node stays drained after a restart. A lone node stays the leader.\n",
+};

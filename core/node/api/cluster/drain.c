@@ -1,0 +1,61 @@
+/* PATCH /cluster/nodes/{node}: begins or ends the drain of a node (state/nodes/maintenance.h). */
+#include "lib/base/json_get.h"
+#include "lib/base/messages/cause.h"
+#include "node/api/cluster/warnings.h"
+#include "node/api/request/change.h"
+#include "node/api/request/route.h"
+#include "state/level.h"
+#include "state/nodes/maintenance.h"
+
+void warn_of_drained_nodes(const struct cluster_status *status, struct state_view *view, struct warnings *w)
+{
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        struct node_row node;
+        struct error ignored; /* a member that has never started has no row */
+        const enum status found = state_get_node(view, status->members[i].name, &node, &ignored);
+        if (found == STATUS_OK && node.drained_ms != 0)
+            warnings_add_about(w, "node_drained", "", SUBJECT("node", node.name),
+                               "node %s is drained and gets no runs; end that with chronosctl node drain %s --undo",
+                               node.name, node.name);
+    }
+}
+
+static enum status build_drain(struct change *change, struct state_view *view, struct error *err)
+{
+    const cJSON *drained = json_get(change->body.object, "drained");
+    if (!cJSON_IsBool(drained)) {
+        field_refuse(&change->body, "drained", "must be true or false");
+        return STATUS_INVALID;
+    }
+
+    const struct bytes name = change->match.params[0];
+    struct node_row node;
+    enum status status = STATUS_NOT_FOUND;
+    if (name.size <= NODE_NAME_MAX)
+        status = state_get_node(view, name.data, &node, err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, status, "%s", change->type->refusal);
+    TRY(status);
+
+    const char *after = cJSON_IsTrue(drained) ? "{\"drained\":true}" : "{\"drained\":false}";
+    node_maintenance_encode(node.name, cJSON_IsTrue(drained), change->command);
+    change_audit_new(change, &(struct audit_target){.type = "node", .name = node.name},
+                     (struct bytes){after, strlen(after)});
+    return STATUS_OK;
+}
+
+static const struct change_type drain = {
+    .action = "node.update",
+    .noun = "node",
+    .fields = CHANGE_NAMES("drained"),
+    .http_status = 204,
+    .level = LEVEL_EVERYDAY,
+    .build = build_drain,
+    .refusal = "there is no node of this name; chronosctl node list shows them",
+    .needs_body = true,
+};
+
+const struct route node_drain_routes[] = {
+    {METHOD_PATCH, "/api/v1/cluster/nodes/:node", change_handle, ROLE_ADMINISTRATOR, &drain},
+    {.pattern = NULL},
+};

@@ -1,0 +1,55 @@
+/* Judges the condition of the cluster from what this node knows. The checks keep nothing and write nothing. */
+#ifndef CHRONOS_NODE_DAEMON_CONDITION_CHECKS_H
+#define CHRONOS_NODE_DAEMON_CONDITION_CHECKS_H
+
+#include "replication/cluster/cluster.h"
+#include "state/problems/system.h"
+#include "state/scheduler/scheduler.h"
+
+enum {
+    CONDITION_LOOK_MS = 5000,
+    /* Waits count looks and not time, so that a stall of this node or a step of its clock reports nothing. */
+    LOOKS_BRIEFLY = 2,
+    LOOKS_PER_MINUTE = 60 * 1000 / CONDITION_LOOK_MS,
+    LOOKS_PER_HOUR = 60 * LOOKS_PER_MINUTE,
+    FINDING_SUBJECT_SIZE = sizeof "node " + NODE_NAME_MAX,
+    FINDINGS_MAX = 8 * CLUSTER_MEMBERS_MAX, /* at most six of each member, and four of the cluster */
+};
+
+#define CLUSTER_SUBJECT "the cluster"
+
+struct finding {
+    enum system_kind kind;
+    char subject[FINDING_SUBJECT_SIZE];
+    /* It has no measured number, because each change is a log entry. "": this node cannot judge it now, so an open
+     * problem stays open. */
+    char cause[ERROR_TEXT_SIZE];
+    char command[PROBLEM_REMEDY_SIZE];
+    uint32_t patience; /* it is a problem once more looks have found it, with no good one in between */
+    uint32_t looks;    /* for the caller */
+};
+
+struct findings {
+    struct finding items[FINDINGS_MAX];
+    uint32_t count;
+};
+
+struct certificate_life {
+    int64_t begins_s, expires_s; /* Unix time; expires_s INT64_MAX: there is no certificate */
+};
+
+struct condition_facts {
+    const char *node; /* this one */
+    const struct cluster_status *cluster;
+    struct state_view *view;
+    struct scheduler *scheduler;
+    int64_t now_ms, clock_tolerance_ms;
+    struct certificate_life link_certificate, http_certificate;
+};
+
+/* Each node judges its own certificates and the versions. Only the leader judges the rest. */
+must_use enum status condition_check(const struct condition_facts *facts, struct findings *ret, struct error *err);
+/* Whether this node opens and ends such a problem. */
+bool condition_is_judged(const struct condition_facts *facts, enum system_kind kind, const char *subject);
+
+#endif

@@ -1,0 +1,232 @@
+/* Turns findings that last into system problems, or into local alerts where the log cannot carry them. */
+#include "node/daemon/condition/watch.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/logging.h"
+#include "lib/base/timer.h"
+#include "node/daemon/node_internal.h"
+#include "replication/cluster/members.h"
+#include "state/level.h"
+
+struct look {
+    struct condition_watch *watch;
+    const struct condition_facts *facts;
+    const struct findings *findings;
+};
+
+static const struct finding *find(const struct findings *findings, enum system_kind kind, const char *subject)
+{
+    for (uint32_t i = 0; i < findings->count; i++)
+        if (findings->items[i].kind == kind && strcmp(findings->items[i].subject, subject) == 0)
+            return &findings->items[i];
+    return NULL;
+}
+
+static void count_looks(struct findings *findings, const struct findings *before)
+{
+    for (uint32_t i = 0; i < findings->count; i++) {
+        struct finding *finding = &findings->items[i];
+        const struct finding *same = find(before, finding->kind, finding->subject);
+        finding->looks = (same != NULL ? same->looks : 0) + (finding->cause[0] != '\0');
+    }
+}
+
+/* --- problems --- */
+
+static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome)
+{
+    struct condition_watch *watch = arg;
+    (void)token;
+    (void)outcome; /* after a refusal, the next look finds the same difference */
+    watch->in_flight--;
+}
+
+static void propose(struct condition_watch *watch, const struct system_problem *problem)
+{
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    system_problem_encode(problem, &command);
+    if (command.failed != STATUS_OK)
+        return;
+
+    struct error ignored; /* the next look finds the same difference */
+    const enum status status = cluster_propose(watch->node->cluster, PROPOSE_REPORT, buffer_bytes(&command),
+                                               (struct waiter){on_proposed, watch, 0}, &ignored);
+    watch->in_flight += status == STATUS_OK;
+}
+
+static bool end_if_over(void *arg, const struct problem *problem)
+{
+    const struct look *look = arg;
+    const enum system_kind kind = system_kind_of(problem->key.serial);
+    if (condition_is_judged(look->facts, kind, problem->values) && find(look->findings, kind, problem->values) == NULL)
+        propose(look->watch, &(struct system_problem){.kind = kind, .subject = problem->values});
+    return true;
+}
+
+static enum status open_if_lasting(const struct look *look, const struct finding *finding, struct error *err)
+{
+    const bool lasts = finding->cause[0] != '\0' && finding->looks > finding->patience;
+    if (!lasts || !condition_is_judged(look->facts, finding->kind, finding->subject))
+        return STATUS_OK;
+
+    struct problem stored;
+    const enum status status =
+        state_get_system_problem(look->facts->view, finding->kind, finding->subject, &stored, err);
+    TRY(or_absent(status));
+    if (status == STATUS_NOT_FOUND || strcmp(stored.failed.error, finding->cause) != 0)
+        propose(look->watch, &(struct system_problem){.kind = finding->kind,
+                                                      .subject = finding->subject,
+                                                      .cause = finding->cause,
+                                                      .command = finding->command});
+    return STATUS_OK;
+}
+
+static bool stores_problems(const struct condition_watch *watch)
+{
+    return cluster_feature_level(watch->node->cluster) >= LEVEL_EVERYDAY;
+}
+
+static enum status follow_problems(struct look *look, struct error *err)
+{
+    const struct cluster_status *cluster = look->facts->cluster;
+    const bool is_current = cluster->is_ready && !cluster->is_behind && look->watch->in_flight == 0;
+    if (!is_current || !stores_problems(look->watch))
+        return STATUS_OK;
+
+    for (uint32_t i = 0; i < look->findings->count; i++)
+        TRY(open_if_lasting(look, &look->findings->items[i], err));
+    return state_walk_system_problems(look->facts->view, end_if_over, look, err);
+}
+
+/* --- what the log cannot carry --- */
+
+/* This node cannot tell dead members from a partition, so the words fit both. */
+static void follow_quorum(struct condition_watch *watch, const struct condition_facts *facts)
+{
+    const struct cluster_status *cluster = facts->cluster;
+    struct local_alert *alert = &watch->quorum;
+    const bool lacks_leader = !cluster->is_ready && !cluster->is_removed && cluster->member_count > 1;
+    watch->looks_without_leader = lacks_leader ? watch->looks_without_leader + 1 : 0;
+
+    alert->cause[0] = '\0';
+    if (watch->looks_without_leader > LOOKS_PER_MINUTE) {
+        auto_buffer struct buffer missing = {.limit = ERROR_TEXT_SIZE};
+        for (uint32_t i = 0; i < cluster->member_count; i++)
+            if (!cluster->members[i].is_reachable)
+                buffer_appendf(&missing, "%s%s", missing.size == 0 ? ", and cannot reach " : ", ",
+                               cluster->members[i].name);
+        (void)snprintf(
+            alert->cause, sizeof alert->cause,
+            "it has had no leader for a minute%.300s; the cluster starts no runs unless a majority of its nodes is connected",
+            missing.size > 0 ? missing.data : "");
+    }
+    local_alert_follow(alert, facts, watch->node->runner);
+}
+
+/* Such a leader starts no run, and a notification is a run. */
+static void follow_full_disk(struct condition_watch *watch, const struct condition_facts *facts)
+{
+    struct local_alert *alert = &watch->full_disk;
+    const bool is_full = facts->cluster->is_leader && facts->cluster->disk == DISK_CRITICAL;
+    watch->looks_with_full_disk = is_full ? watch->looks_with_full_disk + 1 : 0;
+
+    alert->cause[0] = '\0';
+    if (watch->looks_with_full_disk > LOOKS_PER_MINUTE)
+        (void)stpcpy(alert->cause, "it is the leader, so the cluster starts no runs; free some space");
+    local_alert_follow(alert, facts, watch->node->runner);
+}
+
+/* A member of version 0.4 keeps the feature level too low for system problems. */
+static void follow_upgrade(const struct look *look)
+{
+    struct local_alert *alert = &look->watch->upgrade;
+    const struct finding *finding = find(look->findings, SYSTEM_UPGRADE, CLUSTER_SUBJECT);
+    const bool lasts = finding != NULL && finding->looks > finding->patience;
+
+    alert->cause[0] = '\0';
+    if (lasts && !stores_problems(look->watch))
+        memcpy(alert->cause, finding->cause, sizeof alert->cause);
+    local_alert_follow(alert, look->facts, look->watch->node->runner);
+}
+
+/* --- the look --- */
+
+static enum status look_at(struct condition_watch *watch, const struct condition_facts *facts, struct error *err)
+{
+    follow_quorum(watch, facts);
+    follow_full_disk(watch, facts);
+    if (facts->cluster->is_removed)
+        return STATUS_OK;
+
+    struct findings *findings = &watch->findings[1 - watch->newest];
+    TRY(condition_check(facts, findings, err));
+    count_looks(findings, &watch->findings[watch->newest]);
+    watch->newest = 1 - watch->newest;
+
+    struct look look = {watch, facts, findings};
+    follow_upgrade(&look);
+    return follow_problems(&look, err);
+}
+
+static enum status gather_and_look(struct condition_watch *watch, struct error *err)
+{
+    const struct node *node = watch->node;
+    struct cluster_status cluster;
+    struct http_stats http;
+    struct state_view view;
+    cluster_status_get(node->cluster, &cluster);
+    http_server_stats(node->server, &http);
+    TRY(state_view_begin(cluster_state(node->cluster), &view, err));
+
+    const struct condition_facts facts = {
+        .node = cluster_node_id(node->cluster),
+        .cluster = &cluster,
+        .view = &view,
+        .scheduler = node->scheduler,
+        .now_ms = cluster_wall_ms(node->cluster),
+        .clock_tolerance_ms = node->config->scheduler.clock_tolerance_ms,
+        .link_certificate = {cluster_tls_begins_s(node->cluster), cluster_tls_expires_s(node->cluster)},
+        .http_certificate = {http.certificate_begins_s, http.certificate_expires_s},
+    };
+    const enum status status = look_at(watch, &facts, err);
+    state_view_end(&view);
+    return status;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct condition_watch *watch = timer->data;
+    if (watch->node->stopping)
+        return;
+
+    runner_follow_keys(watch->node->runner);
+    struct error err;
+    if (gather_and_look(watch, &err) != STATUS_OK)
+        LOG_WARN("the condition of the cluster cannot be checked", LOG_ERROR_FIELD(&err));
+}
+
+void condition_watch_start(struct condition_watch *watch, struct node *node)
+{
+    const char *name = cluster_node_id(node->cluster);
+    watch->node = node;
+    watch->quorum.kind = "quorum";
+    (void)snprintf(watch->quorum.title, sizeof watch->quorum.title, "node %.*s has no quorum", NODE_NAME_MAX, name);
+    watch->full_disk.kind = system_kind_name(SYSTEM_NODE_DISK);
+    (void)snprintf(watch->full_disk.title, sizeof watch->full_disk.title, "node %.*s has a full disk", NODE_NAME_MAX,
+                   name);
+    watch->upgrade.kind = system_kind_name(SYSTEM_UPGRADE);
+    system_problem_title(SYSTEM_UPGRADE, CLUSTER_SUBJECT, watch->upgrade.title);
+
+    (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
+    watch->timer.data = watch;
+    timer_start(&watch->timer, on_timer, CONDITION_LOOK_MS, CONDITION_LOOK_MS);
+}
+
+void condition_watch_close(struct condition_watch *watch)
+{
+    if (watch->timer.data != NULL && !uv_is_closing((uv_handle_t *)&watch->timer))
+        uv_close((uv_handle_t *)&watch->timer, NULL);
+}
