@@ -59,6 +59,7 @@ explore_parsers() {
 
 explore_laws() {
     check "laws" rounds "$(share 5)" 1 law tests/integration/test_laws.py
+    check "two repositories" rounds "$(share 12)" 2 law tests/integration/test_two_repositories.py
     check "forecast" rounds "$(share 8)" 4 law tests/world/test_forecast_law.py
     check "work law" rounds "$(share 1)" 24 law tests/world/test_work_law.py
 }

@@ -165,6 +165,19 @@ class FinalState(SourceCase):
         self.node.create(**job("other", env={"V": "${var:V}"}))
         self.assertEqual(actions(self.deploy(**files(tags=WEB), status=422))["V"], "refuse")
 
+    def test_a_large_apply_stores_the_same_as_a_small_one(self):
+        kinds = [job("plain"), job("hashed", schedule="H H * * *"), job("off", enabled=False), job("placed", placement={"tags": {"disk": "ssd"}}),
+                 job("rules", schedule=["@hourly", "5 4 * * *"], timezone="Asia/Tokyo", max_runs=3, tags=WEB, env={"PASSWORD": "correct-horse"})]
+        applied = self.deploy(*kinds, *(job(f"a{i}") for i in range(100)))
+        self.assertEqual(actions(self.review(*kinds, prune=False)), {})
+        for stored in (self.job(one["name"]) for one in kinds):
+            shown = entry(applied, stored["name"])
+            self.assertEqual((shown["id"], shown.get("next_run"), stored["managed_by"]["source"]), (stored["id"], stored["next_run"], "git"))
+        self.assertNotIn("correct-horse", json.dumps(self.call("GET", "audit?limit=1000")))
+        runs = [self.node.trigger(name)["id"] for name in ("rules", "placed")]
+        self.node.clock.step(5)
+        self.assertEqual([self.node.execution(run)["status"] for run in runs], ["success", "pending"])
+
     def test_a_secret_keeps_its_tags(self):
         self.deploy(variables=[{"name": "PW", "secret": True}])
         self.call("PUT", "variables/PW", {"value": "correct-horse", "tags": WEB})

@@ -649,6 +649,11 @@ void migrate_crontab(struct migration *migration, struct migrate_text *text, con
     char *at = text->text.size > 0 ? text->text.data : nothing, *end = at + text->text.size;
     buffer_init(&tab.comments, TEXT_MAX);
     buffer_init(&tab.users, TEXT_MAX);
+    if (memchr(at, '\r', text->text.size) != NULL && memchr(at, '\n', text->text.size - 1) == NULL && text->cut) {
+        text->carriage_returns = text->cut = false; /* their warnings would mislead */
+        migration_warn(migration, NULL, 0,
+                       "lines end in CR alone, so the file is one line; convert it with tr '\\r' '\\n'");
+    }
     for (char *newline = at; newline < end; newline++)
         *newline = *newline == '\n' ? '\0' : *newline;
     if (!find_format(&tab, at, end))

@@ -6,6 +6,7 @@
 #include "state/health/alerts.h"
 #include "state/tables.h"
 #include "state_check.h"
+#include "state/problems/problems.h"
 
 #define BROKEN(...) error_set(err, STATUS_CORRUPT, __VA_ARGS__)
 
@@ -213,7 +214,8 @@ enum status state_check_rounds(const struct table_rows tables[STATE_TABLE_COUNT]
     for (uint32_t i = 0; i < tables[STATE_ALERTS].count && !status; i++)
         status = check_alert(tables, &tables[STATE_ALERTS].items[i], err);
     for (uint32_t i = 0; i < tables[STATE_HEALTH].count && !status; i++)
-        if (table_rows_find(&tables[STATE_SCHED], tables[STATE_HEALTH].items[i].key.data, 8) == NULL)
+        if (table_rows_find(&tables[STATE_SCHED], tables[STATE_HEALTH].items[i].key.data, 8) == NULL &&
+            !problem_serial_is_system(load_be64(tables[STATE_HEALTH].items[i].key.data)))
             status = BROKEN("a row of health stays without its job");
     return status;
 }

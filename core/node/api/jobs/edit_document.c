@@ -35,6 +35,11 @@
 
 /* --- the request --- */
 
+static bool is_prepared(const struct change *change)
+{
+    return change->part != NULL && change->part->prepared != NULL;
+}
+
 static enum status read_copy(struct edit *edit, const struct http_request *request, struct error *err)
 {
     char text[ID_TEXT_SIZE];
@@ -97,7 +102,7 @@ static enum status read_request(struct change *change, const struct http_request
         change->action = change->type->new_action;
         change->http_status = 201;
     }
-    return is_passed_on(edit, request) ? change_defer(change, NULL) : STATUS_OK;
+    return !is_prepared(change) && is_passed_on(edit, request) ? change_defer(change, NULL) : STATUS_OK;
 }
 
 /* --- the document --- */
@@ -244,7 +249,8 @@ static enum status check_team(struct edit *edit, const struct job_current *prese
     if (status)
         return status;
     use_shares(&edit->change, present, job);
-    warn_of_place(edit, present, job, team);
+    if (!is_prepared(&edit->change))
+        warn_of_place(edit, present, job, team);
     if (edit->change.is_dry_run)
         (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");
     else if (is_new && team_census_reserve(api->indexes.team_census, &edit->job, team, &edit->reservation) != STATUS_OK)
@@ -473,6 +479,17 @@ static enum status check_path(const struct edit *edit, struct error *err)
     return STATUS_OK;
 }
 
+/* The job only borrows its parts. */
+static enum status write_prepared(struct edit *edit, struct prepared_job *prepared, struct error *err)
+{
+    struct job_document job = {.text = {.data = prepared->document, .size = prepared->document_size}};
+    TRY(job_spec_decode(0, prepared->spec, &job.spec, err));
+    memcpy(edit->name, job.spec.name, sizeof edit->name);
+
+    TRY(check_team(edit, NULL, &job, err));
+    return write_put(edit, NULL, &job, err);
+}
+
 static enum status build_create(struct change *change, struct state_view *view, struct error *err)
 {
     struct edit *edit = edit_of(change);
@@ -482,6 +499,8 @@ static enum status build_create(struct change *change, struct state_view *view, 
     forget_outdated_depends(edit);
     edit->job = scheduler_new_id(change->api->config.scheduler, change->now_ms); /* H picks its values for it */
     edit->written.created_ms = change->now_ms;
+    if (is_prepared(change))
+        return write_prepared(edit, change->part->prepared, err);
     if (!id_is_zero(&edit->copy))
         status = take_id_of_copy(edit, err);
     if (status == STATUS_OK && change->only_creates)
@@ -517,6 +536,13 @@ static void warn_again(struct edit *edit)
 
 static enum status answer_created(struct change *change, struct state_view *view, struct error *err)
 {
+    if (is_prepared(change) && change->result.plain_serial != 0) {
+        char id[ID_TEXT_SIZE];
+        id_format(JOB_ID_PREFIX, &edit_of(change)->job, id);
+        buffer_appendf(change->out, "{\"id\":\"%s\",\"version\":1", id);
+        job_write_next(change->api, change->result.plain_serial, change->out);
+        return STATUS_OK;
+    }
     if (change->is_replay && warnings_empty(&edit_of(change)->warnings))
         warn_again(edit_of(change));
     return edit_answer_job(change, view, err);

@@ -148,8 +148,8 @@ static void write_plan(const struct plan *plan, struct buffer *out)
     json_object_end(&w);
     json_member_bool(&w, "secrets_compared", !plan->set.is_blind);
     write_flag(&w, "is_cut", plan->is_cut);
-    if (plan->edits != NULL && forecast_effects_left_out(plan->edits) > 0)
-        json_member_int(&w, "effects_left_out", forecast_effects_left_out(plan->edits));
+    if (plan->edits != NULL && forecast_effects_left_out(plan->edits) + plan->edits_left_out > 0)
+        json_member_int(&w, "effects_left_out", forecast_effects_left_out(plan->edits) + plan->edits_left_out);
     write_list(&w, plan, "refused", is_refused);
     write_list(&w, plan, "changes", is_change);
     write_list(&w, plan, "unchanged", is_shown_unchanged);

@@ -360,6 +360,12 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     }
     if (is_put || plan->rechecks)
         plan_take_warnings(plan, item, answer, old);
+    plan_prepare(step);
+    if (item->prepared != NULL) { /* It has no lock and no URL, and the plan deletes no job that it could resemble. */
+        plan_draft_change(step, view);
+        plan_compare_deployed(plan, item, response->body);
+        return;
+    }
     if (is_put && item->kind == PLAN_JOB)
         plan_keep_looks(plan, item, written);
     if (item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE)

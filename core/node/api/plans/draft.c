@@ -256,7 +256,7 @@ static enum status change_job(struct plan_step *step, struct state_view *view, s
     struct plan_item *item = step->item;
     struct job_row row = {.serial = FIRST_SERIAL + ((uint64_t)item->kind << 20) + item->index};
     enum status status = STATUS_OK;
-    if (item->action == ACTION_CREATE)
+    if (item->action == ACTION_CREATE && item->is_linked)
         item->work = plan_hash_work(buffer_bytes(&step->part.document));
     if (step->is_passed && item->action == ACTION_UPDATE)
         return STATUS_OK;

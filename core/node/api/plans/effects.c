@@ -4,6 +4,9 @@
 #include "node/api/plans/plan.h"
 #include "model/dependencies.h"
 
+/* Beyond so many changes, an apply does not forecast new jobs that affect no other job. A plan still does. */
+enum { APPLIED_EDITS_MAX = 1000 };
+
 static enum status note_job(const struct plan_step *step, struct state_view *view, struct error *err)
 {
     const struct plan_item *item = step->item;
@@ -30,6 +33,10 @@ enum status plan_note_edit(const struct plan_step *step, struct state_view *view
     struct plan_item *item = step->item;
     if (step->is_passed || (plan->applies && plan->allows_past)) /* a restore brings back what was */
         return STATUS_OK;
+    if (item->prepared != NULL && plan->edit_count >= APPLIED_EDITS_MAX) {
+        plan->edits_left_out++;
+        return STATUS_OK;
+    }
     if (plan->edits == NULL && (plan->edits = forecast_edits_new()) == NULL)
         return error_no_memory(err);
     item->edit = ++plan->edit_count;

@@ -94,6 +94,7 @@ void plan_free_items(struct plan *plan)
         free(item->document);
         free(item->ping_url);
         free(item->locks);
+        free(item->prepared);
         warnings_deinit(&item->warnings);
         warnings_deinit(&item->standing);
         free(item);

@@ -76,7 +76,8 @@ struct plan_item {
     } looks;     /* of a new or deleted job: hashes of what a viewer sees */
     char *locks; /* of a job that is written, as JSON; NULL: none */
 
-    uint32_t edit; /* its key in `edits`; 0: none */
+    struct prepared_job *prepared; /* NULL: the write parses `text` */
+    uint32_t edit;                 /* its key in `edits`; 0: none */
 
     /* For the answer. The texts are JSON; NULL: none. */
     struct warnings warnings, standing; /* those that the change brings; those that hold without it, too */
@@ -159,6 +160,7 @@ struct plan {
     struct map previous_names;
     struct job_graph graph;
     bool prunes_resources;
+    size_t prepared_bytes;
 
     /* The draft, and what the node keeps in memory beside its state: */
     struct draft *draft;
@@ -170,7 +172,7 @@ struct plan {
 
     /* For the forecast: */
     struct forecast_edits *edits; /* NULL: none */
-    uint32_t edit_count;
+    uint32_t edit_count, edits_left_out;
     int64_t now_ms;
     struct zone_loader zones;
 
@@ -242,6 +244,10 @@ void plan_lock(struct plan *plan, void (*done)(struct plan *plan));
 void plan_unlock(struct plan *plan, void (*done)(struct plan *plan));
 /* Proposes the command as a part of the deployment. */
 must_use enum status plan_propose(struct plan *plan, struct buffer *command, operation_step step, struct error *err);
+
+/* --- prepared.c --- */
+
+void plan_prepare(const struct plan_step *step); /* after a successful check; may set `prepared` */
 
 /* --- losses.c --- */
 

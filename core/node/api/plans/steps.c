@@ -86,8 +86,10 @@ void plan_describe_request(const struct plan_step *step, struct plan_request *re
     if (step->part.draft == NULL && !is_new)
         (void)snprintf(ret->if_match, sizeof ret->if_match, "\"%lld\"", (long long)item->stored.version);
     ret->only_creates = step->part.draft == NULL && is_new && !is_job;
-    if (is_job && !deletes &&
-        ((item->has_enabled && !is_new) || item->stays_disabled || item->previous_name != NULL || step->is_passed))
+    if (item->prepared != NULL)
+        buffer_append_string(&ret->body, "{}");
+    else if (is_job && !deletes &&
+             ((item->has_enabled && !is_new) || item->stays_disabled || item->previous_name != NULL || step->is_passed))
         rewrite_job(step, &ret->body);
 }
 
@@ -154,6 +156,7 @@ static void begin_step(struct plan *plan, struct plan_item *item)
                                .part = {.set = &plan->set,
                                         .source = plan_source_of(plan, item),
                                         .deployment = plan->deployment.source[0] != '\0' ? &plan->deployment : NULL,
+                                        .prepared = item->prepared,
                                         .resets_tags = item->resets_tags,
                                         .has_team_credit = item->has_team_credit,
                                         .is_by_hand = plan->source.source[0] == '\0' && !plan->disowns,

@@ -9,6 +9,13 @@
 
 #define PLAN_LOST_LOCK "another deployment of the source has taken over"
 
+/* A new job as its check has left it (node/api/plans/prepared.c). One allocation. */
+struct prepared_job {
+    struct bytes spec; /* encoded */
+    size_t document_size;
+    char document[];
+};
+
 struct plan_part {
     const struct job_set *set;
     struct source_row source;            /* `source` "": none */
@@ -16,6 +23,7 @@ struct plan_part {
     const struct deployment *deployment; /* NULL: the plan is none */
     bool resets_tags;                    /* a resource without `tags` gets those of a new one */
     bool has_team_credit;                /* the plan prunes a job of the team to make space for this one */
+    struct prepared_job *prepared; /* replaces the body, and the answer has only id, version and next_run; or NULL */
 
     /* Only while the plan checks. The request is then a dry run, also a DELETE. */
     struct draft *draft;       /* the state after the documents before this one; NULL: the plan writes */
