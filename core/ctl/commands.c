@@ -44,6 +44,7 @@ static const struct group groups[] = {
      "Values that jobs share. A job writes ${var:NAME} in its options."},
     {"notifier", {"notifiers"}, "Notifiers send notifications when jobs fail, recover, or do not run."},
     {"pause", {"pauses"}, "Maintenance windows: a pause holds the schedules of jobs for a time."},
+    {"mute", {"mutes"}, "A mute withholds the messages about jobs for a time, while they keep running."},
     {"cluster", {NULL}, "The cluster and its leader. NODE is a node_id."},
     {"node", {"nodes"}, "The members of the cluster. NODE is a node_id."},
     {"executor", {"executors"}, "Plugins that run jobs. EXECUTOR is a name, such as shell."},
@@ -86,6 +87,7 @@ static const struct command *const commands[] = {
     &command_notifier_list, &command_notifier_get, &command_notifier_set, &command_notifier_test,
         &command_notifier_delete,
     &command_pause_list, &command_pause_get, &command_pause_create, &command_pause_delete,
+    &command_mute_list, &command_mute_create, &command_mute_delete,
     &command_cluster_status, &command_cluster_join, &command_cluster_transfer_leadership,
         &command_cluster_snapshot, &command_cluster_restore,
     &command_node_list, &command_node_drain, &command_node_delete,
@@ -124,7 +126,7 @@ static const struct daily_command daily[] = {
 
 static const struct heading headings[] = {
     {"Jobs", "job run problem pipeline round call top forecast search"},
-    {"Settings", "notifier calendar pause lock variable"},
+    {"Settings", "notifier mute calendar pause lock variable"},
     {"Hosts", "host cron migrate"},
     {"Cluster", "cluster node executor plugin debug"},
     {"Access", "login logout context token team session audit"},

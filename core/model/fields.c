@@ -216,6 +216,16 @@ const struct job_field job_fields[] = {
      .is_in_editor = true, .label = "Notify if no run succeeds for", .hint = "Such as 25h.",
      .help = "If no run succeeds for this long, the notifiers send `silent`. Time in which the job is disabled or "
              "paused does not count."},
+    {.name = "notify_after_failures", NUMBER(1, 1000), .level = 5, AT(rules.notify_after_failures),
+     FLAG(NOTIFY, "notify-after-failures", "N", "notify only after N failures in a row; 1: at once"),
+     .label = "Notify after failures in a row",
+     .help = "The notifiers send `failed` only after this many failures in a row. It replaces their "
+             "[threshold](notifications.md#thresholds)."},
+    {.name = "notify_after", DURATION(SECONDS, 30 * DAYS), .level = 5, AT(rules.notify_after_ms),
+     FLAG(NOTIFY, "notify-after", "DURATION", "notify only of a problem that has lasted this long"),
+     .label = "Notify after a problem has lasted",
+     .help = "The notifiers send a problem only when it has lasted this long. It replaces their "
+             "[threshold](notifications.md#thresholds)."},
     {.name = "ignore_advice", TEXTS(64, 64), .level = 5, IN_DOCUMENT,
      FLAG(NAME, "ignore-advice", "CODE", "do not point out this mistake; repeatable"),
      .label = "Advice to ignore",

@@ -12,8 +12,9 @@
 #include "state/level.h"
 #include "state/rows/members.h"
 
-enum { GROUP_WAIT_MS = 10000, GROUP_WAIT_MS_MAX = 300000 };
-static const char *const own_names[] = {"on", "repeat", "group_wait", "output", NULL};
+enum { GROUP_WAIT_MS = 10000, GROUP_WAIT_MS_MAX = 3600000 };
+#define NEEDS_LEVEL_5 "needs feature level 5, which the cluster has once every node runs this version or a later one"
+static const char *const own_names[] = {"on", "repeat", "group_wait", "output", "report", "report_at", NULL};
 
 static bool is_among(const char *word, const char *const *words)
 {
@@ -54,7 +55,7 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
     const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
-    const int64_t on_request = 1 << EVENT_BLOCKED | 1 << EVENT_UNUSUAL;
+    const int64_t on_request = 1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_UNUSUAL;
     const int64_t of_deadlines = 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
     const int64_t unresolved = 1 << EVENT_APPROVAL | (level < LEVEL_POLICY ? of_deadlines : 0);
     const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
@@ -68,9 +69,10 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
                      job_event_name((enum job_event)__builtin_ctzll((uint64_t)(tells & of_level_3))));
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
-    field_refuse(fields, "on",
-                 "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
-                 "\"blocked\", \"approval\", \"unusual\", \"deadline_at_risk\" and \"deadline_missed\"");
+    field_refuse(
+        fields, "on",
+        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
+        "\"blocked\", \"approval\", \"unusual\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"");
     return 0;
 }
 
@@ -80,8 +82,63 @@ static int64_t read_group_wait(const struct fields *fields)
     struct error err;
     int64_t ms = GROUP_WAIT_MS;
     if (text != NULL && (duration_parse(text, strlen(text), &ms, &err) != STATUS_OK || ms > GROUP_WAIT_MS_MAX))
-        field_refuse(fields, "group_wait", "must be a duration from 0s to 5m");
+        field_refuse(fields, "group_wait", "must be a duration from 0s to 1h");
     return ms;
+}
+
+/* "07:30" as minutes; -1: invalid. */
+static int minute_of_day(const char *text)
+{
+    char whole[TIME_TEXT_SIZE];
+    int64_t ms = 0;
+    struct error ignored;
+    if (strlen(text) != strlen("07:30"))
+        return -1;
+    (void)snprintf(whole, sizeof whole, "2000-01-01T%.5s:00Z", text);
+    if (time_parse(whole, strlen(whole), &ms, &ignored) != STATUS_OK)
+        return -1;
+    return (int)(ms / 60000 % 1440);
+}
+
+/* `report` in `on` asks for a daily one, so that a notifier can send nothing else. */
+static void read_report(const struct fields *fields, struct job_rules *rules)
+{
+    const char *period = field_string(fields, "report", (rules->tells >> EVENT_REPORT & 1) != 0 ? "daily" : NULL);
+    if (period == NULL) {
+        if (field_get(fields, "report_at") != NULL)
+            field_refuse(fields, "report_at", "needs report");
+        if (field_get(fields, "timezone") != NULL)
+            field_refuse(fields, "timezone", "is the zone of report_at, and needs report");
+        return;
+    }
+
+    rules->report_days = strcmp(period, "weekly") == 0 ? 7 : 1;
+    if (rules->report_days == 1 && strcmp(period, "daily") != 0)
+        field_refuse(fields, "report", "must be \"daily\" or \"weekly\"");
+
+    rules->report_minute = minute_of_day(field_string(fields, "report_at", "08:00"));
+    if (rules->report_minute < 0)
+        field_refuse(fields, "report_at", "must be a time of day, such as \"07:30\"");
+}
+
+/* Any node may send a message, so each must know what the notifier asks for. */
+static void check_receiver(const struct fields *fields, const struct job_rules *rules, uint32_t level)
+{
+    static const char *const newer_forms[] = {"ntfy", "discord", "telegram", NULL};
+    const char *key = field_get(fields, "webhook") != NULL ? "webhook" : "config";
+    const cJSON *config = field_get(fields, key);
+    const bool has_oauth = json_has_string(fields->object, "executor", "smtp") && json_get(config, "oauth") != NULL;
+    const bool is_newer = has_oauth || is_among(json_get_text(config, "form"), newer_forms);
+    if (is_newer && level < LEVEL_EVERYDAY)
+        field_refuse(fields, key, NEEDS_LEVEL_5);
+
+    if (rules->report_days == 0 && (rules->tells >> EVENT_SUCCESS & 1) == 0)
+        return;
+    key = rules->report_days > 0 ? "report" : "on";
+    if (level < LEVEL_EVERYDAY)
+        field_refuse(fields, key, NEEDS_LEVEL_5);
+    else if (is_for_pagerduty(config))
+        field_refuse(fields, key, "PagerDuty would open an incident for each success or report; use another notifier");
 }
 
 /* --- the job --- */
@@ -89,7 +146,8 @@ static int64_t read_group_wait(const struct fields *fields)
 /* Fields of jobs that a notifier decides itself are unknown ones for the user. */
 static void refuse_job_fields(const struct fields *fields)
 {
-    static const char *const shared[] = {"name", "description", "executor", "config", "tags", NULL};
+    static const char *const shared[] = {"name",     "description",           "executor",     "config", "tags",
+                                         "timezone", "notify_after_failures", "notify_after", NULL};
     const cJSON *member;
     cJSON_ArrayForEach(member, fields->object)
         if (is_among(member->string, job_field_names(JOB_NAMES_ALL)) && !is_among(member->string, shared) &&
@@ -149,6 +207,12 @@ static void write_text(struct notifier_document *document, const char *name)
     json_member_duration(&w, "group_wait", rules->group_wait_ms);
     if (rules->tells_output)
         json_member_bool(&w, "output", true);
+    if (rules->report_days > 0) {
+        char at[32];
+        (void)snprintf(at, sizeof at, "%02d:%02d", (int)rules->report_minute / 60, (int)rules->report_minute % 60);
+        json_member_string(&w, "report", rules->report_days > 1 ? "weekly" : "daily");
+        json_member_string(&w, "report_at", at);
+    }
     json_object_end(&w);
     if (own.failed == STATUS_OK) {
         size_t begin = sizeof front - 1 + strlen(name);
@@ -195,6 +259,8 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
                               .group_wait_ms = read_group_wait(&fields)};
     if (rules.tells_output && defaults->feature_level < LEVEL_ROUNDS)
         field_refuse(&fields, "output", JOB_NEEDS_LEVEL_3);
+    read_report(&fields, &rules);
+    check_receiver(&fields, &rules, defaults->feature_level);
     if (errors->count > 0)
         return false;
     document.input = make_job(input, name);
@@ -210,6 +276,8 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     bool done = job_document_parse(document.input, stored, &for_notifier, &document.job, ret_code, errors);
     if (done) {
         rules.variables = document.job.spec.rules.variables;
+        rules.notify_after_failures = document.job.spec.rules.notify_after_failures;
+        rules.notify_after_ms = document.job.spec.rules.notify_after_ms;
         document.job.spec.rules = rules;
         done = finish(&document, name, ret_code, errors);
     }
@@ -230,8 +298,9 @@ void notifier_document_deinit(struct notifier_document *document)
 
 bool notifier_document_show(const cJSON *document, struct buffer *out)
 {
-    static const char *const shown[] = {"description", "on",         "tags",   "executor", "config",
-                                        "repeat",      "group_wait", "output", NULL};
+    static const char *const shown[] = {
+        "description",           "on",           "tags",   "executor",  "config", "repeat", "group_wait", "output",
+        "notify_after_failures", "notify_after", "report", "report_at", NULL};
     const cJSON *name = json_get(document, "name");
     if (!cJSON_IsString(name) || strncmp(name->valuestring, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) != 0)
         return false;
@@ -245,6 +314,8 @@ bool notifier_document_show(const cJSON *document, struct buffer *out)
         json_key(&w, *key);
         json_tree(&w, value);
     }
+    if (json_get(document, "report") != NULL)
+        json_member_string(&w, "timezone", json_get_text(document, "timezone"));
     json_object_end(&w);
     return true;
 }

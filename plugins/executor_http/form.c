@@ -7,6 +7,8 @@
 #include <chronos/plugin_context.h>
 #include <chronos/plugin_error.h>
 
+#include "short_forms.h"
+
 enum {
     /* Slack: characters of a header and of a section's text. */
     SLACK_HEADER_MAX = 150,
@@ -16,13 +18,6 @@ enum {
      */
     SLACK_TEXT_MAX = 9000,
     TEAMS_BYTES_MAX = 20000, /* Teams refuses 28 KB, and may write the card longer than we do */
-};
-
-/* The input of a form's writer. A writer ends each body with a NUL. */
-struct notification {
-    const struct chronos_run *run;
-    const char *subject, *text, *json;
-    const char *routing_key;
 };
 
 /* ---- JSON ---- */
@@ -52,8 +47,7 @@ static void put_char(FILE *out, char c)
     }
 }
 
-/* The inside of a JSON string. */
-static void put_text(FILE *out, const char *text, size_t size)
+void form_put_text(FILE *out, const char *text, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
         put_char(out, text[i]);
@@ -63,7 +57,7 @@ static void put_text(FILE *out, const char *text, size_t size)
 static void put_member(FILE *out, const char *name, const char *value)
 {
     (void)fprintf(out, "\"%s\":\"", name);
-    put_text(out, value, strlen(value));
+    form_put_text(out, value, strlen(value));
     (void)fputc('"', out);
 }
 
@@ -208,7 +202,7 @@ static void write_slack(FILE *out, const struct notification *notification)
     put_slack(out, subject, strlen(subject));
     (void)fputs("\",\"blocks\":[{\"type\":\"header\",\"text\":{\"type\":\"plain_text\",\"emoji\":false,\"text\":\"",
                 out);
-    put_text(out, subject, cut(subject, SLACK_HEADER_MAX));
+    form_put_text(out, subject, cut(subject, SLACK_HEADER_MAX));
     (void)fputs("\"}}", out);
     for (size_t size, room = SLACK_TEXT_MAX; (size = section_size(text, room)) > 0; text += size) {
         (void)fputs(SLACK_SECTION, out);
@@ -236,7 +230,7 @@ static void write_teams_link(FILE *out, const struct chronos_run *run)
 
     if (find_link(run, &event)) {
         (void)fputs(",\"actions\":[{\"type\":\"Action.OpenUrl\",\"title\":\"Open ", out);
-        put_text(out, value_of(&event, "job"), strlen(value_of(&event, "job")));
+        form_put_text(out, value_of(&event, "job"), strlen(value_of(&event, "job")));
         (void)fputs(" in Chronos\",", out);
         put_member(out, "url", value_of(&event, "url"));
         (void)fputs("}]", out);
@@ -274,7 +268,7 @@ static void write_teams(FILE *out, const struct notification *notification)
             (void)fputs("The rest is too long for Teams.\"]}", out);
             break;
         }
-        put_text(out, text, text[size - 1] == '\n' ? size - 1 : size);
+        form_put_text(out, text, text[size - 1] == '\n' ? size - 1 : size);
         (void)fputs("\"]}", out);
     }
     (void)fputs("]}}]}", out);
@@ -335,7 +329,7 @@ static void write_head(FILE *out, const struct chronos_run *run, const char *rou
     (void)fputc(',', out);
     put_member(out, "event_action", action);
     (void)fprintf(out, ",\"dedup_key\":\"%s:", run->job_id);
-    put_text(out, name, strlen(name));
+    form_put_text(out, name, strlen(name));
     (void)fputc('"', out);
 }
 
@@ -403,7 +397,7 @@ static void write_rest(FILE *out, const struct chronos_run *run, const char *rou
 static void write_pagerduty(FILE *out, const struct notification *notification)
 {
     const struct chronos_run *run = notification->run;
-    const char *routing_key = notification->routing_key;
+    const char *routing_key = notification->address;
     struct event event;
 
     for (uint64_t at = 0; next_event(run, &at, &event);) {
@@ -456,7 +450,7 @@ const char *form_caveat(enum form form)
     return forms[form].caveat;
 }
 
-int32_t form_write(enum form form, const struct chronos_run *run, const char *routing_key, char **ret, size_t *ret_size,
+int32_t form_write(enum form form, const struct chronos_run *run, const char *address, char **ret, size_t *ret_size,
                    struct chronos_error *err)
 {
     const char *subject = plugin_context_get(run, "subject"), *text = plugin_context_get(run, "text"),
@@ -470,7 +464,7 @@ int32_t form_write(enum form form, const struct chronos_run *run, const char *ro
     if (out == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
-    forms[form].write(out, &(struct notification){run, subject, text, json, routing_key});
+    forms[form].write(out, &(struct notification){run, subject, text, json, address});
     bool failed = ferror(out) != 0;
     failed = fclose(out) != 0 || failed;
     if (failed) {

@@ -13,6 +13,7 @@
 #include "job_view.h"
 #include "../run_params.h"
 #include "../template.h"
+#include "short_forms.h"
 
 const char *request_method_name(enum http_method method)
 {
@@ -31,7 +32,8 @@ int32_t http_job_check(const struct chronos_run *run, struct chronos_error *err)
 /* Returns the job's content type, or guesses it from the body as written: "{{" begins a template and not JSON. */
 static const char *content_type(const struct job_view *view)
 {
-    const char *body = view->body == NULL ? "{" : param_text(view->body); /* every form is JSON */
+    const char *of_form = view->form == FORM_NTFY ? "text" : "{";
+    const char *body = view->body == NULL ? of_form : param_text(view->body);
 
     body += strspn(body, " \t\r\n");
     return view->content_type != NULL                             ? view->content_type
@@ -139,6 +141,9 @@ static bool make_headers(struct http_job *job, const struct job_view *view)
     } else if (ok && view->content_type == NULL) {
         ok = header_add(&job->headers, "Content-Type", content_type(view));
     }
+    if (ok && view->form == FORM_NTFY) {
+        ok = form_add_ntfy_headers(view->run, &job->headers);
+    }
     return ok && add_job_headers(job, view) && add_credentials(job, view);
 }
 
@@ -238,7 +243,8 @@ static int32_t write_body(struct http_job *job, const struct job_view *view, str
     int32_t status = CHRONOS_OK;
 
     if (form != FORM_NONE) {
-        status = form_write(form, view->run, view->routing_key, &job->bodies, &job->bodies_size, err);
+        status = form_write(form, view->run, form == FORM_PAGERDUTY ? view->routing_key : view->url, &job->bodies,
+                            &job->bodies_size, err);
     } else if (view->body != NULL) {
         status = template_expand(param_text(view->body), (size_t)view->body->value.size, view->run, body_escape(view),
                                  &job->bodies, &job->bodies_size, err);

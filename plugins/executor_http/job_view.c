@@ -12,6 +12,7 @@
 #include "signature.h"
 #include "../template.h"
 #include "url.h"
+#include "short_forms.h"
 
 static bool is_unresolved(const struct job_view *view, const char *text)
 {
@@ -223,6 +224,11 @@ static int32_t check_form(const struct job_view *view, struct chronos_error *err
     if (view->body != NULL || view->method == METHOD_GET || view->method == METHOD_HEAD) {
         return plugin_error(err, CHRONOS_INVALID, 0, "form: makes the body; %s",
                             view->body != NULL ? "remove body" : "use the method POST");
+    }
+    const bool has_whole_url = view->url != NULL && !(view->saving && text_has_secret(view->url));
+    if (view->form == FORM_TELEGRAM && has_whole_url && form_telegram_chat(view->url)[0] == '\0') {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "url: write https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT");
     }
     if (view->form == FORM_PAGERDUTY && view->follow_redirects) {
         return plugin_error(err, CHRONOS_INVALID, 0, "follow_redirects: is not possible with form pagerduty");

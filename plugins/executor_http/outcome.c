@@ -118,6 +118,9 @@ static const char *error_advice(const struct transfer *t, CURLcode code, const s
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         return "; for a private CA, set tls.ca_file";
     }
+    if (t->is_notification && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)) {
+        return "; check url";
+    }
     return result->status_code <= 0 && transfer_was_sent(t) ? "; the request may have arrived" : "";
 }
 
@@ -175,6 +178,28 @@ static const char *redirect_advice(const struct transfer *t, long status)
     return "; redirects are not followed (follow_redirects)";
 }
 
+static const char *status_advice(const struct transfer *t, long status)
+{
+    if (status == 405) {
+        return "; set method to one that this URL accepts";
+    }
+    if (!t->is_notification) {
+        return redirect_advice(t, status);
+    }
+    switch (status) {
+    case 400:
+        return "; check form, and the address in url or routing_key";
+    case 401:
+    case 403:
+        return "; check the token in url, auth or headers";
+    case 404:
+    case 410:
+        return "; check url";
+    default:
+        return redirect_advice(t, status);
+    }
+}
+
 /* A job with assertions has said itself what a good response is. */
 static void note_doubt(const struct transfer *t, struct chronos_result *result)
 {
@@ -218,7 +243,7 @@ void outcome_of_status(struct transfer *t, long status, struct chronos_result *r
     result->retry = is_retried_status(status) ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO;
     result->retry_after_ms = is_retried_status(status) ? t->retry_after_ms : 0;
     (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %ld%s", request_method_name(t->method), t->origin, status,
-                   status == 405 ? "; set method to one that this URL accepts" : redirect_advice(t, status));
+                   status_advice(t, status));
 }
 
 void outcome_of_content(struct transfer *t, long status, struct chronos_result *result, char *message)

@@ -19,6 +19,14 @@ static const struct chronos_option smtp_options[] = {
     {"from", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..254", "Address of the sender."},
     {"to", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_REQUIRED, NULL, "1..50",
      "Addresses that get the e-mail."},
+    {"oauth.token_url", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..2048",
+     "HTTPS URL that gives out access tokens. With it, the user logs in with OAuth 2 instead of a password."},
+    {"oauth.client_id", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..1024", "Id of the registered application."},
+    {"oauth.client_secret", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, NULL,
+     "Secret of that application."},
+    {"oauth.refresh_token", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, NULL,
+     "Refresh token of the user. Default: the application logs in with its own secret."},
+    {"oauth.scope", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..1024", "Scope to ask for."},
 };
 
 #define SMTP_DESCRIPTION .id = "smtp", .summary = "Sends notifications by e-mail", BUNDLED_OPTIONS(smtp_options)

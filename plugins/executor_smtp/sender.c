@@ -12,6 +12,7 @@
 #include "../plugin_thread.h"
 #include "login.h"
 #include "recipients.h"
+#include "oauth.h"
 
 enum {
     POLL_MS = 60000,
@@ -37,6 +38,8 @@ struct transfer {
     bool has_reply;
     char error[CURL_ERROR_SIZE];
     struct recipients recipients;
+    struct oauth_request token_request; /* it has a form while `easy` asks for a token */
+    bool has_cached_token;
     struct login login;
     char login_refusal[REPLY_SIZE]; /* the server's first answer to a wrong password; "": none */
 };
@@ -48,6 +51,7 @@ struct sender {
     pthread_mutex_t lock;
     struct transfer *first; /* every mail that has no result */
     bool is_stopping;
+    struct oauth_cache tokens;
 };
 
 static pthread_once_t curl_once = PTHREAD_ONCE_INIT;
@@ -133,12 +137,6 @@ static bool set_connection(struct transfer *t)
 {
     bool ok = true;
 
-    SET(CURLOPT_URL, t->job.url);
-#if LIBCURL_VERSION_NUM >= 0x075500
-    SET(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-#else
-    SET(CURLOPT_PROTOCOLS, (long)(CURLPROTO_SMTP | CURLPROTO_SMTPS));
-#endif
 #if LIBCURL_VERSION_NUM >= 0x075700
     SET(CURLOPT_QUICK_EXIT, 1L); /* a DNS server that does not respond must not delay the end */
 #endif
@@ -156,18 +154,31 @@ static bool set_connection(struct transfer *t)
         SET(CURLOPT_CAINFO, t->job.ca_file);
         SET(CURLOPT_CAPATH, NULL);
     }
-    if (t->job.user != NULL) {
+    SET(CURLOPT_ERRORBUFFER, t->error);
+    SET(CURLOPT_PRIVATE, t);
+    return ok;
+}
+
+/* `token`: for XOAUTH2, or NULL. */
+static bool set_mail(struct transfer *t, const char *token)
+{
+    bool ok = true;
+
+    SET(CURLOPT_URL, t->job.url);
+#if LIBCURL_VERSION_NUM >= 0x075500
+    SET(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+#else
+    SET(CURLOPT_PROTOCOLS, (long)(CURLPROTO_SMTP | CURLPROTO_SMTPS));
+#endif
+    if (token != NULL) {
+        SET(CURLOPT_USERNAME, t->job.user);
+        SET(CURLOPT_XOAUTH2_BEARER, token);
+        SET(CURLOPT_LOGIN_OPTIONS, "AUTH=XOAUTH2");
+    } else if (t->job.user != NULL) {
         SET(CURLOPT_USERNAME, t->job.user);
         SET(CURLOPT_PASSWORD, t->job.password);
         SET(CURLOPT_LOGIN_OPTIONS, login_options(&t->login));
     }
-    return ok;
-}
-
-static bool set_mail(struct transfer *t)
-{
-    bool ok = true;
-
     SET(CURLOPT_MAIL_FROM, t->job.from);
     SET(CURLOPT_MAIL_RCPT, t->job.recipients);
 #if LIBCURL_VERSION_NUM >= 0x080200
@@ -187,8 +198,6 @@ static bool set_mail(struct transfer *t)
     SET(CURLOPT_NOPROGRESS, 0L);
     SET(CURLOPT_XFERINFOFUNCTION, on_progress);
     SET(CURLOPT_XFERINFODATA, t);
-    SET(CURLOPT_ERRORBUFFER, t->error);
-    SET(CURLOPT_PRIVATE, t);
     return ok;
 }
 
@@ -199,6 +208,7 @@ static bool set_mail(struct transfer *t)
 static void free_transfer(struct transfer *t)
 {
     curl_easy_cleanup(t->easy);
+    oauth_request_deinit(&t->token_request);
     smtp_job_deinit(&t->job);
     free(t);
 }
@@ -233,6 +243,36 @@ static bool has_smtp(void)
     return *name != NULL;
 }
 
+static bool uses_oauth(const struct transfer *t)
+{
+    return t->job.oauth[OAUTH_TOKEN_URL] != NULL;
+}
+
+static int64_t now_s(const struct sender *s)
+{
+    return s->host->ops->now(s->host, CHRONOS_CLOCK_WALL) / 1000000000;
+}
+
+/* Sends the mail, or asks for the token that it lacks. */
+static void connect_anew(struct transfer *t, const char *token)
+{
+    curl_easy_cleanup(t->easy);
+    oauth_request_deinit(&t->token_request);
+    t->refusal[0] = '\0';
+    t->easy = curl_easy_init();
+
+    const bool lacks_token = uses_oauth(t) && token == NULL;
+    bool ok = t->easy != NULL && set_connection(t);
+    if (ok && lacks_token) {
+        ok = oauth_request_init(&t->token_request, &t->sender->tokens, &t->job, t->easy);
+    } else if (ok) {
+        ok = set_mail(t, token);
+    }
+    if (!ok || curl_multi_add_handle(t->sender->multi, t->easy) != CURLM_OK) {
+        complete(t, CHRONOS_OUTCOME_FAILED, "the e-mail could not be set up");
+    }
+}
+
 static void begin(struct sender *s, struct transfer *t)
 {
     if (!has_smtp()) {
@@ -241,10 +281,9 @@ static void begin(struct sender *s, struct transfer *t)
                  "libcurl-minimal libcurl), and restart the node");
         return;
     }
-    t->easy = curl_easy_init();
-    if (t->easy == NULL || !set_connection(t) || !set_mail(t) || curl_multi_add_handle(s->multi, t->easy) != CURLM_OK) {
-        complete(t, CHRONOS_OUTCOME_FAILED, "the e-mail could not be set up");
-    }
+    const char *token = uses_oauth(t) ? oauth_cached_token(&s->tokens, &t->job, now_s(s)) : NULL;
+    t->has_cached_token = token != NULL;
+    connect_anew(t, token);
 }
 
 static void give_up(struct transfer *t)
@@ -295,29 +334,91 @@ static const char *tls_hint(const struct transfer *t, CURLcode code)
                : "";
 }
 
+static const char *connection_hint(const struct transfer *t, CURLcode code)
+{
+    switch (code) {
+    case CURLE_COULDNT_RESOLVE_HOST:
+        return "; check host";
+    case CURLE_COULDNT_CONNECT:
+        return t->job.starttls && t->job.user == NULL
+                   ? "; check host and port; for a local mail server on port 25, set tls: none"
+                   : "; check host and port";
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+        return "; set host to the name in its certificate, and ca_file to its CA";
+    default:
+        return tls_hint(t, code);
+    }
+}
+
+static const char *refusal_hint(const struct transfer *t)
+{
+    if (helo_is_blamed(t->refusal)) {
+        return "; set executors.smtp.helo_name to a name that it accepts";
+    }
+    return strncmp(t->refusal, "530", 3) == 0 ? "; it needs tls, or user with password or oauth" : "";
+}
+
 static void describe_failure(const struct transfer *t, CURLcode code, char message[MESSAGE_SIZE])
 {
     const char *server = t->job.server, *error = t->error[0] != '\0' ? t->error : curl_easy_strerror(code);
 
-    if (is_login_failure(code) && t->login_refusal[0] != '\0') {
-        (void)snprintf(message, MESSAGE_SIZE, "%s refused user and password: %s", server, t->login_refusal);
+    if (is_login_failure(code) && uses_oauth(t)) {
+        (void)snprintf(message, MESSAGE_SIZE, "%s refused the login with XOAUTH2: %s; check user and oauth.scope",
+                       server, t->refusal[0] != '\0' ? t->refusal : error);
+    } else if (is_login_failure(code) && t->login_refusal[0] != '\0') {
+        (void)snprintf(message, MESSAGE_SIZE, "%s refused user and password: %s%s", server, t->login_refusal,
+                       strstr(t->login.offer, "XOAUTH2") != NULL ? "; if it has turned passwords off, set oauth" : "");
     } else if (is_login_failure(code)) {
-        (void)snprintf(message, MESSAGE_SIZE,
-                       "%s offers no login that works with a password, only \"%s\"; enable PLAIN or LOGIN there",
-                       server, t->login.offer);
+        (void)snprintf(
+            message, MESSAGE_SIZE,
+            "%s offers no login that works with a password, only \"%s\"; enable PLAIN or LOGIN there, or set oauth",
+            server, t->login.offer);
     } else if (t->refusal[0] != '\0') {
-        (void)snprintf(message, MESSAGE_SIZE, "%s refused the e-mail: %s%s", server, t->refusal,
-                       helo_is_blamed(t->refusal) ? "; set executors.smtp.helo_name to a name that it accepts" : "");
+        (void)snprintf(message, MESSAGE_SIZE, "%s refused the e-mail: %s%s", server, t->refusal, refusal_hint(t));
     } else {
-        (void)snprintf(message, MESSAGE_SIZE, "%s did not accept the e-mail: %s%s", server, error, tls_hint(t, code));
+        (void)snprintf(message, MESSAGE_SIZE, "%s did not accept the e-mail: %s%s", server, error,
+                       connection_hint(t, code));
     }
+}
+
+static void end_token_request(struct transfer *t, CURLcode code)
+{
+    char message[MESSAGE_SIZE];
+    if (code != CURLE_OK) {
+        (void)snprintf(message, sizeof(message), "no access token: %s; check oauth.token_url and ca_file",
+                       curl_easy_strerror(code));
+        complete(t, CHRONOS_OUTCOME_FAILED, message);
+        return;
+    }
+
+    const char *advice = "";
+    const char *token = oauth_take_response(&t->token_request, &t->sender->tokens, &t->job, now_s(t->sender), &advice);
+    if (token != NULL) {
+        connect_anew(t, token);
+        return;
+    }
+
+    long status = 0;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)snprintf(message, sizeof(message), "the token server answered %ld with %s", status, advice);
+    complete(t, CHRONOS_OUTCOME_FAILED, message);
 }
 
 static void end(struct transfer *t, CURLcode code)
 {
     char message[MESSAGE_SIZE];
 
-    if (is_login_failure(code) && log_in_again(t)) {
+    if (t->token_request.form != NULL) {
+        end_token_request(t, code);
+        return;
+    }
+    if (is_login_failure(code) && t->has_cached_token) { /* it may have been revoked */
+        t->has_cached_token = false;
+        connect_anew(t, NULL);
+        return;
+    }
+    if (is_login_failure(code) && !uses_oauth(t) && log_in_again(t)) {
         return;
     }
     recipients_settle(&t->recipients, &t->job.progress, code == CURLE_OK);
@@ -487,5 +588,6 @@ void sender_free(struct sender *s)
     (void)pthread_join(s->thread, NULL);
     (void)pthread_mutex_destroy(&s->lock);
     (void)curl_multi_cleanup(s->multi);
+    oauth_cache_deinit(&s->tokens);
     free(s);
 }

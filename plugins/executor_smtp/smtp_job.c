@@ -17,6 +17,7 @@ enum { ADDRESS_MAX = 254, HOST_MAX = 253 };
 /* The parameters, borrowed from the run. */
 struct view {
     const char *host, *port, *tls, *user, *password, *from, *ca_file; /* NULL: not set */
+    const char *oauth[OAUTH_SETTING_COUNT];
     uint32_t to_count;
 };
 
@@ -56,8 +57,18 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
         const char *name;
         const char **slot;
     } slots[] = {
-        {"host", &view->host}, {"port", &view->port},         {"tls", &view->tls},         {"user", &view->user},
-        {"from", &view->from}, {"password", &view->password}, {"ca_file", &view->ca_file},
+        {"host", &view->host},
+        {"port", &view->port},
+        {"tls", &view->tls},
+        {"user", &view->user},
+        {"from", &view->from},
+        {"password", &view->password},
+        {"ca_file", &view->ca_file},
+        {"oauth.token_url", &view->oauth[OAUTH_TOKEN_URL]},
+        {"oauth.client_id", &view->oauth[OAUTH_CLIENT_ID]},
+        {"oauth.client_secret", &view->oauth[OAUTH_CLIENT_SECRET]},
+        {"oauth.refresh_token", &view->oauth[OAUTH_REFRESH_TOKEN]},
+        {"oauth.scope", &view->oauth[OAUTH_SCOPE]},
     };
 
     if (param_check_text(param, err) != CHRONOS_OK) {
@@ -75,6 +86,41 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
     return param_is(param, "from") ? check_address("from", param_text(param), saving, err) : CHRONOS_OK;
 }
 
+static bool has_oauth(const struct view *view)
+{
+    bool has_any = false;
+    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
+        has_any |= view->oauth[i] != NULL;
+    }
+    return has_any;
+}
+
+/* NULL: there is none. */
+static const char *find_oauth_mistake(const struct view *view, bool saving)
+{
+    const char *url = view->oauth[OAUTH_TOKEN_URL] != NULL ? view->oauth[OAUTH_TOKEN_URL] : "";
+    const bool is_reference = saving && text_has_secret(url);
+    if (!is_reference && strncmp(url, "https://", strlen("https://")) != 0) {
+        return "oauth.token_url: write a URL that begins with https://";
+    }
+    if (view->oauth[OAUTH_CLIENT_ID] == NULL) {
+        return "oauth.client_id: is missing";
+    }
+    if (view->oauth[OAUTH_CLIENT_SECRET] == NULL && view->oauth[OAUTH_REFRESH_TOKEN] == NULL) {
+        return "oauth.client_secret: is missing; give it, oauth.refresh_token, or both";
+    }
+    if (view->user == NULL) {
+        return "user: is missing; it is the mailbox that logs in with oauth";
+    }
+    if (view->password != NULL) {
+        return "password: is not used with oauth; remove it, or set it to null";
+    }
+    if (view->tls != NULL && strcmp(view->tls, "none") == 0) {
+        return "tls: with \"none\" the token would be sent in plain text; use starttls or implicit";
+    }
+    return NULL;
+}
+
 static int32_t check_whole(const struct view *view, bool saving, struct chronos_error *err)
 {
     if (view->host == NULL || (!is_host(view->host) && !(saving && text_has_secret(view->host)))) {
@@ -83,7 +129,11 @@ static int32_t check_whole(const struct view *view, bool saving, struct chronos_
     if (view->from == NULL || view->to_count == 0) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing", view->from == NULL ? "from" : "to");
     }
-    if ((view->user == NULL) != (view->password == NULL)) {
+    const char *mistake = has_oauth(view) ? find_oauth_mistake(view, saving) : NULL;
+    if (mistake != NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "%s", mistake);
+    }
+    if (!has_oauth(view) && (view->user == NULL) != (view->password == NULL)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing; a server needs both user and password",
                             view->user == NULL ? "user" : "password");
     }
@@ -217,7 +267,11 @@ int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, const
         return plugin_error(err, CHRONOS_INVALID, 0, "this run is not a notification, so there is nothing to send");
     }
     set_server(&made, &view, helo_name);
-    if (!text_copy(&made.from, view.from) || !text_copy(&made.user, view.user) ||
+    bool is_copied = true;
+    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
+        is_copied &= text_copy(&made.oauth[i], view.oauth[i]);
+    }
+    if (!is_copied || !text_copy(&made.from, view.from) || !text_copy(&made.user, view.user) ||
         !text_copy(&made.password, view.password) || !text_copy(&made.ca_file, view.ca_file) ||
         !copy_recipients(&made, run) || !choose_recipients(&made, run) || !write_mail(&made, run, now_s)) {
         smtp_job_deinit(&made);
@@ -232,6 +286,9 @@ void smtp_job_deinit(struct smtp_job *job)
     free(job->from);
     free(job->user);
     text_free_secret(job->password);
+    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
+        text_free_secret(job->oauth[i]);
+    }
     free(job->ca_file);
     free(job->mail);
     curl_slist_free_all(job->to);

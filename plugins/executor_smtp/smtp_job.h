@@ -11,12 +11,14 @@
 #include "helo.h"
 
 enum { SERVER_SIZE = 280 };
+enum { OAUTH_TOKEN_URL, OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_REFRESH_TOKEN, OAUTH_SCOPE, OAUTH_SETTING_COUNT };
 
 struct smtp_job {
     char server[SERVER_SIZE];               /* "mail.example.com:587" */
     char url[SERVER_SIZE + HELO_SIZE + 16]; /* its path is the name for EHLO */
     bool starttls;
     char *from, *user, *password, *ca_file; /* the last three may be NULL */
+    char *oauth[OAUTH_SETTING_COUNT];       /* NULL: not set */
     struct curl_slist *to;                  /* "<address>" */
     struct progress progress;               /* a part for each address of `to` */
     struct curl_slist *recipients;          /* those of `to` whose part is open */

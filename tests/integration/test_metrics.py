@@ -48,7 +48,7 @@ class MetricsTest(TestCase):
             for _ in range(2):
                 self.assertEqual(self.of_jobs(node, "failures"), {"good": 0, "bad": 2})
                 success = self.of_jobs(node, "last_success_time_seconds")
-                self.assertEqual(success.keys(), {"good"})
+                self.assertEqual(success["bad"], 0)
                 self.assertAlmostEqual(success["good"], instant(good["completed_at"]), delta=1)
                 self.assertAlmostEqual(self.of_jobs(node, "last_duration_seconds")["good"], good["duration_ms"] / 1000)
                 self.assertEqual(self.of_jobs(node, "next_run_time_seconds"),

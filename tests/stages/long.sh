@@ -147,6 +147,11 @@ part_peers() { # Docker with a registry, Keycloak and Postfix
     peers tests/integration/keycloak.py tests/integration/postfix.py
 }
 
+part_messages() { # ntfy, XOAUTH2 with Dovecot, and the alerts of a week
+    peers tests/integration/message_servers.py
+    check "the alerts of a week" env CHRONOS_TEST_SCALE=full python3 -B tests/world/test_on_call_week.py
+}
+
 part_second_peers() { # the role with three versions of Ansible, Debian 13's cron, and the policy of SELinux
     check "adoption, Debian 13's cron" full CHRONOS_TEST_CRON=debian-13 python3 -B tests/integration/test_adoption.py
     check "tools for SELinux" sh packaging/install-dependencies.sh selinux-test && peers tests/integration/selinux_domains.py

@@ -258,6 +258,12 @@ class Samples:
     def endPause(self):
         return f"pauses/{self.done('POST', *self.createPause())['id']}", None
 
+    def createMute(self):
+        return "mutes", {"job": self.job(), "until": "2035-06-01T00:00:00Z", "comment": "known"}
+
+    def deleteMute(self):
+        return f"mutes/{self.done('POST', *self.createMute())['id']}", None
+
     def testNotifier(self):
         return f"{self.resource('notifier')}/test", None
 

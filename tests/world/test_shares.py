@@ -22,16 +22,17 @@ CREATING = {
     "createPause": ("max_pauses",),
     "putCalendar": ("calendars", "document_bytes"),
     "putLock": ("locks",),
+    "createMute": ("mutes",),
     "putNotifier": ("notifiers",),
     "putVariable": ("variables", "document_bytes"),
 }
 REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelRun", "cancelJobRun", "cancelRound", "endPause",
             "refuseRun", "createPause", "pauseRollout",
-            "deleteCalendar", "deleteLock", "deleteNotifier", "deleteVariable")
+            "deleteCalendar", "deleteLock", "deleteMute", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
 OTHERS = ("enableJob", "renewPingUrl", "renewHookUrl", "repeatCalls", "approveRun", "dismissProblem", "resumeRollout",
           "giveUpHost", "forceHandover", "validateSchedule", "formatJob", "readFile", "testExecutor", "makePlan")
-STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables",
+STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables", "mutes",
           "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
 
 

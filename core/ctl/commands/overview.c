@@ -302,8 +302,10 @@ static void append_approvals(const struct invocation *invocation, const cJSON *a
         if (json_get_time(approval, "since", &since_ms))
             show_relative(since_ms, clock_wall_ms(), since);
         buffer_clear(&text);
-        buffer_appendf(&text, "%s asked %s; chronosctl run approve %s", job != NULL ? job : "?", since,
-                       id != NULL ? id : "RUN");
+        buffer_append_string(&text, job != NULL ? job : "?");
+        if (json_get_string(approval, "values") != NULL)
+            buffer_appendf(&text, " (%s)", json_get_text(approval, "values"));
+        buffer_appendf(&text, " asked %s; chronosctl run approve %s", since, id != NULL ? id : "RUN");
         append_line(invocation, out, "Approval:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);

@@ -14,6 +14,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "ctl/commands/time_flags.h"
 
 /* The time of a flag on the clock of this machine; `from_ms` is the present for it. *ret_ms stays as it is if the flag
  * was not given. */
@@ -37,7 +38,7 @@ static int put_time(const struct arguments *arguments, const char *flag, const c
     return cJSON_AddStringToObject(pause, member, exact) != NULL ? EXIT_CODE_OK : complain_no_memory();
 }
 
-static int put_end(const struct arguments *arguments, int64_t from_ms, cJSON *pause)
+int time_flags_put_end(const struct arguments *arguments, int64_t from_ms, cJSON *pause)
 {
     char exact[TIME_TEXT_SIZE];
     int64_t until_ms;
@@ -74,7 +75,7 @@ static int fill(struct invocation *invocation, cJSON *pause)
     if (code == EXIT_CODE_OK)
         code = put_time(arguments, "since", "from", from_ms, pause, &from_ms);
     if (code == EXIT_CODE_OK)
-        code = put_end(arguments, from_ms, pause);
+        code = time_flags_put_end(arguments, from_ms, pause);
     const char *reason = arguments_text(arguments, "comment");
     if (code == EXIT_CODE_OK && reason != NULL && cJSON_AddStringToObject(pause, "reason", reason) == NULL)
         code = complain_no_memory();

@@ -261,10 +261,34 @@ static int put_executor(const struct arguments *arguments, cJSON *notifier)
                                                                                    : complain_no_memory();
 }
 
+/* "0s" and "none" remove a field. */
+static bool put_threshold_and_report(const struct arguments *arguments, cJSON *notifier)
+{
+    static const char *const texts[][2] = {
+        {"notify-after", "notify_after"}, {"report", "report"}, {"report-at", "report_at"}, {"timezone", "timezone"}};
+    bool done = true;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (arguments_has(arguments, texts[i][0]))
+            done &= put(notifier, texts[i][1], cJSON_CreateString(arguments_text(arguments, texts[i][0])));
+
+    const int64_t failures = arguments_number(arguments, "notify-after-failures", -1);
+    if (failures > 0)
+        done &= put(notifier, "notify_after_failures", cJSON_CreateNumber((double)failures));
+    if (failures == 0)
+        cJSON_DeleteItemFromObjectCaseSensitive(notifier, "notify_after_failures");
+    if (arguments_duration(arguments, "notify-after", -1) == 0)
+        cJSON_DeleteItemFromObjectCaseSensitive(notifier, "notify_after");
+    if (json_has_string(notifier, "report", "none"))
+        for (size_t i = 1; i < sizeof texts / sizeof *texts; i++)
+            cJSON_DeleteItemFromObjectCaseSensitive(notifier, texts[i][1]);
+    return done;
+}
+
 static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier)
 {
     struct error err;
     bool done = put_events(arguments, notifier);
+    done &= put_threshold_and_report(arguments, notifier);
     if (done && arguments_has(arguments, "repeat"))
         done = put(notifier, "repeat", cJSON_CreateBool(arguments_switch(arguments, "repeat", true)));
     if (done && arguments_has(arguments, "last-lines"))
@@ -379,9 +403,10 @@ static int run_notifier_test(struct invocation *invocation)
     int code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true},
                          &answer, NULL);
     buffer_deinit(&path);
+    const bool waits =
+        arguments_has(&invocation->arguments, "test") || arguments_switch(&invocation->arguments, "wait", false);
     if (code == EXIT_CODE_OK)
-        code = arguments_has(&invocation->arguments, "test") ? follow_first_attempt(invocation, answer)
-                                                             : follow_runs(invocation, answer, "sent as a test");
+        code = waits ? follow_first_attempt(invocation, answer) : follow_runs(invocation, answer, "sent as a test");
     return code;
 }
 
@@ -479,8 +504,13 @@ const struct command command_notifier_get = {
 };
 
 static const struct flag flags_before_forms[] = {
-    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]", "events to send (default: all but blocked and unusual)"},
+    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]", "events to send (default: all but blocked, unusual, success and report)"},
     JOB_TAG_FLAG,
+    {"notify-after-failures", 0, FLAG_NUMBER, "N", "notify only after N failures in a row; 0 removes it"},
+    {"notify-after", 0, FLAG_DURATION, "DURATION", "or when a problem has lasted this long; 0s removes it"},
+    {"report", 0, FLAG_TEXT, "PERIOD", "also send a report: daily, weekly (on Mondays) or none"},
+    {"report-at", 0, FLAG_TEXT, "HH:MM", "time of the report (default 08:00)"},
+    {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of the report"},
 };
 static const struct flag flags_after_forms[] = {
     {"email", 0, FLAG_LIST, "ADDRESS", "e-mail; host and from stand in --config; repeatable"},
@@ -536,7 +566,7 @@ const struct command command_notifier_set = {
         "chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
-        "blocked and unusual.\n",
+        "blocked, unusual, success and report.\n",
 };
 
 static const struct flag test_flags[] = {WAIT_FLAG, END_OF_FLAGS};

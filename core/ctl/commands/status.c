@@ -4,6 +4,7 @@
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
+#include "ctl/commands/problem/mute.h"
 
 enum { STATUS_PROBLEMS = 10 };
 
@@ -85,6 +86,7 @@ static int run_status(struct invocation *invocation)
     cJSON *drift = read_drift(invocation);
     if (invocation->format == FORMAT_TABLE) {
         overview_append(invocation, &overview, &invocation->out);
+        mutes_append(invocation, NULL);
         append_drift(invocation, drift);
     } else if (invocation->format == FORMAT_NAME) {
         append_names(invocation, json_get(overview.attention, "attention"));

@@ -337,6 +337,11 @@ int follow_first_attempt(struct invocation *invocation, cJSON *run)
         pause_ms = poll_pause(pause_ms);
         code = get_execution(invocation, id, &run);
     }
+    const bool shows_run = code == EXIT_CODE_OK && arguments_has(&invocation->arguments, "wait");
+    if (shows_run && is_terminal(run))
+        return follow_runs(invocation, run, "sent as a test");
+    if (shows_run && is_document(invocation))
+        code = invocation_show(invocation, run);
     const cJSON *attempt = cJSON_GetArrayItem(json_get(run, "attempts"), 0);
     const char *outcome = json_get_string(attempt, "outcome"), *error = json_get_string(attempt, "error");
     outcome = outcome != NULL ? outcome : json_get_string(run, "status");

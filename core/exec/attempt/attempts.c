@@ -62,6 +62,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->found);
     free(attempt->detaching);
     free(attempt->context);
+    free(attempt->message_source);
     free(attempt->progress);
     free(attempt);
 }

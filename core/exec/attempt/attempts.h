@@ -52,8 +52,12 @@ struct attempt {
     size_t overrides_size;
     char *context; /* of a notification, JSON text; NULL: none */
     size_t context_size;
-    char *progress;                /* of the earlier attempts of a notification (progress.h); NULL: none */
-    struct cJSON *command;         /* for node_sandbox_explain, after start() has returned; NULL: none */
+    char *progress;        /* of the earlier attempts of a notification (progress.h); NULL: none */
+    struct cJSON *command; /* for node_sandbox_explain, after start() has returned; NULL: none */
+    /* Adds details to the events of the context, on the dispatcher's thread; NULL: none. The attempt frees the source.
+     */
+    enum status (*complete_message)(const void *source, struct cJSON *events, struct error *err);
+    void *message_source;
     struct buffer variables;       /* rows of variables_take, until start() has returned */
     struct buffer values;          /* see run_values.h */
     struct dispatcher *dispatcher; /* NULL: no dispatcher had it */

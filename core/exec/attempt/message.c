@@ -31,6 +31,7 @@ enum {
 #define INTERRUPTED "interrupted" /* state/runs/interruption.h */
 #define SYSTEM "system"           /* these two stand for `held` and `recovered` of a system problem */
 #define SYSTEM_ENDED "system_ended"
+#define DISMISSED "dismissed" /* stands for `recovered` with the reason `user` */
 
 /* In the order in which a message lists them. */
 static const struct {
@@ -55,7 +56,9 @@ static const struct {
     {SYSTEM_ENDED, "problem of the cluster is closed", "problems of the cluster are closed"},
     {"hosts_back", "group of hosts is back", "groups of hosts are back"},
     {UNWATCHED, "failing line is no longer watched", "failing lines are no longer watched"},
+    {DISMISSED, "problem was dismissed", "problems were dismissed"},
     {"deleted", "job was deleted", "jobs were deleted"},
+    {"success", "run succeeded", "runs succeeded"},
 };
 enum { KIND_COUNT = sizeof kinds / sizeof kinds[0] };
 
@@ -86,6 +89,16 @@ static bool is_unwatched(const cJSON *event)
 static bool is_about_system(const cJSON *event)
 {
     return json_get(event, "system") != NULL;
+}
+
+static bool is_dismissal(const cJSON *event)
+{
+    return json_has_string(event, "event", "recovered") && json_has_string(event, "reason", reason_name(REASON_USER));
+}
+
+static bool is_report(const cJSON *event)
+{
+    return json_has_string(event, "event", "report");
 }
 
 /* --- users' text --- */
@@ -240,10 +253,24 @@ static void append_cron_problem(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " and %d more", others);
 }
 
+static void append_work(struct buffer *out, const cJSON *event)
+{
+    problem_subject(json_get_text(event, "job"), is_about_system(event) ? "" : json_get_text(event, "about"), "", out);
+}
+
 /* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = json_get_text(event, "event");
+    if (is_report(event)) {
+        buffer_append_string(out, json_get_text(event, "headline"));
+        return;
+    }
+    if (is_dismissal(event)) {
+        append_work(out, event);
+        buffer_append_string(out, ": the problem was dismissed");
+        return;
+    }
     if (is_about_system(event)) {
         buffer_appendf(out, "%s%s", strcmp(kind, "recovered") == 0 ? "Closed: " : "", json_get_text(event, "job"));
         return;
@@ -289,6 +316,9 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_places(out, event);
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
+    } else if (strcmp(kind, "success") == 0) {
+        buffer_append_string(out, " succeeded");
+        append_places(out, event);
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
     } else if (strcmp(kind, "missed") == 0) {
@@ -357,7 +387,10 @@ static bool add_summaries(cJSON *events)
     buffer_init(&line, TEXT_BYTES_MAX);
     cJSON_ArrayForEach(event, events) {
         buffer_clear(&line);
-        append_sentence(&line, event);
+        if (is_dismissal(event)) /* its cause says who has dismissed it */
+            append_work(&line, event);
+        else
+            append_sentence(&line, event);
         append_cause(&line, event, error_max);
         append_counts(&line, event);
         is_whole = is_whole && !line.failed && cJSON_AddStringToObject(event, "summary", line.data) != NULL;
@@ -375,7 +408,7 @@ static bool add_urls(cJSON *events, struct bytes base)
         const char *run = json_get_text(event, "execution");
         if (base.size == 0 || strcmp(json_get_text(event, "event"), "deleted") == 0)
             continue;
-        if (is_about_system(event))
+        if (is_about_system(event) || is_report(event))
             (void)snprintf(url, sizeof url, "%.*s/#/", (int)base.size, (const char *)base.data);
         else if (is_about_hosts(event))
             (void)snprintf(url, sizeof url, "%.*s/#/hosts", (int)base.size, (const char *)base.data);
@@ -418,6 +451,41 @@ static void append_fact(struct buffer *out, const char *name, const cJSON *event
     buffer_append_char(out, '\n');
 }
 
+/* The details that the sending node has added (node/views/messages/details.c), each line after `indent`. */
+static void append_details(struct buffer *out, const cJSON *event, const char *indent)
+{
+    static const char *const facts[][2] = {{"Description", "description"}, {"Host", "host"}, {"Node", "node"}};
+    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
+        if (json_get_string(event, facts[i][1]) == NULL)
+            continue;
+        buffer_appendf(out, "%s%s: ", indent, facts[i][0]);
+        append_line(out, json_get_text(event, facts[i][1]), TEXT_BYTES_MAX);
+        buffer_append_char(out, '\n');
+    }
+
+    const cJSON *tags = json_get(event, "tags"), *tag;
+    if (cJSON_GetArraySize(tags) > 0)
+        buffer_appendf(out, "%sTags: ", indent);
+    cJSON_ArrayForEach(tag, tags) {
+        text_append_safe(out, tag->string, strlen(tag->string), TEXT_ONE_LINE);
+        buffer_append_char(out, '=');
+        append_line(out, json_get_text(tags, tag->string), ERROR_SHOWN_MAX);
+        buffer_append_string(out, tag->next != NULL ? ", " : "\n");
+    }
+}
+
+/* In the job's time zone, if the event has that. */
+static void append_due_time(struct buffer *out, const cJSON *event, const char *name)
+{
+    const char *local = json_get_text(event, "local_time");
+    if (json_get_text(event, "execution")[0] == '\0' && !json_has_string(event, "event", "missed"))
+        return;
+    if (strlen(local) < 19)
+        append_fact(out, name, event, "scheduled_time");
+    else
+        buffer_appendf(out, "%s%.10s %.8s %s\n", name, local, local + 11, json_get_text(event, "timezone"));
+}
+
 static void write_single(struct run_message *message, const cJSON *event)
 {
     struct buffer *out = &message->text;
@@ -425,10 +493,16 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_sentence(&message->subject, event);
     buffer_append_string(out, json_get_text(event, "summary"));
     buffer_append_string(out, "\n\n");
+    if (is_report(event)) {
+        buffer_append_string(out, json_get_text(event, "report"));
+        if (json_get_text(event, "url")[0] != '\0')
+            buffer_appendf(out, "\nLink: %s\n", json_get_text(event, "url"));
+        return;
+    }
     if (!is_about_hosts(event) && !is_about_system(event))
         append_fact(out, "Job: ", event, "job");
-    if (json_get_text(event, "execution")[0] != '\0' || strcmp(json_get_text(event, "event"), "missed") == 0)
-        append_fact(out, "Scheduled: ", event, "scheduled_time");
+    append_details(out, event, "");
+    append_due_time(out, event, "Scheduled: ");
     append_fact(out, "Noticed: ", event, "at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
@@ -475,6 +549,8 @@ static int kind_of(const cJSON *event)
         name = json_has_string(event, "event", "recovered") ? SYSTEM_ENDED : SYSTEM;
     if (is_interruption(event))
         name = INTERRUPTED;
+    if (is_dismissal(event))
+        name = DISMISSED;
     int kind = 0;
     while (kind < KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
         kind++;
@@ -506,6 +582,11 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
             buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
         append_lines(&message->text, json_get_text(event, "output"), "    ");
         append_lines(&message->text, json_get_text(event, "inputs"), "    ");
+        if (json_get_string(event, "command") != NULL) { /* the others need no action */
+            append_details(&message->text, event, "  ");
+            append_due_time(&message->text, event, "  Scheduled: ");
+            buffer_appendf(&message->text, "  Try: %s\n", json_get_text(event, "command"));
+        }
     }
 }
 
@@ -646,14 +727,19 @@ static bool list_items(struct run_message *message, const char *notifier, cJSON 
     return true;
 }
 
-static enum status fill(struct run_message *message, const char *notifier, struct bytes public_url, struct error *err)
+static enum status fill(struct run_message *message, const struct attempt *attempt, const char *notifier,
+                        struct bytes public_url, struct error *err)
 {
     cJSON *events = json_get(message->tree, "events");
     if (!cJSON_IsArray(events) || events->child == NULL || number_of(message->tree, "total") <= 0)
         return error_set(err, STATUS_CORRUPT, "the message of this run has no events");
     drop_outdated(message->tree, events);
     const int total = number_of(message->tree, "total");
-    bool is_whole = make_safe(events) && sort_events(events) && add_summaries(events) && add_urls(events, public_url);
+    if (!sort_events(events))
+        return error_no_memory(err);
+    if (attempt->complete_message != NULL)
+        TRY(attempt->complete_message(attempt->message_source, events, err));
+    bool is_whole = make_safe(events) && add_summaries(events) && add_urls(events, public_url);
     if (is_whole && total <= 1)
         write_single(message, events->child);
     else if (is_whole)
@@ -677,7 +763,7 @@ enum status run_message_init(struct run_message *message, const struct attempt *
     buffer_init(&message->json, JSON_BYTES_MAX);
     enum status status = json_parse(attempt->context, attempt->context_size, &message->tree, err);
     if (status == STATUS_OK)
-        status = fill(message, attempt->job_name + (is_notifier ? prefix : 0), public_url, err);
+        status = fill(message, attempt, attempt->job_name + (is_notifier ? prefix : 0), public_url, err);
     if (status != STATUS_OK)
         run_message_deinit(message);
     return status == STATUS_OK ? status : error_wrap(err, "the message of this run");

@@ -234,6 +234,7 @@ enum {
     PUBLIC_URL_MAX = 255,
     MESSAGE_OUTPUT_LINES = 10, /* of a failed run in a message */
     MESSAGE_OUTPUT_MAX = 1000, /* bytes of these lines */
+    MUTES_MAX = 256,           /* that have not ended */
 
     /* Warnings about the sandbox. Owner: job. */
     COMMAND_WORDS_MAX = 1000,           /* of a command that are read */

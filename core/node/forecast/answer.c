@@ -139,7 +139,7 @@ static int by_urgency(const void *first, const void *second)
 
 static void write_conflicts(struct json_writer *w, struct forecast *f)
 {
-    static const char *const kinds[] = {"deadline", "lock", "overlap"};
+    static const char *const kinds[] = {"deadline", "lock", "overlap", "alert_delay"};
     if (f->conflict_count > 0)
         qsort(f->conflicts, f->conflict_count, sizeof *f->conflicts, by_urgency);
     json_key(w, "conflicts");

@@ -111,7 +111,7 @@ static enum status tell_of_edited(struct forecast_comparison *c, struct forecast
 static enum status tell_of_group(struct forecast_comparison *c, struct forecast_group groups[SIDES])
 {
     static void (*const tellers[])(struct forecast_comparison *, struct forecast_pair) = {
-        forecast_tell_deadline, forecast_tell_overlap, forecast_tell_lock};
+        forecast_tell_deadline, forecast_tell_overlap, forecast_tell_lock, forecast_tell_alert_delay};
     struct forecast_job *before = groups[BEFORE].jobs, *after = groups[AFTER].jobs;
     const uint32_t count = groups[AFTER].count;
     enum status status = STATUS_OK;

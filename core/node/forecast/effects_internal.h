@@ -28,6 +28,7 @@ must_use enum status forecast_tell_hosts(struct forecast_comparison *c, const st
 void forecast_tell_deadline(struct forecast_comparison *c, struct forecast_pair job);
 void forecast_tell_lock(struct forecast_comparison *c, struct forecast_pair job);
 void forecast_tell_overlap(struct forecast_comparison *c, struct forecast_pair job);
+void forecast_tell_alert_delay(struct forecast_comparison *c, struct forecast_pair job);
 
 /* Adds a job without an edit of its own to the `reach` of the edit that changes its due times. */
 void forecast_note_reach(struct forecast_comparison *c, struct forecast_pair job);

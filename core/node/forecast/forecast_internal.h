@@ -13,6 +13,7 @@
 #include "node/forecast/effects.h"
 #include "state/rows/members.h"
 #include "state/scheduler/pause_table.h"
+#include "state/health/threshold.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define HOUR_MS (60 * MINUTE_MS)
@@ -129,7 +130,9 @@ struct forecast_model {
     struct zone_table *zones;
     struct pause_table *pauses;
     struct map calendars, locks;
-    struct forecast_member *members; /* the stored ones by serial, then the new ones */
+    struct forecast_notifier *notifiers; /* alert_delay.c */
+    bool has_threshold;                  /* one of them has */
+    struct forecast_member *members;     /* the stored ones by serial, then the new ones */
     uint32_t count, stored_count, capacity;
     struct forecast_tie *ties;
     uint32_t tie_count, tie_capacity;
@@ -204,7 +207,8 @@ struct forecast_job {
     int64_t mark_ms;            /* @after counts from it */
     int64_t runs_left;          /* by max_runs */
     int64_t jitter_ms, timeout_ms, deadline;
-    int64_t usual_ms[7]; /* see typical_week */
+    struct threshold threshold; /* its own, or the lowest of its notifiers */
+    int64_t usual_ms[7];        /* see typical_week */
     enum concurrency concurrency;
     uint32_t places;
     uint32_t sets, sets_at_once; /* at least 1 */
@@ -261,6 +265,14 @@ bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int6
 /* Of so many sets together; -1: unknown. */
 int64_t forecast_job_takes_ms(const struct forecast_job *job, int64_t due_ms, uint32_t sets);
 
+/* --- alert_delay.c --- */
+
+#define ALERT_DELAY_WORDS "could fail for %s before its first alert; set notify_after to a day or less"
+must_use enum status forecast_notifiers_load(struct forecast_model *m);
+void forecast_notifiers_free(struct forecast_model *m);
+must_use enum status forecast_take_threshold(struct forecast_group *g, struct forecast_job *job);
+int64_t forecast_alert_delay_ms(const struct forecast_job *job, int64_t now_ms); /* 0: at most a day */
+
 /* --- simulate.c, count.c --- */
 
 struct forecast_span {
@@ -307,7 +319,7 @@ struct forecast_frequent {
     bool is_estimate;
 };
 
-enum conflict_kind { CONFLICT_DEADLINE, CONFLICT_LOCK, CONFLICT_OVERLAP };
+enum conflict_kind { CONFLICT_DEADLINE, CONFLICT_LOCK, CONFLICT_OVERLAP, CONFLICT_ALERT_DELAY };
 struct forecast_conflict {
     const struct forecast_subject *subject;
     enum conflict_kind kind;

@@ -127,6 +127,7 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
         rules->on_all_hosts || g->model->counts_due_times ? 0 : rules->jitter_ms; /* else part of the run */
     job->timeout_ms = job_tracks_hosts(rules) || is_awaited ? NEVER : spec->timeout_ms;
     job->deadline = rules->deadline;
+    job->threshold = threshold_of(rules, NULL);
     job->needs_approval = rules->approval_role != 0;
     job->counts_each_run = rules->every_run_counts != 0;
     job->has_one_round = rules->one_round_at_a_time != 0;
@@ -160,6 +161,7 @@ static enum status take_label(struct forecast_group *g, struct forecast_job *job
     const struct forecast_edit *edit = g->side == AFTER ? job->member->edit : NULL;
     struct job_label label = {.tags = NULL};
     enum status status = STATUS_OK;
+    TRY(forecast_take_threshold(g, job));
     job->is_visible = scope_is_all(m->asker->scope);
     if (job->is_visible && m->pauses == NULL)
         return STATUS_OK;

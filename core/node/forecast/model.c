@@ -354,7 +354,7 @@ enum status forecast_model_load(struct forecast_model *m, forecast_wants wants, 
         (m->edits != NULL && (status = edit_jobs(m))))
         return status;
     list_groups(m);
-    return STATUS_OK;
+    return forecast_notifiers_load(m);
 }
 
 void forecast_model_deinit(struct forecast_model *m)
@@ -373,6 +373,7 @@ void forecast_model_deinit(struct forecast_model *m)
     }
     map_deinit(&m->calendars);
     map_deinit(&m->locks);
+    forecast_notifiers_free(m);
     pause_table_unref(m->pauses);
     zone_table_free(m->zones);
     free(m->members);

@@ -177,6 +177,10 @@ void forecast_tally_job(struct forecast *f, struct forecast_job *job)
         else
             f->lacks_memory = true;
     }
+    const int64_t delay_ms = outcome->due > 0 ? forecast_alert_delay_ms(job, f->now_ms) : 0;
+    if (delay_ms > 0)
+        add_conflict(f, job, CONFLICT_ALERT_DELAY, 1, outcome->first_ms, ALERT_DELAY_WORDS,
+                     WORDS(words_duration, delay_ms));
     if (outcome->miss.count > 0)
         add_miss(f, job);
     if (outcome->wait.count > 0)

@@ -424,7 +424,7 @@ static bool read_success(const struct figures *job, struct scheduler *scheduler,
 {
     (void)scheduler;
     *ret = job->success_ms;
-    return job->success_ms != 0;
+    return true; /* without a sample, no rule about its age could fire */
 }
 
 static bool read_duration(const struct figures *job, struct scheduler *scheduler, int64_t *ret)
@@ -451,8 +451,8 @@ static const struct family {
     bool (*read)(const struct figures *job, struct scheduler *scheduler, int64_t *ret); /* false: no sample */
     bool is_time;                                                                       /* in ms */
 } families[] = {
-    {"chronos_job_last_success_time_seconds", "End of the job's newest successful run, since 1970 UTC.", read_success,
-     true},
+    {"chronos_job_last_success_time_seconds",
+     "End of the job's newest successful run, since 1970 UTC; 0 without a success.", read_success, true},
     {"chronos_job_last_duration_seconds", "Time from start to end of the job's newest run.", read_duration, true},
     {"chronos_job_failures", "Results of the job that failed since its newest success.", read_failures, false},
     {"chronos_job_next_run_time_seconds", "The job's next due time, since 1970 UTC.", read_next, true},

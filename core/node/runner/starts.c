@@ -11,6 +11,7 @@
 #include "node/runner/variables.h"
 #include "state/runs/recall.h"
 #include "state/tables.h"
+#include "node/runner/messages.h"
 
 static bool is_ours(const struct runner *runner, const struct open_run *run)
 {
@@ -47,6 +48,10 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     if (facts_collect(runner, attempt->job, run, &attempt->facts, &err) != STATUS_OK) {
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
+    if (message_source_attach(runner, run, attempt, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;
     }

@@ -20,6 +20,7 @@
 #include "state/tables.h"
 #include "state/watched/kept_output.h"
 #include "lib/base/messages/released.h"
+#include "node/views/mutes.h"
 
 enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
 
@@ -395,6 +396,8 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     enum status status = write_run(&p);
     if (status == STATUS_OK)
         status = write_blocks(&p);
+    if (status == STATUS_OK)
+        status = mute_write_of_problem(view, problem, reader->now_ms, w, err);
     write_help(&p);
     json_object_end(w);
     return status;

@@ -49,6 +49,7 @@ struct apply {
     uint32_t lane_count;  /* of the current job, as far as counted */
     struct lane lanes[COMMAND_NODES_MAX];
     struct run_in_front front; /* of the current job, all nodes together */
+    const char *dismissal;     /* level 5, in DISMISS: who has dismissed the problem, and why; otherwise NULL */
 };
 
 /* Whether the current entry follows the rule. */

@@ -1,6 +1,7 @@
 /* The rows of a job that most commands need: its spec, its marks and its open runs. */
 #include "lib/base/array.h"
 #include "state/sets/apply/sets_internal.h"
+#include "state/health/apply/alerts.h"
 
 /* --- load --- */
 
@@ -57,6 +58,7 @@ enum status need_open(struct apply *a, const struct id *execution, struct open_r
 
 enum status save_spec(struct apply *a, const struct job_spec *spec)
 {
+    TRY(subscription_follow(a, spec));
     return apply_put(a, KEY(&sched_table, spec->serial), spec);
 }
 

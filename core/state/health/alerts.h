@@ -27,6 +27,7 @@ struct alert_row {
     struct id message;          /* the run that is sending; zero: none. Later events of the job wait for it */
     struct alert_state sending; /* `delivered` once that run succeeds */
     struct alert_given_up given_up;
+    int64_t told_ms; /* level 5: the time of the newest event that a message has taken */
 };
 
 #endif

@@ -105,9 +105,10 @@ enum rule {
     RULE_FORBID_BEHIND_LOCK = 5, /* `forbid` lets each due time wait behind a run that waits for a lock */
     /* Skipped runs count with the successes for the limit of a job, and retention cuts the history at an open run. */
     RULE_SKIPS_KEPT_APART = 5,
-    RULE_SUCCESS_DUE = 5,     /* the marks forget the due time of a success when a later run ends */
-    RULE_SOURCE_RECORDS = 5,  /* a source is only a label on each document */
-    RULE_ONE_ROUND = 5,       /* no job has `one_round_at_a_time` */
+    RULE_SUCCESS_DUE = 5,    /* the marks forget the due time of a success when a later run ends */
+    RULE_SOURCE_RECORDS = 5, /* a source is only a label on each document */
+    RULE_ONE_ROUND = 5,      /* no job has `one_round_at_a_time` */
+    RULE_ON_CALL = 5, /* there are no thresholds, mutes, reports or events of successes; a dismissal has no reason */
     RULE_DECLARED_RIGHTS = 5, /* the options for administrators are OLD_RESTRICTED_OPTIONS, whatever plugins declare */
     RULE_SYSTEM_PROBLEMS = 5, /* each problem belongs to a job or to hosts */
     RULE_NODE_DRAIN = 5,      /* no node is drained */

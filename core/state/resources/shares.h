@@ -40,6 +40,7 @@ enum share_flags {
     X(LOCKS,           "locks",            "locks",                       LOCKS_MAX,            SHARE_IS_OLD) \
     X(NOTIFIERS,       "notifiers",        "notifiers",                   NOTIFIERS_MAX,        SHARE_IS_OLD) \
     X(VARIABLES,       "variables",        "variables",                   VARIABLES_MAX,        SHARE_IS_OLD) \
+    X(MUTES,           "mutes",            "mutes",                       MUTES_MAX,            0) \
     X(DOCUMENT_BYTES,  "document_bytes",   "of jobs and other documents", SHARE_MOST,           SHARE_DISK_BYTES) \
     X(CALL_BYTES,      "call_bytes",       "of calls",                    SHARE_MOST,           SHARE_DISK_BYTES) \
     X(RUN_BYTES,       "run_bytes",        "of open runs",                SHARE_MOST,           SHARE_DISK_BYTES | SHARE_IS_URGENT) \

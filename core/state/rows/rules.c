@@ -71,6 +71,10 @@ static const struct member_field rule_fields[] = {
     INT(120, job_rules, has_hook),
     BYTES(121, job_rules, hook_scope),
     INT(130, job_rules, one_round_at_a_time),
+    INT(140, job_rules, notify_after_failures),
+    INT(141, job_rules, notify_after_ms),
+    INT(142, job_rules, report_days),
+    INT(143, job_rules, report_minute),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -175,6 +179,7 @@ static const struct member_field event_fields[] = {
     INT(16, event_row, source),     ID(17, event_row, job),        INT(18, event_row, notifier),
     TEXTS(19, event_row, nodes),    ID(20, event_row, problem),    TEXTS(21, event_row, about),
     INT(22, event_row, closes),     INT(23, event_row, remains),   INT(24, event_row, not_repeated),
+    INT(25, event_row, streak),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),

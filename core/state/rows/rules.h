@@ -69,11 +69,14 @@ struct job_rules {
     struct bytes sets;
     struct bytes set_names; /* texts: the parameters that tell the sets apart */
     /* Of a notifier: */
-    int64_t tells;         /* a bit for each enum job_event */
-    int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
-    int64_t group_wait_ms; /* events that come within it form one message */
-    int64_t tells_output;  /* 1: messages have the last lines of output */
-    struct bytes tells_of; /* tags that a job must have, "key=value"; empty: of every job */
+    int64_t tells;                      /* a bit for each enum job_event */
+    int64_t tells_repeats;              /* 1: of each failure, not only of the first in a row */
+    int64_t group_wait_ms;              /* events that come within it form one message */
+    int64_t tells_output;               /* 1: messages have the last lines of output */
+    struct bytes tells_of;              /* tags that a job must have, "key=value"; empty: of every job */
+    int64_t report_days, report_minute; /* level 5: 1 or 7 days between reports; the local minute of the day */
+    /* Level 5, of a notifier or a job (state/health/threshold.h): */
+    int64_t notify_after_failures, notify_after_ms;
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */
@@ -209,7 +212,8 @@ void tally_empty_collection(struct job_tally *tally);
     X(SESSION, "session")                                                                                              \
     X(SIGN_IN_KEY, "sign_in_key")                                                                                      \
     X(TEAM, "team") /* level 3, as the next one */                                                                     \
-    X(DELETED_JOB, "deleted_job")
+    X(DELETED_JOB, "deleted_job")                                                                                      \
+    X(MUTE, "mute") /* level 5 */
 #define X(symbol, text) RESOURCE_##symbol,
 enum resource_kind { RESOURCE_TABLE(X) RESOURCE_KIND_COUNT };
 #undef X
@@ -272,7 +276,9 @@ struct link_row {
     X(APPROVAL, "approval") /* a run waits for a person; this one and those below open no alert */                     \
     X(UNUSUAL, "unusual")   /* this one and the next two: `error` has the sentence */                                  \
     X(DEADLINE_AT_RISK, "deadline_at_risk")                                                                            \
-    X(DEADLINE_MISSED, "deadline_missed")
+    X(DEADLINE_MISSED, "deadline_missed")                                                                              \
+    X(SUCCESS, "success") /* level 5, as the next one */                                                               \
+    X(REPORT, "report")   /* `serial` is the notifier, and `scheduled_ms` the time of its last report */
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X
@@ -309,6 +315,7 @@ struct event_row {
     struct bytes about;      /* one text: problem_about; empty: nothing to tell apart */
     int64_t closes, remains; /* RECOVERED: the troubles that have ended, and those that have not */
     int64_t not_repeated;    /* RECOVERED: earlier due times that the success covers */
+    int64_t streak;          /* level 5, FAILED: see problem_streak */
 };
 
 /* Table `backfills`. */

@@ -6,6 +6,8 @@
 #include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
+#include "state/scheduler/messages/withhold.h"
+#include "state/scheduler/messages/reports.h"
 
 struct alert *alert_find(const struct watched *watched, uint64_t notifier)
 {
@@ -47,6 +49,7 @@ static enum status keep(struct watched *watched, uint64_t notifier, struct bytes
                             .notifier = notifier,
                             .delivered = row.delivered,
                             .given_up = row.given_up,
+                            .told_ms = row.told_ms,
                             .is_sending = !id_is_zero(&row.message)};
     watched->alerts = alert;
     return STATUS_OK;
@@ -126,9 +129,11 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
     const int64_t closing = INT64_C(1) << (is_deleted ? EVENT_DELETED : EVENT_RECOVERED);
-    const int64_t events = watched->serial == 0 ? owed_of_hosts(notifier, alert, closes)
-                           : closes             ? notifier_events(&notifier->given) & closing
-                                                : owed_troubles(s, notifier, watched, job, alert);
+    int64_t events = watched->serial == 0 ? owed_of_hosts(notifier, alert, closes)
+                     : closes             ? notifier_events(&notifier->given) & closing
+                                          : owed_troubles(s, notifier, watched, job, alert);
+    if (!closes)
+        events = withhold_owed(s, notifier, watched, events);
     if (events == 0 && !closes)
         return;
     int64_t due_ms = retry_at(s, notifier, alert, events);
@@ -155,6 +160,8 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
 {
     const struct job *job = scheduler_job(s, watched->serial);
     int64_t ignored;
+    if (job_sends_reports(job))
+        report_look(s, watched, owing);
     if (s->notifiers == NULL || job_sends_messages(job) ||
         (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
         return;

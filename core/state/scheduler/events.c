@@ -60,6 +60,7 @@ void events_clear(struct scheduler *s)
         free(event);
     map_deinit(&s->events);
     map_init(&s->events);
+    mutes_deinit(&s->mutes);
     s->first_event = s->last_event = NULL;
     s->events_ms = INT64_MAX;
 }
@@ -82,12 +83,17 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                .names_problem = !id_is_zero(&row->problem),
                                .is_of_lost_line = row->kind == EVENT_UNUSUAL && row->reason == REASON_NO_LINE,
                                .is_interruption = row->kind == EVENT_UNUSUAL && reason_is_interruption(row->reason),
+                               .problem = row->problem,
+                               .age = trouble_age_of_event(row),
+                               .is_dismissal = row->kind == EVENT_RECOVERED && row->reason == REASON_USER,
                                .closes = row->closes,
                                .remains = row->remains,
                                .in_flight = in_flight,
                                .is_repeat = row->is_repeat != 0,
                                .told = {event + 1, row->told.size}};
     memcpy(event->key.bytes, key.data, sizeof event->key.bytes);
+    if (row->executions.size == sizeof event->execution)
+        memcpy(event->execution.bytes, row->executions.data, sizeof event->execution);
     if (row->told.size > 0)
         memcpy(event + 1, row->told.data, row->told.size);
     if (map_put(&s->events, event->key.bytes, sizeof event->key.bytes, event, NULL) == STATUS_OK)

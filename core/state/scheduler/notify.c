@@ -5,6 +5,7 @@
 #include "lib/base/codec.h"
 #include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
+#include "state/scheduler/messages/withhold.h"
 
 /* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
 #define HOST_RUN_TAG "chronosctl=host-run"
@@ -58,12 +59,37 @@ static bool is_never_owed(struct scheduler *s, const struct pending_event *event
     return event->names_problem && job != NULL && !job->enabled && !job->disabled_itself;
 }
 
+static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event);
+
+static bool is_ending(const struct pending_event *event)
+{
+    return event->kind == EVENT_RECOVERED || event->kind == EVENT_HOSTS_BACK;
+}
+
+/* Whether the job's alert is open once the notifier has sent the events before this one. */
+static bool follows_trouble(struct scheduler *s, const struct rules *notifier, const struct pending_event *event,
+                            const struct alert *alert)
+{
+    for (event = event->earlier; event != NULL; event = event->earlier) {
+        if (is_ending(event) && event->remains == 0)
+            return false;
+        const bool is_trouble = !is_ending(event) && !job_event_is_note(event->kind, event->names_problem);
+        if (is_trouble && (texts_have(event->told, notifier->name) || wants(s, notifier, event)))
+            return true;
+    }
+    return alert != NULL;
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
     const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
     int64_t ignored;
     if (!notifier->job->enabled || texts_have(event->told, notifier->name))
+        return false;
+    if (event->kind == EVENT_REPORT)
+        return event->notifier == notifier->job->serial;
+    if (event->muting == MUTING_ALL && job_event_is_note(event->kind, event->names_problem))
         return false;
     if (event->is_of_lost_line) /* the job stops for good, and no problem will say so */
         return (notifier->given.tells & (1 << EVENT_UNUSUAL | 1 << EVENT_MISSED)) != 0 &&
@@ -82,13 +108,22 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return false;
     if (event->notifier != 0)
         return event->notifier == notifier->job->serial;
+
+    const enum threshold_verdict verdict = is_ending(event) ? THRESHOLD_PASSED : withhold_judge(s, notifier, event);
+    const bool needs_trouble = is_ending(event) && withhold_applies(s, notifier, event);
+    if (verdict == THRESHOLD_BELOW || (needs_trouble && !follows_trouble(s, notifier, event, alert)))
+        return false;
+
     if (event->serial == 0)
         return notifier_tells_of_hosts(notifier, event->kind);
     if ((event->closes != 0 && !ends_its_troubles(notifier, event)) || is_echo(s, notifier, event))
         return false;
+    const bool is_news = !event->is_repeat || verdict == THRESHOLD_REACHED;
+    const bool passes_pause = event->is_dismissal && alert != NULL; /* afterwards, nothing would say why it ended */
     return (notifier->given.tells >> event->kind & 1) != 0 &&
-           (!event->is_repeat || notifier->given.tells_repeats != 0 || (alert == NULL && is_never_owed(s, event))) &&
-           !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);
+           (is_news || notifier->given.tells_repeats != 0 || (alert == NULL && is_never_owed(s, event))) &&
+           (passes_pause || !job_is_paused(s, event->serial, event->at_ms, &ignored)) &&
+           notifier_chooses(s, notifier, event->serial);
 }
 
 bool notifier_has_events(struct scheduler *s, const struct rules *notifier, const struct watched *watched)
@@ -144,6 +179,16 @@ static void gather(struct scheduler *s, const struct rules *notifier, struct mes
     uint32_t cursor = 0;
     ret->count = 0;
     ret->due_ms = INT64_MAX;
+
+    /* A report has a message of its own, at once. */
+    const struct watched *own = watched_find(s, notifier->job->serial);
+    if (own != NULL && own->first != NULL && own->first->kind == EVENT_REPORT)
+        gather_of_job(s, notifier, own->first, 1, ret, now_ms);
+    if (ret->count > 0) {
+        ret->due_ms = now_ms;
+        return;
+    }
+
     while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < most) {
         if (!job_event_is_message(event->kind) || event->earlier != NULL)
             continue;
@@ -208,6 +253,7 @@ enum { MESSAGES_OPEN_MAX = 64 };
 void messages_propose(struct scheduler *s, int64_t now_ms)
 {
     struct message message;
+    withhold_mark_events(s);
     for (struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier) {
         if (notifier->job->active >= MESSAGES_OPEN_MAX)
             continue; /* set_mark looks again */

@@ -8,6 +8,7 @@
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
+#include "state/scheduler/messages/withhold.h"
 
 #define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
 
@@ -292,6 +293,8 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
     enum status status = STATUS_OK;
     if (!resource_key_read(key, &kind, name))
         return STATUS_CORRUPT;
+    if (kind == RESOURCE_MUTE)
+        withhold_forget_mutes(s);
     if (kind == RESOURCE_VARIABLE)
         watched_all_changed(s); /* it may have a key again */
     if (kind != RESOURCE_CALENDAR && kind != RESOURCE_LOCK && kind != RESOURCE_PAUSE)

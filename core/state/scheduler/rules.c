@@ -103,6 +103,8 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
     if (spec->rules.tells != 0) {
         rules->next_notifier = s->notifiers;
         s->notifiers = rules;
+        if (spec->rules.report_days > 0 && watched_need(s, job->serial) == NULL)
+            return STATUS_NO_MEMORY;
         watched_all_changed(s);
     }
     return STATUS_OK;

@@ -13,6 +13,8 @@
 #include "state/retention/excess.h"
 #include "state/rows/members.h"
 #include "state/scheduler/scheduler.h"
+#include "state/health/mutes.h"
+#include "state/health/threshold.h"
 
 struct run;
 
@@ -389,6 +391,8 @@ struct scheduler {
     /* events.c, notify.c, timers.c, backfills.c */
     struct map events, backfills; /* by key */
     struct rules *notifiers;
+    struct mutes mutes; /* messages/withhold.c */
+    bool are_mutes_stale;
     struct pending_event *first_event, *last_event; /* those that are no messages, by key */
     int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
@@ -536,9 +540,13 @@ struct pending_event {
     uint64_t source, notifier; /* as in event_row */
     struct id job;             /* likewise */
     bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
-    bool is_of_lost_line;                  /* a host has left an adopted job */
-    bool is_interruption;                  /* state/runs/interruption.h */
-    int64_t closes, remains;               /* as in event_row */
+    bool is_of_lost_line;         /* a host has left an adopted job */
+    bool is_interruption;         /* state/runs/interruption.h */
+    int64_t closes, remains;      /* as in event_row */
+    struct id problem, execution; /* zero: none */
+    struct trouble_age age;
+    enum muting { MUTING_UNKNOWN, MUTING_NONE, MUTING_OTHER_HOSTS, MUTING_ALL } muting;
+    bool is_dismissal;
     struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */
 };
@@ -586,6 +594,7 @@ struct alert {
     uint64_t notifier;
     struct alert_state delivered;
     struct alert_given_up given_up;
+    int64_t told_ms;
     bool is_sending;
 };
 struct alert *alert_find(const struct watched *watched, uint64_t notifier); /* accepts NULL; NULL: none */

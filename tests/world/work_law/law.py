@@ -4,13 +4,12 @@ from dataclasses import replace
 
 from harness import instant, rfc3339
 
-from work_law import after, calls, moves
+from work_law import after, calls, moves, quiet
 from work_law.ledger import MAYBE, YES
 
 ABOUT_WORK = ("work", "times", "calls")
 TOLD_AT_ONCE = 10  # problems of a job
 MOMENT_S = 0.1  # the test does not know the order of what happens within it
-ID_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
 
 def describe(work):
@@ -80,6 +79,7 @@ def violations(story, problems):
     yield from alerts_match(story, problems)
     yield from calls.violations(story)
     yield from moves.violations(story)
+    yield from quiet.violations(story)
     yield from after.violations(story) if after.applies(story) else ()
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
 
@@ -103,8 +103,10 @@ def was_told(story, problem, own):
     job = story.job_with_id(problem["job_id"])
     if story.is_now("paused", job.key) or problem["health"] == "blocked":  # the message about its cause has come
         return
+    if quiet.may_be_withheld(story, problem):
+        return
     told = [event for event in story.events(job) if event["event"] != "recovered"]
-    was_paused = bool(story.ledger.spans["paused", job.key])  # one message then lists what the pause has held back
+    was_paused = bool(story.ledger.spans["paused", job.key]) or quiet.applies(story)  # one message then lists what the pause has held back
     named = [event for event in told if event.get("problem") == problem["id"] or (was_paused and lists(event, problem))]
     ids = [event.get("problem") for event in told]
     if not named and len(set(ids)) < TOLD_AT_ONCE:
@@ -116,8 +118,7 @@ def was_told(story, problem, own):
 
 def lists(event, problem):
     """An id begins with the time at which its problem was opened."""
-    opened_ms = sum(ID_DIGITS.index(digit) * 32**place for place, digit in enumerate(reversed(problem["id"].removeprefix("prob_")[:10])))
-    return "problem_list" in event and opened_ms / 1000 <= instant(event["at"]) + MOMENT_S
+    return "problem_list" in event and quiet.opened(problem["id"]) <= instant(event["at"]) + MOMENT_S
 
 
 def has_grown(ledger, job, own, told_at):
@@ -139,7 +140,7 @@ def alerts_match(story, problems):
         own = [problem for problem in problems if problem["job_id"] == job.id]
         # The list shows a block only if no other problem explains it. Then it is `missed` too, unless a run may cover it.
         tells_blocked = "blocked" in story.reported or not story.runs
-        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
+        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) and not quiet.may_be_withheld(story, problem) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
         is_on_its_way = any(work.job is job and (is_resumed(story, work) or (work.repairs and story.ledger.attempts(work))) for work in story.in_progress)

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from harness import instant, rfc3339
 
-from work_law import after, calls, moves
+from work_law import after, calls, moves, quiet
 from work_law.journal import Span
 from work_law.law import ABOUT_WORK, MOMENT_S, is_about, shows
 from work_law.ledger import MAYBE, NO, YES, Work
@@ -323,6 +323,8 @@ def play(story):
             count -= perform(story, *story.numbers.choices(list(WEIGHTS), WEIGHTS.values()))
         for function in moves.draw(story):
             perform(story, function)
+        if text := quiet.mute(story):
+            story.note(text)
         story.check()
         story.wait_until(OPERATE_AT_S)
     mend(story)

@@ -8,7 +8,7 @@ from world import START, Agent, Node, listens
 from agents import token
 from harness import instant, rfc3339, wait_for
 from laws.inbox import Inbox
-from work_law import after, calls, law
+from work_law import after, calls, law, quiet
 from work_law.journal import Journal, Span
 from work_law.ledger import Job, Ledger, Work
 
@@ -93,7 +93,7 @@ class Story(contextlib.ExitStack):
             word = token(self.node, tags=EACH_HOST["tags"])
             self.agents = {name: Agent(name, self.node).join(word).start() for name in HOSTS}
         self.reported = EVENTS + ["blocked"] * self.numbers.randrange(2)
-        self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", on=self.reported))
+        self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", on=self.reported, **quiet.draw_threshold(self)))
         for job in self.jobs.values():
             self.journal.plan(job.key, "none", False)
             start = {"depends_on": [job.parent.key]} if job.parent else {"schedule": "@manually"}

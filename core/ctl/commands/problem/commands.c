@@ -12,6 +12,10 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "ctl/arguments/when.h"
+#include "ctl/commands/problem/batch.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
 
 enum { BODY_MAX = 1 << 20, CELL_WIDTH_MAX = 100 };
 
@@ -23,8 +27,7 @@ static void append_id(struct invocation *invocation, const char *id)
 
 /* --- list --- */
 
-/* `job` NULL: of all jobs. `limit` 0: all. */
-static int get_problems(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
+int problems_get(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -53,12 +56,17 @@ static int run_list(struct invocation *invocation)
     };
     const struct arguments *arguments = &invocation->arguments;
     const cJSON *problem;
-    cJSON *answer;
-    int code =
-        get_problems(invocation, arguments_text(arguments, "job"), arguments_number(arguments, "limit", 0), &answer);
+    const int64_t limit = arguments_number(arguments, "limit", 0);
+    auto_json cJSON *answer = NULL;
+    int code = problems_get(invocation, arguments_text(arguments, "job"), arguments_has(arguments, "tag") ? 0 : limit,
+                            &answer);
+    cJSON *problems = json_get(answer, "problems");
+    if (code == EXIT_CODE_OK)
+        code = problems_keep_tagged(invocation, problems);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *problems = json_get(answer, "problems");
+    for (int64_t count = cJSON_GetArraySize(problems); limit > 0 && count > limit; count--)
+        cJSON_DeleteItemFromArray(problems, (int)limit);
     if (invocation->format == FORMAT_TABLE)
         code = listing_show(invocation, (struct layout){columns, .cell_width_max = CELL_WIDTH_MAX}, problems);
     else if (invocation->format != FORMAT_NAME)
@@ -66,7 +74,6 @@ static int run_list(struct invocation *invocation)
     else
         cJSON_ArrayForEach(problem, problems)
             append_id(invocation, json_get_text(problem, "id"));
-    cJSON_Delete(answer);
     return code;
 }
 
@@ -87,7 +94,7 @@ static int resolve_operand(struct invocation *invocation, const char *text, char
     cJSON *answer;
     if (names_a_problem(invocation, text))
         return resolve_problem(invocation, text, ret);
-    int code = get_problems(invocation, text, CANDIDATES_MAX, &answer);
+    int code = problems_get(invocation, text, CANDIDATES_MAX, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *problems = json_get(answer, "problems");
@@ -147,6 +154,10 @@ static void say_dismissed(struct invocation *invocation, const cJSON *answer)
 {
     const char *job = json_get_string(answer, "job_name");
     const int64_t remaining = json_get_int(answer, "remaining", 0);
+    if (arguments_has(&invocation->arguments, "due")) {
+        buffer_appendf(&invocation->out, "one due time of problem %s dismissed\n", json_get_text(answer, "problem"));
+        return;
+    }
     buffer_appendf(&invocation->out, "problem %s dismissed", json_get_text(answer, "problem"));
     if (job != NULL && remaining > 0)
         buffer_appendf(&invocation->out, "; job \"%s\" has %" PRId64 " more", job, remaining);
@@ -179,36 +190,111 @@ static int dismiss(struct invocation *invocation, const char *text, const char *
     return code;
 }
 
+/* A time without a zone is on the clock of this machine. */
+static int write_due_time(const struct invocation *invocation, struct json_writer *w)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const char *text = arguments_text(arguments, "due");
+    if (text == NULL)
+        return EXIT_CODE_OK;
+    if (arguments->operand_count != 1 || arguments_has(arguments, "all") || arguments_has(arguments, "dry-run"))
+        return complain_usage("--due needs exactly one job or problem, and excludes --all and --dry-run");
+
+    struct when_zone zone;
+    struct when when;
+    struct error err;
+    when_zone_open(NULL, &zone);
+    const enum status status = when_parse(text, zone.zone, invocation->now_ms, WHEN_PAST, &when, &err);
+    when_zone_close(&zone);
+    if (status != STATUS_OK)
+        return complain_usage("--due: %s", err.message);
+
+    json_member_time(w, "scheduled_time", when.at_ms);
+    return EXIT_CODE_OK;
+}
+
+static int dismiss_each(struct invocation *invocation, const char *const *operands, size_t count, const char *body)
+{
+    int code = EXIT_CODE_OK, one = EXIT_CODE_OK, done = 0;
+    for (size_t i = 0; i < count && one != EXIT_CODE_UNREACHABLE; i++) {
+        one = dismiss(invocation, operands[i], body);
+        done += one == EXIT_CODE_OK;
+        code = code == EXIT_CODE_OK ? one : code;
+    }
+    if (count != 1 || invocation->arguments.operand_count != 1)
+        batch_show_totals(invocation, done, (int)count, "dismissed");
+    return code;
+}
+
+static int dismiss_selected(struct invocation *invocation, const char *body)
+{
+    auto_json cJSON *problems = NULL;
+    int code = batch_select(invocation, &problems);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    auto_free const char **ids = calloc((size_t)cJSON_GetArraySize(problems) + 1, sizeof *ids);
+    if (ids == NULL)
+        return complain_no_memory();
+
+    const cJSON *problem;
+    int count = 0;
+    cJSON_ArrayForEach(problem, problems) {
+        batch_show_problem(invocation, problem);
+        ids[count++] = json_get_text(problem, "id");
+    }
+    if (arguments_switch(&invocation->arguments, "dry-run", false)) {
+        batch_show_totals(invocation, count, count, "would be dismissed");
+        return invocation->format == FORMAT_TABLE ? EXIT_CODE_OK : invocation_show(invocation, problems);
+    }
+
+    code = batch_confirm(invocation, count);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return dismiss_each(invocation, ids, (size_t)count, body);
+}
+
 static int run_dismiss(struct invocation *invocation)
 {
-    const char *comment = arguments_text(&invocation->arguments, "comment");
-    struct buffer body;
-    int code = EXIT_CODE_OK;
+    const struct arguments *arguments = &invocation->arguments;
+    const char *comment = arguments_text(arguments, "comment");
     if (comment == NULL || comment[strspn(comment, " \t\r\n")] == '\0')
         return complain_usage("problem dismiss needs --comment: say why nobody needs to solve the problem");
-    buffer_init(&body, BODY_MAX);
+
+    auto_buffer struct buffer body = {.limit = BODY_MAX};
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
     json_member_string(&w, "comment", comment);
+    const int code = write_due_time(invocation, &w);
     json_object_end(&w);
-    for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
-        const int one = dismiss(invocation, invocation->arguments.operands[i], body.data);
-        code = code == EXIT_CODE_OK ? one : code;
-    }
-    buffer_deinit(&body);
-    return code;
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const bool has_plan = arguments_switch(arguments, "all", false) || arguments_has(arguments, "tag") ||
+                          arguments_switch(arguments, "dry-run", false);
+    if (has_plan || arguments->operand_count == 0)
+        return dismiss_selected(invocation, body.data);
+    return dismiss_each(invocation, arguments->operands, arguments->operand_count, body.data);
 }
 
 /* --- flags and help --- */
 
 static const struct flag list_flags[] = {
     {"job", 'j', FLAG_TEXT, "JOB", "only problems of this job, also if another job's problem blocks it"},
+    JOB_TAG_FLAG,
     {"limit", 0, FLAG_NUMBER, "N", "at most this many (default: all)"},
     WIDE_FLAG,
     END_OF_FLAGS,
 };
 static const struct flag dismiss_flags[] = {
-    {"comment", 'm', FLAG_TEXT, "TEXT", "the reason, for the audit log and the notifiers; required"}, END_OF_FLAGS};
+    {"comment", 'm', FLAG_TEXT, "TEXT", "the reason, for the audit log and the notifiers; required"},
+    {"all", 0, FLAG_SWITCH, NULL, "each problem of the jobs; without a job, all problems"},
+    JOB_TAG_FLAG,
+    {"due", 0, FLAG_TEXT, "TIME", "only this due time of the problem"},
+    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before dismissing with --tag, or all problems"},
+    {"dry-run", 0, FLAG_SWITCH, NULL, "show the problems, dismiss nothing"},
+    END_OF_FLAGS,
+};
 
 const struct command command_problem_list = {
     .group = "problem",
@@ -235,12 +321,12 @@ const struct command command_problem_get = {
 const struct command command_problem_dismiss = {
     .group = "problem",
     .name = "dismiss",
-    .operands = "PROBLEM|JOB...",
-    .operands_min = 1,
+    .operands = "[PROBLEM|JOB]...",
     .operands_max = ARGUMENTS_MAX,
     .flags = dismiss_flags,
     .run = run_dismiss,
     .summary = "Close problems that nobody needs to solve",
-    .examples = "chronosctl problem dismiss export --comment 'the customer has left'\n",
+    .examples = "chronosctl problem dismiss export --comment 'the customer has left'\n"
+                "chronosctl problem dismiss --tag team=billing --comment 'the database was down'\n",
     .details = "JOB means its problem if it has exactly one. New unfinished work opens a new problem.\n",
 };

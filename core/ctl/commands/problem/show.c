@@ -9,6 +9,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
+#include "ctl/commands/problem/mute.h"
 
 enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8 };
 
@@ -85,6 +86,10 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
         begin_fact(&facts);
         buffer_appendf(&facts, "the job is %s", json_get_text(problem, "job_state"));
     }
+    if (json_get_string(problem, "mute") != NULL) {
+        begin_fact(&facts);
+        buffer_append_string(&facts, "muted");
+    }
     write_blocks(json_get(problem, "blocks"), &facts);
     if (facts.size > 0) {
         buffer_append_string(out, "  ");
@@ -147,6 +152,7 @@ static cJSON *read_page(struct invocation *invocation, const char *job, const ch
 
 void problems_append_of_job(struct invocation *invocation, const char *job)
 {
+    mutes_append(invocation, job);
     cJSON *page = read_page(invocation, job, "?limit=10");
     if (json_get_int(page, "total", 0) > 0) {
         buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));

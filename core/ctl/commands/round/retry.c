@@ -1,4 +1,6 @@
 /* retry: repeats the work that a job, a problem or a round lacks. */
+#include "ctl/commands/round/retry.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +15,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/base/cleanup.h"
 
 enum { PROBLEMS_SHOWN_MAX = 50 };
 
@@ -30,9 +33,9 @@ void round_show_plan(struct invocation *invocation, const cJSON *answer)
 
 /* --- the request --- */
 
-static int find_target(struct invocation *invocation, const char **ret_collection, char ret[REFERENCE_SIZE])
+static int find_target(struct invocation *invocation, const char *text, const char **ret_collection,
+                       char ret[REFERENCE_SIZE])
 {
-    const char *text = invocation->arguments.operands[0];
     if (run_is_id(text)) {
         *ret_collection = "rounds";
         return resolve_run_id(invocation, text, ret);
@@ -139,8 +142,8 @@ static int read_correction(const struct arguments *arguments, cJSON *body)
     return job_flags_pairs(arguments, "param", body, "params", &err) ? complain_usage("%s", err.message) : EXIT_CODE_OK;
 }
 
-/* A dry run asks again with each option that the retry needs. */
-static int send_retry(struct invocation *invocation, bool is_dry, const cJSON *correction, cJSON **ret)
+/* With --dry-run it asks again with each option that the retry needs. */
+int retry_send(struct invocation *invocation, const char *operand, bool is_dry, const cJSON *correction, cJSON **ret)
 {
     char target[REFERENCE_SIZE];
     bool given[OPTION_COUNT];
@@ -149,13 +152,14 @@ static int send_retry(struct invocation *invocation, bool is_dry, const cJSON *c
     struct buffer path;
     struct error err;
     enum status status;
-    int code = find_target(invocation, &collection, target);
+    int code = find_target(invocation, operand, &collection, target);
     if (code != EXIT_CODE_OK)
         return code;
     for (size_t i = 0; i < OPTION_COUNT; i++)
         given[i] = arguments_switch(&invocation->arguments, options[i].flag, false);
+    const bool only_plans = arguments_switch(&invocation->arguments, "dry-run", false);
     api_path(&path, collection, target, is_dry ? "/retry?dry_run=true" : "/retry");
-    while (!(status = post_retry(invocation, path.data, is_dry, correction, given, &response, &err)) && is_dry &&
+    while (!(status = post_retry(invocation, path.data, is_dry, correction, given, &response, &err)) && only_plans &&
            response.status == 409 && take_needed(invocation, target, &response, given))
         response_deinit(&response);
     buffer_deinit(&path);
@@ -212,7 +216,7 @@ static int worse_of(int code, int next)
     return next == EXIT_CODE_OK ? code : next;
 }
 
-static int wait_for_work(struct invocation *invocation, const cJSON *answer)
+int retry_wait(struct invocation *invocation, const cJSON *answer)
 {
     const cJSON *item, *keys = json_get(answer, "call_keys");
     int code = invocation_print(invocation);
@@ -252,11 +256,13 @@ static int run_retry(struct invocation *invocation)
     cJSON *answer = NULL;
     if (is_dry && waits)
         return complain_usage("--dry-run starts nothing that --wait could wait for");
-    cJSON *correction = cJSON_CreateObject();
+    auto_json cJSON *correction = cJSON_CreateObject();
     int code = read_correction(&invocation->arguments, correction);
-    if (code == EXIT_CODE_OK)
-        code = send_retry(invocation, is_dry, correction, &answer);
-    cJSON_Delete(correction);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (invocation->arguments.operand_count != 1 || arguments_has(&invocation->arguments, "tag"))
+        return retry_many(invocation, correction);
+    code = retry_send(invocation, invocation->arguments.operands[0], is_dry, correction, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     if (!waits || invocation->format == FORMAT_TABLE)
@@ -265,13 +271,15 @@ static int run_retry(struct invocation *invocation)
         code = invocation_print(invocation);
     show_warnings(NULL, json_get(answer, "warnings"));
     if (code == EXIT_CODE_OK && waits)
-        code = wait_for_work(invocation, answer);
+        code = retry_wait(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
 
 static const struct flag retry_flags[] = {
-    {"all", 0, FLAG_SWITCH, NULL, "each problem of the job"},
+    {"all", 0, FLAG_SWITCH, NULL, "each problem of the job; without a job, of all jobs"},
+    JOB_TAG_FLAG,
+    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before a retry with --tag, or of all jobs"},
     {"force", 0, FLAG_SWITCH, NULL, "even if the job has succeeded for a later time"},
     {"include-lost", 0, FLAG_SWITCH, NULL, "also lost and unknown work, which may have been done"},
     {"param", 'p', FLAG_LIST, "NAME=VALUE", "correct a value; a success closes the problem"},
@@ -283,17 +291,18 @@ static const struct flag retry_flags[] = {
 
 const struct command command_retry = {
     .name = "retry",
-    .operands = "JOB|PROBLEM|ROUND",
-    .operands_min = 1,
-    .operands_max = 1,
+    .operands = "[JOB|PROBLEM|ROUND]...",
+    .operands_max = ARGUMENTS_MAX,
     .flags = retry_flags,
     .run = run_retry,
     .summary = "Run again what failed or is missing",
     .examples = "chronosctl retry backup --dry-run\n"
                 "chronosctl retry backup --wait\n"
                 "chronosctl retry invoice --all --force\n"
+                "chronosctl retry --tag team=billing --yes --wait\n"
                 "chronosctl retry export -p region=us --comment \"the trigger had a typo\"\n",
     .details =
         "Only the steps, hosts, nodes, due times and calls without a success run. They get the values and due\n"
-        "time of that work, and use the jobs as they are now. For a job that has succeeded, it retries the later step that failed.\n",
+        "time of that work, and use the jobs as they are now. For a job that has succeeded, it retries the later step that failed.\n"
+        "With several jobs, --tag or --all alone, it retries each of their problems, and ends with totals.\n",
 };

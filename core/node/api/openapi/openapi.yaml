@@ -29,6 +29,7 @@ parameters:
     calendar: text - name of a calendar
     lock: text - name of a lock
     pause: PauseId
+    mute: MuteId
     problem: ProblemId
     notifier: text - name of a notifier
     variable: text - name of a variable
@@ -957,6 +958,35 @@ routes:
     summary: End a pause
     takes: If-Match
     "204":
+  GET /api/v1/mutes:
+    id: listMutes
+    summary: List the mutes
+    takes: limit cursor
+    "200": MutePage
+  POST /api/v1/mutes:
+    id: createMute
+    summary: Withhold the messages about a job, a tag or a host for a time
+    takes: dry_run
+    body: NewMute
+    "200": Mute - with dry_run
+    "201": Mute
+    sends: ETag Location
+    refuses: 404
+  GET /api/v1/mutes/{mute}:
+    id: getMute
+    summary: Read a mute
+    takes: If-None-Match
+    "200": Mute
+    sends: ETag
+  DELETE /api/v1/mutes/{mute}:
+    id: deleteMute
+    summary: End a mute
+    takes: If-Match
+    "204":
+  GET /api/v1/jobs/{job}/mutes:
+    id: listJobMutes
+    summary: List the mutes that cover a job
+    "200": JobMutes
   GET /api/v1/notifiers:
     id: listNotifiers
     summary: List the notifiers
@@ -1879,6 +1909,7 @@ types:
   AskedApproval:
     execution: RunId
     job_name: text
+    values?: text - its parameters, such as "region=us"
     since: time
     expires_at: time or null
   RunPage:
@@ -2415,6 +2446,33 @@ types:
   PausePage:
     pauses: list of Pause
     next_cursor: text or null
+  MuteId: text matching ^mute_[0-9a-z]{26}$
+  NewMute:
+    job?: text - name or id; a mute needs a job, tags or a host, and covers what fits all that it has
+    tags?: map 0..JOB_TAGS_MAX of text - tags that a job must have
+    host?: text - a name, or a pattern such as web-*
+    until: time - within 366 days
+    comment: text 1..400
+  Mute:
+    id: MuteId
+    subject?: text - what it covers, for people
+    job_id?: JobId or null
+    job?: text - the name that the job had when it was muted
+    tags?: map of text
+    host?: text or null
+    until?: time
+    comment?: text
+    owner?: PauseOwner - its creator; the mute covers no job outside that scope
+    state?: active|ended - the next new mute deletes those that have ended
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  MutePage:
+    mutes: list of Mute
+    next_cursor: text or null
+  JobMutes:
+    mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
     on?: list 1.. of NotifierEvent - default all but blocked
@@ -2424,6 +2482,11 @@ types:
     repeat?: boolean - true notifies of each failure, not only the first in a row
     group_wait?: duration - events within this time form one notification; default 10s
     output?: boolean - true adds the last lines of output to failures
+    notify_after_failures?: integer 1..1000 - sends `failed` only after so many failures in a row
+    notify_after?: duration - sends a problem only when it has lasted so long
+    report?: daily|weekly - also sends a report; a weekly one on Mondays
+    report_at?: text matching ^([01][0-9]|2[0-3]):[0-5][0-9]$ - time of day of the report; default 08:00
+    timezone?: text - of report_at
     ...: executor
   Notifier:
     name: text
@@ -2435,6 +2498,11 @@ types:
     repeat: boolean
     group_wait: duration
     output?: boolean
+    notify_after_failures?: integer 1..1000 - sends `failed` only after so many failures in a row
+    notify_after?: duration - sends a problem only when it has lasted so long
+    report?: daily|weekly - also sends a report; a weekly one on Mondays
+    report_at?: text matching ^([01][0-9]|2[0-3]):[0-5][0-9]$ - time of day of the report; default 08:00
+    timezone?: text - of report_at
     health?: JobHealth
     warnings?: list of text - in the answer to a change
     warning_details?: list of Warning
@@ -2680,6 +2748,8 @@ types:
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
+    mute?: MuteId - that withholds its messages
+    muted_until?: time
     link: text - a path of the web page
   ProblemList:
     problems: list of OpenProblem
@@ -2837,7 +2907,7 @@ types:
     runs: integer 0..
     busy_ms: integer 0..
   ForecastConflict:
-    kind: deadline|lock|overlap
+    kind: deadline|lock|overlap|alert_delay
     job_name: text
     at: time - the first missed deadline or skipped run, or the longest wait
     count: integer 1..
@@ -2863,7 +2933,7 @@ types:
     misses_deadline: boolean
     needs_approval: boolean - it starts only once a person approves it
   Effect:
-    kind: runs|never|steps|calendar|overlap|timeout|lock|deadline|clock_change|hosts|rollout|more
+    kind: runs|never|steps|calendar|overlap|timeout|lock|deadline|alert_delay|clock_change|hosts|rollout|more
     level: info|warning
     estimate: boolean - it rests on usual durations
     text: text - whole sentences
@@ -3178,6 +3248,9 @@ examples:
   NewLock: {capacity: 2}
   NewCall: {key: trial-4711, delay: 72h}
   FailedCalls: {group: acme}
+  NewMute: {job: report, until: "2027-01-04T08:00:00Z", comment: the vendor is down}
+  MuteId: mute_01m83ng0j3c155rprp6sy45kcd
+  report_at: "08:00"
   NewPause: {tags: {team: backend}, reason: maintenance}
   NewNotifier: {"on": [failed], webhook: "https://chat.example.com/hook"}
   NewVariable: {value: db.example.com}

@@ -73,6 +73,7 @@ enum route_flags {
     X(call_change_routes)                                                                                              \
     X(calendar_and_lock_routes)                                                                                        \
     X(pause_routes)                                                                                                    \
+    X(mute_routes)                                                                                                     \
     X(notifier_routes)                                                                                                 \
     X(variable_routes)                                                                                                 \
     X(team_routes)                                                                                                     \

@@ -10,6 +10,8 @@
 #include "state/copies/read.h"
 #include "state/rounds/read.h"
 #include "state/tables.h"
+#include "lib/base/system_clock.h"
+#include "state/health/mutes.h"
 
 struct counter {
     struct state_view *view;
@@ -188,6 +190,15 @@ static enum status count_resources(struct counter *c, enum resource_kind kind)
     return rows_end(&rows, STATUS_OK);
 }
 
+static enum status count_mutes(struct counter *c)
+{
+    auto_mutes struct mutes mutes = {.count = 0};
+    TRY(mutes_load(c->view, clock_wall_ms(), &mutes, c->err));
+    for (uint32_t i = 0; i < mutes.count; i++)
+        add(c, c->tally.is_exact && scope_is_within(&mutes.items[i].owner.scope, c->query->scope), 1);
+    return STATUS_OK;
+}
+
 static enum status count_notifiers(struct counter *c)
 {
     struct rows rows = rows_of(c->view, KEY(&names_table, NOTIFIER_PREFIX), c->err);
@@ -326,6 +337,8 @@ static enum status count(struct counter *c)
         return count_resources(c, RESOURCE_CALENDAR);
     case SHARE_LOCKS:
         return count_resources(c, RESOURCE_LOCK);
+    case SHARE_MUTES:
+        return count_mutes(c);
     case SHARE_NOTIFIERS:
         return count_notifiers(c);
     case SHARE_VARIABLES:

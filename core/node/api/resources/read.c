@@ -35,7 +35,8 @@ enum status resource_find(const struct resource_type *type, struct state_view *v
                           const struct scope *scope, struct resource *ret, struct error *err)
 {
     enum status status = type->get(view, name, ret, err);
-    if (status != STATUS_OK || type->exists_for == NULL || scope_is_all(scope))
+    const bool sees_all = type->kind == RESOURCE_MUTE ? scope_sees_all(scope) : scope_is_all(scope);
+    if (status != STATUS_OK || type->exists_for == NULL || sees_all)
         return status;
     if (!type->exists_for(view, ret->row.document, scope))
         return STATUS_NOT_FOUND;
@@ -274,7 +275,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     for (; status == STATUS_OK && i < list->found.count && i < list->page.limit && out->size < API_PAGE_BYTES; i++) {
         buffer_clear(&item);
         status = find_or_imply(list->type, view, list->found.names[i], &list->reader, &resource, err);
-        if (status == STATUS_NOT_FOUND && !scope_is_all(&list->reader.scope)) {
+        if (status == STATUS_NOT_FOUND && !scope_sees_all(&list->reader.scope)) {
             status = STATUS_OK;
             continue;
         }

@@ -21,6 +21,8 @@
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
+#include "state/problems/problems.h"
+#include "state/rounds/values.h"
 
 enum { OVERVIEW_SHOWN = 10, CURSOR_KIND = 'V' };
 
@@ -198,12 +200,14 @@ static enum status walk_next(struct state_view *view, struct approval_walk *walk
 
 /* --- the overview --- */
 
-static enum status write_brief(struct state_view *view, const struct open_run *run, struct buffer *out,
-                               struct error *err)
+static enum status write_brief(struct state_view *view, const struct scope *scope, const struct open_run *run,
+                               struct buffer *out, struct error *err)
 {
     struct json_writer w = json_writer_on(out);
     struct job_spec spec;
-    char id[ID_TEXT_SIZE];
+    char id[ID_TEXT_SIZE], values[PROBLEM_VALUES_SIZE];
+    values_describe(run->extras.params, false, values, sizeof values);
+    private_params_cut_list((struct param_reader){view, scope, run->serial}, values);
     enum status status = state_get_spec(view, run->serial, &spec, err);
     if (status != STATUS_OK)
         return status;
@@ -211,6 +215,8 @@ static enum status write_brief(struct state_view *view, const struct open_run *r
     json_object_begin(&w);
     json_member_string(&w, "execution", id);
     json_member_string(&w, "job_name", spec.name);
+    if (values[0] != '\0')
+        json_member_string(&w, "values", values);
     json_member_time(&w, "since", id_time_ms(&run->execution));
     json_member_time(&w, "expires_at", run->extras.approval.expires_ms);
     json_object_end(&w);
@@ -224,7 +230,7 @@ enum status approvals_append(struct state_view *view, const struct scope *scope,
     uint32_t count = 0;
     while (count < OVERVIEW_SHOWN && status == STATUS_OK && (status = walk_next(view, &walk, err)) == STATUS_OK) {
         buffer_append_string(out, count++ > 0 ? "," : ",\"approvals\":[");
-        status = write_brief(view, &walk.run, out, err);
+        status = write_brief(view, scope, &walk.run, out, err);
     }
     buffer_append_string(out, count > 0 ? "]" : "");
     return status == STATUS_NOT_FOUND || status == STATUS_TOO_MANY ? STATUS_OK : status;

@@ -38,6 +38,8 @@ const ACTIONS = {
   "host_key.rotate": "rotated the key for hosts",
   "pause.create": "paused jobs",
   "pause.delete": "resumed jobs",
+  "mute.create": "muted alerts:",
+  "mute.delete": "ended the mute",
   "notifier.test": "sent a test message to",
   "executor.test": "tried options, without a job, with the executor",
   "node.join": "added the node",

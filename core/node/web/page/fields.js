@@ -14,5 +14,8 @@ export const FORMS = [
   {"name":"slack","label":"Slack","url":"","member":"url","addressLabel":"URL of the incoming webhook"},
   {"name":"teams","label":"Microsoft Teams","url":"","member":"url","addressLabel":"URL of the workflow"},
   {"name":"pagerduty","label":"PagerDuty","url":"https://events.pagerduty.com/v2/enqueue","member":"routing_key","addressLabel":"Integration key"},
+  {"name":"ntfy","label":"ntfy","url":"","member":"url","addressLabel":"URL of the topic"},
+  {"name":"discord","label":"Discord","url":"","member":"url","addressLabel":"URL of the webhook"},
+  {"name":"telegram","label":"Telegram","url":"","member":"url","addressLabel":"URL of sendMessage, with chat_id"},
 ];
 // tables: end

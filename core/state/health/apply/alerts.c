@@ -29,6 +29,7 @@ static enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t ser
 
 enum status forget_alerts(struct apply *a, uint64_t notifier)
 {
+    TRY(apply_drop(a, KEY(&subscriptions_table, notifier)));
     return apply_delete_all(a, KEY(&alerts_table, notifier));
 }
 
@@ -59,6 +60,15 @@ enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial, struct threshold *ret)
+{
+    struct job_spec sender, job = {.serial = 0};
+    TRY(glance_spec(a, notifier, &sender));
+    TRY(or_absent(glance_spec(a, serial, &job)));
+    *ret = threshold_of(&sender.rules, &job.rules);
+    return STATUS_OK;
+}
+
 /* The leader would not find what is owed if the notifier has delivered the trouble that the problem has by then. */
 static enum status note_dropped(struct apply *a, uint64_t notifier, const struct event_row *event,
                                 struct alert_row *alert)
@@ -67,6 +77,13 @@ static enum status note_dropped(struct apply *a, uint64_t notifier, const struct
     const enum status status = glance_spec(a, notifier, &spec);
     if (status)
         return or_absent(status);
+
+    struct threshold threshold;
+    TRY(alert_threshold(a, notifier, (uint64_t)event->serial, &threshold));
+    const enum threshold_verdict verdict = threshold_judge(threshold, trouble_age_of_event(event), event->at_ms);
+    if (verdict == THRESHOLD_BELOW || (event->is_repeat && verdict != THRESHOLD_REACHED))
+        return STATUS_OK;
+
     const int64_t reported = notifier_events(&spec.rules) & (TROUBLE_FAILED | TROUBLE_MISSED);
     if (alert->given_up.event != EVENT_NONE || ((alert->delivered.troubles | reported) >> event->kind & 1) == 0)
         return STATUS_OK;
@@ -79,7 +96,8 @@ enum status alerts_drop_event(struct apply *a, const struct event_row *event)
     struct alert_row alert;
     uint64_t notifier = 0, serial = (uint64_t)event->serial, found = serial;
     enum status status = STATUS_OK;
-    if (id_is_zero(&event->problem) || serial == 0 || event->is_repeat || event->notifier != 0 || event->told.size > 0)
+    const bool may_be_news = serial == 0 ? has_rule(a, RULE_ON_CALL) : !event->is_repeat || event->streak > 0;
+    if (id_is_zero(&event->problem) || !may_be_news || event->notifier != 0 || event->told.size > 0)
         return STATUS_OK;
     for (; !status && !(status = seek_alert(a, &notifier, &found, &alert)); found = serial) {
         if (found == serial)
@@ -117,6 +135,8 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
     if (*ret_is_first)
         alert.sending.troubles = alert.delivered.troubles & health.troubles;
     alert.message = a->result->id;
+    if (has_rule(a, RULE_ON_CALL))
+        alert.told_ms = event->at_ms;
     alert.sending.event = event->kind;
     alert.sending.troubles = closes(event->kind) ? 0 : alert.sending.troubles | INT64_C(1) << event->kind;
     memcpy(ret_key, alert.key, sizeof alert.key);
@@ -278,6 +298,10 @@ enum status apply_owe(struct apply *a)
         owed.events = take_u32(&a->body);
         if (a->body.failed)
             break;
+        if (owed.events == 1U << EVENT_REPORT && has_rule(a, RULE_ON_CALL)) {
+            TRY(subscription_add_report(a, owed.notifier));
+            continue;
+        }
         const bool is_reminder = owed.notifier == 0 && has_rule(a, RULE_PROBLEMS);
         enum status status = is_reminder        ? remind(a, owed.serial)
                              : owed.serial == 0 ? owe_hosts(a, &owed)

@@ -1,6 +1,7 @@
 /* What all feature levels share: the row of `health`, and the newest result in the marks of a job. */
 #include "state/health/apply/old_health.h"
 #include "state/problems/classes.h"
+#include "state/health/apply/alerts.h"
 
 enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret)
 {
@@ -66,6 +67,7 @@ static int64_t success_due_after(const struct job_marks *marks, const struct job
 enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)
 {
     const enum run_status ended = (enum run_status)result->end.status;
+    TRY(subscriptions_note_success(a, serial, result));
     if ((result->flags & STEP_IS_CALL) != 0) /* call_end_run has counted it */
         return STATUS_OK;
     const bool is_last = is_newest(marks, result);

@@ -13,6 +13,9 @@
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
+#include "lib/base/cleanup.h"
+#include "state/health/subscriptions.h"
+#include "state/hosts/rollout.h"
 
 /* One member of "events" in a message's context, without its end. */
 static void write_event(struct json_writer *w, const struct event_row *event)
@@ -31,7 +34,8 @@ static void write_event(struct json_writer *w, const struct event_row *event)
         id_format(EXECUTION_ID_PREFIX, &execution, text);
         json_member_string(w, "execution", text);
     }
-    if (event->executions.size == sizeof(struct id) && event->kind < EVENT_DEADLINE_AT_RISK) { /* those name a round */
+    const bool names_run = event->kind < EVENT_DEADLINE_AT_RISK || event->kind == EVENT_SUCCESS; /* not a round */
+    if (event->executions.size == sizeof(struct id) && names_run) {
         json_member_string(w, "status", run_status_name((enum run_status)event->status));
         json_member_int(w, "attempts", event->attempts);
     }
@@ -115,6 +119,27 @@ static enum status write_failure(struct apply *a, struct json_writer *w, struct 
     return STATUS_OK;
 }
 
+/* All of the output that the state has, up to the limit. A run on all hosts has that of its first group of hosts. */
+static enum status write_success(struct apply *a, struct json_writer *w, const struct id *execution)
+{
+    struct execution_row row;
+    auto_free char *own = NULL;
+    TRY(apply_get(a, KEY(&executions_table, execution), &row));
+    TRY(ended_text(&row, ENDED_OUTPUT, &own, a->err));
+
+    struct bytes output = {own, own != NULL ? strlen(own) : 0};
+    struct rows rows = apply_rows(a, KEY(&output_groups_table, execution));
+    struct output_group group;
+    if (output.size == 0 && rows_next(&rows, &group))
+        output = group.tail.size > 0 ? group.tail : group.head;
+    if (output.size > 0) {
+        output = utf8_last(output, MESSAGE_OUTPUT_MAX);
+        json_key(w, "output");
+        json_string_bytes(w, output.data, output.size);
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
 /* Level 3: the event opens, changes or closes an alert. */
 static enum status write_alert(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
                                const struct event_row *event)
@@ -127,11 +152,13 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
         struct id execution = {{0}};
         if (event->executions.size == ID_SIZE)
             memcpy(execution.bytes, event->executions.data, ID_SIZE);
-        if (event->reason == REASON_NO_LINE) /* it has no run */
+        if (event->reason == REASON_NO_LINE || event->kind == EVENT_REPORT) /* it has no run */
             id_format(JOB_ID_PREFIX, &event->job, key);
         else
             id_format(EXECUTION_ID_PREFIX, &execution, key);
         json_member_string(w, "alert_key", key);
+        if (event->kind == EVENT_SUCCESS)
+            return or_absent(write_success(a, w, &execution));
         return STATUS_OK;
     }
     enum status status = alert_send(a, notifier->serial, event, key, &is_first);
@@ -335,19 +362,6 @@ static enum status write_for_scope(struct apply *a, struct json_writer *w, struc
     return status ? status : read;
 }
 
-/* A token with the tags of a notifier can read its messages. No token has more tags than a scope holds. */
-static void scope_of_notifier(const struct job_spec *notifier, struct scope *ret)
-{
-    *ret = (struct scope){.tags_size = 0};
-    for (const char *tag = NULL; (tag = texts_next(notifier->rules.tells_of, tag)) != NULL;) {
-        const size_t size = strlen(tag) + 1;
-        if (size > sizeof ret->tags - ret->tags_size)
-            continue;
-        memcpy(ret->tags + ret->tags_size, tag, size);
-        ret->tags_size += (uint32_t)size;
-    }
-}
-
 static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
                               const struct scope *scope, uint32_t index, uint32_t counts[EVENT_COUNT])
 {
@@ -376,7 +390,7 @@ enum status take_message(struct apply *a, const struct trigger_cause *cause, con
     uint32_t counts[EVENT_COUNT] = {0};
     struct scope scope;
     enum status status = STATUS_OK;
-    scope_of_notifier(notifier, &scope);
+    notifier_scope_of(notifier, &scope);
     buffer_clear(context);
     buffer_clear(alerted);
     struct json_writer w = json_writer_on(context);

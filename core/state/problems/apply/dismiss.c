@@ -66,10 +66,9 @@ static enum status dismiss_in(struct job_problems *p, struct problem *problem)
     return status ? status : problem_close(p, problem);
 }
 
-static enum status dismiss(struct apply *a, const struct id *id, const char *comment)
+static enum status dismiss(struct apply *a, const struct id *id, const char *why)
 {
     const uint64_t serial = problem_id_serial(id);
-    char why[ERROR_TEXT_SIZE];
     struct job_problems p;
     struct problem problem;
     enum status status = state_find_problem(&a->view, id, &problem, a->err);
@@ -80,9 +79,6 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *com
     if (status)
         return status;
     status = job_problems_open(a, serial, &p);
-    (void)snprintf(why, sizeof why, "%s has dismissed the problem: %s",
-                   a->origin.principal[0] != '\0' ? a->origin.principal : "a user", comment);
-    why[utf8_cut(why, strlen(why), RUN_ERROR_MAX - 4)] = '\0';
     p.recovery.error = texts_one(why);
     p.recovery.closes = problem.troubles;
     status = job_problems_close(&p, status ? status : dismiss_in(&p, &problem));
@@ -128,5 +124,14 @@ enum status apply_dismiss(struct apply *a)
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = problem;
-    return id_is_zero(&slow_run) ? dismiss(a, &problem, comment) : dismiss_slow_run(a, &slow_run);
+
+    char why[PRINCIPAL_TEXT_SIZE + PROBLEM_COMMENT_MAX + 32];
+    (void)snprintf(why, sizeof why, "%s has dismissed the problem: %s",
+                   a->origin.principal[0] != '\0' ? a->origin.principal : "a user", comment);
+    why[utf8_cut(why, strlen(why), RUN_ERROR_MAX - 4)] = '\0';
+
+    a->dismissal = has_rule(a, RULE_ON_CALL) ? why : NULL;
+    const enum status status = id_is_zero(&slow_run) ? dismiss(a, &problem, why) : dismiss_slow_run(a, &slow_run);
+    a->dismissal = NULL;
+    return status;
 }

@@ -208,6 +208,11 @@ static enum status tell_recovery(struct job_problems *p, const struct health_row
     const int64_t with_event = p->recovery.closes | TROUBLE_FAILED | TROUBLE_MISSED;
     struct event_row event = p->recovery;
     event.closes = p->announced & ~health->troubles & with_event;
+    if (p->a->dismissal != NULL) { /* also for the jobs that the problem has blocked */
+        event.closes = p->announced & ~health->troubles;
+        event.reason = REASON_USER;
+        event.error = texts_one(p->a->dismissal);
+    }
     if (event.closes == 0 || p->a->state->work.notifier_count == 0)
         return STATUS_OK;
     event.kind = EVENT_RECOVERED;

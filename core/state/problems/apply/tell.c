@@ -2,6 +2,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
+#include "state/health/apply/alerts.h"
 
 int64_t problem_untold(const struct problem *problem)
 {
@@ -82,6 +83,8 @@ enum status problem_tell(struct job_problems *p, const struct problem *problem, 
         return STATUS_OK;
     struct event_row event = event_of(p->a, problem, kind, about);
     event.is_repeat = !is_news(p, kind, growth);
+    if (kind == EVENT_FAILED && has_rule(p->a, RULE_ON_CALL))
+        TRY(problem_streak(&p->a->view, problem, &event.streak, p->a->err));
     p->announced |= INT64_C(1) << kind;
     return add_problem_event(p->a, &event);
 }
@@ -91,12 +94,26 @@ enum status problem_tell(struct job_problems *p, const struct problem *problem, 
 struct newest {
     int64_t troubles; /* one of which it must have */
     struct problem problem;
+    struct threshold threshold; /* a problem that has reached it comes before the others */
+    enum job_event kind;
+    int64_t wall_ms;
 };
+
+/* The problem that has reached the threshold last has the highest rank. */
+static int64_t rank_of(const struct newest *newest, const struct problem *problem)
+{
+    const int64_t streak = problem->key.kind == PROBLEM_WORK ? problem->failed.count : 0;
+    const struct trouble_age trouble = {newest->kind, streak, id_time_ms(&problem->id)};
+    const int64_t reached_ms = threshold_reached_ms(newest->threshold, trouble);
+    return reached_ms <= newest->wall_ms ? reached_ms : -1;
+}
 
 static bool keep_newest(void *arg, const struct problem *problem)
 {
     struct newest *newest = arg;
-    const bool is_newer = problem_is_new(&newest->problem) || problem->last_ms >= newest->problem.last_ms;
+    const int64_t lead =
+        problem_is_new(&newest->problem) ? 1 : rank_of(newest, problem) - rank_of(newest, &newest->problem);
+    const bool is_newer = lead > 0 || (lead == 0 && problem->last_ms >= newest->problem.last_ms);
     if ((problem->troubles & ~problem_untold(problem) & newest->troubles) != 0 && is_newer)
         newest->problem = *problem;
     return true;
@@ -104,13 +121,16 @@ static bool keep_newest(void *arg, const struct problem *problem)
 
 enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier)
 {
-    struct newest newest = {.troubles = INT64_C(1) << kind};
+    struct newest newest = {.troubles = INT64_C(1) << kind, .kind = kind, .wall_ms = a->wall_ms};
+    TRY(or_absent(alert_threshold(a, notifier, serial, &newest.threshold)));
     char about[PROBLEM_ABOUT_SIZE];
     const enum status status = state_walk_problems(&a->view, serial, keep_newest, &newest, a->err);
     if (status || problem_is_new(&newest.problem))
         return status;
     struct event_row event = event_of(a, &newest.problem, kind, about);
     event.notifier = (int64_t)notifier;
+    if (kind == EVENT_FAILED && has_rule(a, RULE_ON_CALL))
+        TRY(problem_streak(&a->view, &newest.problem, &event.streak, a->err));
     return add_problem_event(a, &event);
 }
 

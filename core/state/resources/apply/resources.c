@@ -4,9 +4,12 @@
 
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/sources/sources.h"
+#include "state/health/mutes.h"
 
 static bool is_known(const struct apply *a, enum resource_kind kind)
 {
+    if (kind == RESOURCE_MUTE)
+        return has_rule(a, RULE_ON_CALL);
     return kind != RESOURCE_DELETED_JOB && (kind != RESOURCE_TEAM || has_rule(a, RULE_TEAMS));
 }
 
@@ -15,12 +18,26 @@ static uint32_t limit_of(enum resource_kind kind)
     static const uint32_t limits[RESOURCE_KIND_COUNT] = {
         [RESOURCE_CALENDAR] = CALENDARS_MAX,  [RESOURCE_LOCK] = LOCKS_MAX,         [RESOURCE_PAUSE] = PAUSES_MAX,
         [RESOURCE_TOKEN] = ISSUED_TOKENS_MAX, [RESOURCE_VARIABLE] = VARIABLES_MAX, [RESOURCE_SESSION] = SESSIONS_MAX,
-        [RESOURCE_SIGN_IN_KEY] = 1,           [RESOURCE_TEAM] = TEAMS_MAX};
+        [RESOURCE_SIGN_IN_KEY] = 1,           [RESOURCE_TEAM] = TEAMS_MAX,         [RESOURCE_MUTE] = MUTES_MAX};
     return limits[kind];
+}
+
+static enum status delete_ended_mutes(struct apply *a)
+{
+    struct rows rows = apply_rows(a, KEY(&resources_table, RESOURCE_MUTE));
+    struct resource_row mute;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &mute))
+        if (pause_time(mute.document, "until", 0) <= a->wall_ms)
+            status = apply_delete_published(a, CHANGE_RESOURCE, &rows.key);
+    return rows_end(&rows, status);
 }
 
 static enum status has_room(struct apply *a, enum resource_kind kind, bool *ret)
 {
+    if (kind == RESOURCE_MUTE)
+        TRY(delete_ended_mutes(a));
+
     uint32_t count;
     enum status status = rows_count(&a->view, KEY(&resources_table, kind), limit_of(kind), &count, a->err);
     *ret = count < limit_of(kind);
@@ -49,6 +66,8 @@ enum status apply_resource_put(struct apply *a)
         return apply_malformed(a);
     if (put.kind == RESOURCE_PAUSE) /* for a repeated request, which then finds it */
         (void)id_parse(PAUSE_ID_PREFIX, put.name, strlen(put.name), &a->result->id);
+    if (put.kind == RESOURCE_MUTE)
+        (void)id_parse(MUTE_ID_PREFIX, put.name, strlen(put.name), &a->result->id);
     const struct row_key *key = KEY(&resources_table, put.kind, put.name);
     enum status status = apply_get(a, key, &present);
     bool is_new = status == STATUS_NOT_FOUND;

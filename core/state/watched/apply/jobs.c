@@ -77,6 +77,8 @@ static enum status put_with_settings(struct apply *a, struct job_put put, const 
     if (document.size <= JOB_DOCUMENT_MAX) {
         put.document = buffer_bytes(&document);
         rules->notify = from->notify;
+        rules->notify_after_failures = from->notify_after_failures;
+        rules->notify_after_ms = from->notify_after_ms;
         rules->deadline = from->deadline;
         rules->max_silence_ms = from->max_silence_ms;
         rules->warn_after_ms = from->warn_after_ms;

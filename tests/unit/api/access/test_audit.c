@@ -168,6 +168,9 @@ static const struct sample {
     {"/api/v1/cluster/snapshot", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL}, /* tests/world/test_routes.py */
+    /* world/test_routes.py for these */
+    {"/api/v1/mutes", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/mutes/:mute", METHOD_DELETE, NULL, NULL, NULL},
     /* test_hosts.py and world/test_hosts_rollout.py for these */
     {"/api/v1/hosts/:host", METHOD_PATCH, NULL, NULL, NULL},
     {"/api/v1/hosts/:host", METHOD_DELETE, NULL, NULL, NULL},

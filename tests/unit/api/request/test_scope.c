@@ -230,6 +230,7 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
             strstr(route->pattern, "/pauses") != NULL || strstr(route->pattern, "/validate") != NULL ||
             strstr(route->pattern, "/problems") != NULL || /* world/test_problems.py has their scopes */
             strstr(route->pattern, "/plans") != NULL ||    /* world/test_plans.py has their scopes */
+            strstr(route->pattern, "/mutes") != NULL ||    /* world/test_on_call.py has their scopes */
             strstr(route->pattern, "/rounds") != NULL;     /* test_pipelines.py has their scopes */
         const bool is_own = strstr(route->pattern, "/session") != NULL ||
                             strcmp(route->pattern, "/api/v1/files:read") == 0 || /* reads only its body */

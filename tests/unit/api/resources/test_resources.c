@@ -247,7 +247,7 @@ static void notifiers_are_checked(void **state)
         {"{" SHELL ",\"on\":[\"started\"]}", "/on", "must be a list of"},
         {"{" SHELL ",\"on\":[]}", "/on", "must be a list of"},
         {"{" SHELL ",\"on\":\"failed\"}", "/on", "must be a list of"},
-        {"{" SHELL ",\"group_wait\":\"6m\"}", "/group_wait", "from 0s to 5m"},
+        {"{" SHELL ",\"group_wait\":\"61m\"}", "/group_wait", "from 0s to 1h"},
         {"{" SHELL ",\"repeat\":\"often\"}", "/repeat", "true or false"},
         {"{" SHELL ",\"schedule\":\"@daily\"}", "/schedule", "a notifier has none"},
         {"{" SHELL ",\"tags\":{\"a b\":\"c\"}}", "/tags/a b", "a tag's key"},

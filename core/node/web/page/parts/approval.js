@@ -19,10 +19,12 @@ export function Approval({run, isNamed = false, isMain = true, now}) {
   const {approval, job_name: name} = run;
   if (approval?.state === "approved" && run.status === "pending" && run.attempts.length === 0) return h(Later, {part: "Paused", job: run.job_id, now});
   if (approval?.state !== "waiting") return null;
+  const values = Object.entries(run.params || {}).map(([key, value]) => `${key}=${typeof value === "string" ? value : JSON.stringify(value)}`.slice(0, 80));
   const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
     h("p", null,
       h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
+      isNamed && values.length > 0 && `With ${values.join(", ")}. `,
       approval.triggered_by ? `Started by ${approval.triggered_by}. ` : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
       approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
       approval.inputs?.some((input) => input.kind === "config") && "Its trigger has replaced options of the job. ",

@@ -1,9 +1,10 @@
 // What can be done to the chosen jobs of the list.
 import {h, useState} from "../h.js";
 import {call, together} from "../api.js";
-import {count, some} from "../words.js";
+import {capital, count, some} from "../words.js";
 import {DeleteJobs} from "./deletion.js";
-import {Action, Button, Confirm, explain, REFUSAL, say, sayDisabled} from "./parts.js";
+import {Field} from "./form.js";
+import {Action, Ask, Button, Confirm, explain, REFUSAL, say, sayDisabled} from "./parts.js";
 import {PauseDialog} from "./pauses.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
@@ -27,6 +28,33 @@ const startAll = (jobs) => toAll([jobs], "POST", "/trigger", "started");
 
 const Names = ({jobs}) => h("p", {className: "code", tabIndex: 0}, namesOf(jobs).join(", "));
 
+/** Retries or dismisses each problem of the jobs, and says how many took it. */
+async function toProblems(jobs, verb, body) {
+  const ids = new Set(jobs.map((job) => job.id));
+  const problems = [];
+  for (let cursor = ""; cursor !== null; ) {
+    const page = await call("GET", `problems?limit=1000${cursor && `&cursor=${cursor}`}`);
+    problems.push(...page.problems.filter((one) => ids.has(one.job_id) && (verb === "dismiss" || one.can_retry)));
+    cursor = page.next_cursor;
+  }
+  const refused = [];
+  await together(async () => {
+    for (const {id, subject} of problems) await call("POST", `problems/${id}/${verb}`, body).catch((error) => refused.push(`${subject}: ${explain(error)}`));
+  });
+  const totals = `${verb === "retry" ? "Retried" : "Dismissed"} ${problems.length - refused.length} of ${count(problems.length, "problem")}.`;
+  return refused.length === 0 ? say(totals) : say(`${totals} ${refused[0]}`, null, REFUSAL);
+}
+
+function ProblemsDialog({verb, jobs, onDone, onClose}) {
+  const [comment, setComment] = useState("");
+  const isRetry = verb === "retry";
+  const send = () => toProblems(jobs, verb, isRetry ? {} : {comment}).then(onDone);
+  return h(Ask, {title: `${capital(verb)} the problems of ${count(jobs.length, "job")}?`, action: `${capital(verb)} them`, isReady: isRetry || comment.trim() !== "", onConfirm: send, onClose},
+    h(Names, {jobs}),
+    !isRetry && h(Field, {label: "Why does nobody need to solve them?", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+  );
+}
+
 function Dialog({action, jobs, onDone, onClose}) {
   const many = count(jobs.length, "job");
   const confirmed = (work) => () => {
@@ -34,6 +62,7 @@ function Dialog({action, jobs, onDone, onClose}) {
     work(jobs);
   };
   if (action === "pause") return h(PauseDialog, {which: {jobs: namesOf(jobs)}, onBegin: onDone, onClose});
+  if (action === "retry" || action === "dismiss") return h(ProblemsDialog, {verb: action, jobs, onDone, onClose});
   if (action === "start")
     return h(Confirm, {title: `Start ${many} now?`, action: `Start ${many}`, otherwise: "Not now", onConfirm: confirmed(startAll), onClose},
       h(Names, {jobs}),
@@ -57,9 +86,12 @@ export function Bulk({jobs: chosen, hidden, more, onClear}) {
     work(jobs);
   };
   const disabled = jobs.length === 0;
+  const mayHaveProblems = jobs.some((job) => job.health?.state !== "ok");
   return h("div", {className: "bulk", role: "group", "aria-label": "Chosen jobs"},
     h("strong", null, `${chosen.length} chosen`),
     h(Action, {disabled, onClick: jobs.length === 1 ? run(startAll) : ask("start")}, "Run now"),
+    mayHaveProblems && h(Action, {onClick: ask("retry")}, "Retry"),
+    mayHaveProblems && h(Action, {onClick: ask("dismiss")}, "Dismiss"),
     h(Action, {disabled, onClick: ask("pause")}, "Pause"),
     h(Action, {disabled, onClick: run(disableAll)}, "Disable"),
     h(Action, {disabled, onClick: run(enableAll)}, "Enable"),

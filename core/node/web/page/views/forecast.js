@@ -11,7 +11,7 @@ const SPANS = ["7", "30", "90"];
 const NONE = {days: "", host: "", team: "", pipeline: ""};
 const FIRST = {conflicts: 4, lanes: 24};
 const LISTED = 2000; // runs of one day or hour
-const MARKS = {deadline: "bad", lock: "miss", overlap: "off"};
+const MARKS = {deadline: "bad", lock: "miss", overlap: "off", alert_delay: "off"};
 const CHANGES = {topics: ["job"], everyMs: 60000};
 
 const iso = (t) => new Date(t).toISOString();

@@ -27,7 +27,8 @@ const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "unu
 const NOTES = ["approval"]; // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
-const toBody = ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait});
+const toBody = ({config, description, executor, on, repeat, output, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
+  ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait, notify_after_failures, notify_after, report, report_at, timezone});
 const SHARED = "This is a secret. Put it into a file on each node, and write ${file:/etc/chronos/secrets/NAME}.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {

@@ -1,0 +1,178 @@
+/* Adds what a person needs to act on an event. A detail that cannot be read is left out, because the alert matters
+ * more. */
+#include "node/views/messages/details.h"
+
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
+#include "lib/base/json_get.h"
+#include "model/lookup.h"
+#include "node/views/messages/report.h"
+#include "state/jobs/selection.h"
+#include "state/rows/members.h"
+#include "state/tables.h"
+
+/* A command gets the message in its environment, where one value has at most 128 KiB. */
+enum { DETAILED_EVENTS_MAX = 20, DESCRIPTION_MAX = 500, TAGS_BYTES_MAX = 500 };
+
+static void add_text(cJSON *event, const char *name, const char *text)
+{
+    if (text[0] != '\0' && json_get(event, name) == NULL)
+        (void)cJSON_AddStringToObject(event, name, text);
+}
+
+static bool read_id(const cJSON *event, const char *name, const char *prefix, struct id *ret)
+{
+    const char *text = json_get_text(event, name);
+    return id_parse(prefix, text, strlen(text), ret);
+}
+
+static enum status add_local_time(const struct message_reader *r, cJSON *event, const char *timezone)
+{
+    int64_t due_ms = 0;
+    if (!json_get_time(event, "scheduled_time", &due_ms))
+        return STATUS_NOT_FOUND;
+
+    const struct zone *zone = NULL;
+    TRY(zone_table_get(r->zones, timezone, &zone, r->err));
+
+    char text[TIME_TEXT_SIZE];
+    time_format_local(due_ms, zone_offset(zone, due_ms / 1000), text);
+    add_text(event, "timezone", timezone);
+    add_text(event, "local_time", text);
+    return STATUS_OK;
+}
+
+static enum status add_job(const struct message_reader *r, cJSON *event)
+{
+    static const char *const needed[] = {"description", "tags", "timezone", NULL};
+    const char *name = json_get_text(event, "job");
+    struct id id;
+    if (!read_id(event, "alert_key", JOB_ID_PREFIX, &id))
+        TRY(job_lookup(r->view, (struct bytes){name, strlen(name)}, &id, r->err));
+
+    struct job_row row;
+    auto_json cJSON *job = NULL;
+    TRY(state_get_job(r->view, &id, &row, r->err));
+    TRY(document_parse_members(row.document, needed, &job, r->err));
+
+    const char *whole = json_get_text(job, "description");
+    const size_t size = utf8_cut(whole, strlen(whole), DESCRIPTION_MAX);
+    char description[DESCRIPTION_MAX + sizeof "..."];
+    (void)snprintf(description, sizeof description, "%.*s%s", (int)size, whole, whole[size] != '\0' ? "..." : "");
+    add_text(event, "description", description);
+
+    const cJSON *tag;
+    cJSON *tags = cJSON_AddObjectToObject(event, "tags");
+    size_t bytes = 0;
+    cJSON_ArrayForEach(tag, json_get(job, "tags")) {
+        const char *value = cJSON_IsString(tag) ? tag->valuestring : "";
+        bytes += strlen(tag->string) + strlen(value);
+        if (bytes <= TAGS_BYTES_MAX)
+            (void)cJSON_AddStringToObject(tags, tag->string, value);
+    }
+    return add_local_time(r, event, json_get_text(job, "timezone"));
+}
+
+static enum status add_place(const struct message_reader *r, cJSON *event)
+{
+    static const char *const needed[] = {"host", "node_id", NULL};
+    struct id id;
+    if (!read_id(event, "execution", EXECUTION_ID_PREFIX, &id))
+        return STATUS_NOT_FOUND;
+
+    struct open_run open;
+    if (state_get_open(r->view, &id, &open, r->err) == STATUS_OK) {
+        add_text(event, "host", open.extras.host.size > 0 ? open.extras.host.data : "");
+        add_text(event, "node", open.node);
+        return STATUS_OK;
+    }
+
+    struct execution_row ended;
+    auto_json cJSON *run = NULL;
+    TRY(state_get_execution(r->view, &id, &ended, r->err));
+    TRY(document_parse_members(ended.json, needed, &run, r->err));
+    add_text(event, "host", json_get_text(run, "host"));
+    add_text(event, "node", json_get_text(run, "node_id"));
+    return STATUS_OK;
+}
+
+enum status message_read_problem(const struct message_reader *r, const struct problem *problem, cJSON **ret)
+{
+    struct problem_owner owner;
+    TRY(problem_owner_read(&r->health, r->view, problem->key.serial, &owner, r->err));
+
+    auto_buffer struct buffer text = {.limit = ENTRY_SIZE_MAX};
+    struct json_writer w = json_writer_on(&text);
+    TRY(problem_write_json(&r->health, r->view, &owner, problem, &w, r->err));
+    if (text.failed)
+        return error_no_memory(r->err);
+    return json_parse(text.data, text.size, ret, r->err);
+}
+
+static enum status add_command(const struct message_reader *r, cJSON *event)
+{
+    struct id id;
+    if (json_has_string(event, "event", "recovered") || !read_id(event, "problem", PROBLEM_ID_PREFIX, &id))
+        return STATUS_NOT_FOUND;
+
+    struct problem problem;
+    auto_json cJSON *shown = NULL;
+    TRY(state_find_problem(r->view, &id, &problem, r->err));
+    TRY(message_read_problem(r, &problem, &shown));
+    add_text(event, "command", json_get_text(shown, "command"));
+    if (json_get_int(shown, "host_count", 0) > 0)
+        add_text(event, "host", problem.hosts);
+    return STATUS_OK;
+}
+
+static enum status complete_events(struct message_reader *r, cJSON *events)
+{
+    if (json_has_string(events->child, "event", "report"))
+        return report_complete(r, events->child);
+
+    cJSON *event = events->child;
+    for (int i = 0; i < DETAILED_EVENTS_MAX && event != NULL; i++, event = event->next) {
+        /* A test has no alert, and the lost hosts have no job. A job with such a name is not meant. */
+        const char *key = json_get_text(event, "alert_key");
+        if (key[0] != '\0' && strcmp(key, json_get_text(event, "job")) != 0) {
+            (void)add_job(r, event);
+            (void)add_place(r, event);
+        }
+        (void)add_command(r, event);
+    }
+    return STATUS_OK;
+}
+
+static enum status complete_in(const struct message_source *source, struct state_view *view, cJSON *events,
+                               struct error *err)
+{
+    struct scope scope;
+    struct message_reader r = {.source = source, .view = view, .err = err};
+    auto_buffer struct buffer row = {.limit = ENTRY_SIZE_MAX};
+    const enum status found = row_load(view, KEY(&sched_table, source->notifier), &row, &r.notifier, err);
+    if (found == STATUS_NOT_FOUND)
+        return error_set(err, found, "the notifier was deleted");
+    TRY(found);
+
+    notifier_scope_of(&r.notifier, &scope);
+    r.health = (struct health_reader){.now_ms = source->now_ms, .scope = &scope};
+
+    TRY(zone_table_new(source->zones, &r.zones, err));
+    const enum status status = complete_events(&r, events);
+    zone_table_free(r.zones);
+    return status;
+}
+
+enum status message_complete(const void *arg, cJSON *events, struct error *err)
+{
+    const struct message_source *source = arg;
+    struct state_view view;
+    enum status status = state_view_begin(source->state, &view, err);
+    if (status == STATUS_OK) {
+        status = complete_in(source, &view, events, err);
+        state_view_end(&view);
+    }
+    return json_has_string(events->child, "event", "report") ? status : STATUS_OK;
+}

@@ -1,0 +1,344 @@
+#include "node/views/messages/report.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
+#include "lib/base/json_get.h"
+#include "lib/base/text/safe.h"
+#include "node/views/mutes.h"
+#include "state/hosts/read.h"
+#include "state/tables.h"
+#include "state/trends/trends.h"
+
+enum {
+    LINES_MAX = 20, /* of a section; the rest is counted */
+    LINE_BYTES_MAX = 400,
+    TEXT_MAX = 256 * 1024,
+    PERIOD_DAYS_MAX = 31,   /* after an outage */
+    RUNS_READ_MAX = 100000, /* for the whole report */
+    USUAL_DAYS = 7,         /* before the period */
+    SLOWER_MIN_MS = 10 * 1000,
+};
+
+enum section { SECTION_OPEN, SECTION_FAILED, SECTION_MUTED, SECTION_SLOWER, SECTION_COUNT };
+static const struct {
+    const char *member, *heading, *one, *many;
+} sections[SECTION_COUNT] = {
+    {"open_problems", "Still open", "open problem", "open problems"},
+    {"failed_jobs", "Failed", "job failed", "jobs failed"},
+    {"mutes", "Muted", "mute", "mutes"},
+    {"slower_jobs", "Slower", "job got slower", "jobs got slower"},
+};
+
+struct report {
+    const struct message_reader *r;
+    const struct zone *zone;
+    int64_t from_ms, until_ms;
+    uint32_t jobs, runs_read;
+    uint32_t counts[SECTION_COUNT];
+    struct buffer lines[SECTION_COUNT];
+    enum status status; /* of a walk over problems */
+};
+
+static bool is_of_team(const struct report *report)
+{
+    return report->r->notifier.rules.tells_of.size > 0;
+}
+
+__attribute__((format(printf, 3, 4))) static void add_line(struct report *report, enum section section,
+                                                           const char *format, ...)
+{
+    if (report->counts[section]++ >= LINES_MAX)
+        return;
+
+    char line[2 * LINE_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+
+    struct buffer *out = &report->lines[section];
+    const size_t size = utf8_cut(line, strlen(line), LINE_BYTES_MAX);
+    buffer_append_string(out, "- ");
+    text_append_safe(out, line, size, TEXT_ONE_LINE);
+    buffer_append_string(out, line[size] != '\0' ? "...\n" : "\n");
+}
+
+/* "2027-01-31 08:00" */
+static const char *local_time(const struct report *report, int64_t ms, char out[TIME_TEXT_SIZE])
+{
+    time_format_local(ms, zone_offset(report->zone, ms / 1000), out);
+    out[strlen("2027-01-31")] = ' ';
+    out[strlen("2027-01-31 08:00")] = '\0';
+    return out;
+}
+
+/* NOT_FOUND: the notifier does not cover it. */
+static enum status find_covered(const struct report *report, uint64_t serial)
+{
+    const struct message_reader *r = report->r;
+    if (!is_of_team(report))
+        return STATUS_OK;
+    return notifier_find_job(r->view, r->notifier.name, r->notifier.rules.tells_of, serial, r->err);
+}
+
+/* --- open problems, mutes --- */
+
+static enum status add_problem(struct report *report, const struct problem *problem)
+{
+    bool is_effect = false;
+    TRY(state_problem_is_effect(report->r->view, problem, &is_effect, report->r->err));
+    if (problem->is_dismissed || problem_is_echo(problem))
+        return STATUS_OK;
+    if (is_effect && find_covered(report, (uint64_t)problem->blocked.culprit) == STATUS_OK)
+        return STATUS_OK;
+    if (report->counts[SECTION_OPEN] >= LINES_MAX) {
+        report->counts[SECTION_OPEN]++;
+        return STATUS_OK;
+    }
+
+    auto_json cJSON *shown = NULL;
+    TRY(message_read_problem(report->r, problem, &shown));
+    add_line(report, SECTION_OPEN, "%s%s: %s", json_get(shown, "mute") != NULL ? "(muted) " : "",
+             json_get_text(shown, "subject"), json_get_text(shown, "cause"));
+    buffer_appendf(&report->lines[SECTION_OPEN], "  Try: %s\n", json_get_text(shown, "command"));
+    return STATUS_OK;
+}
+
+static bool visit_problem(void *arg, const struct problem *problem)
+{
+    struct report *report = arg;
+    report->status = add_problem(report, problem);
+    return report->status == STATUS_OK;
+}
+
+static enum status add_problems_of(struct report *report, uint64_t serial)
+{
+    const struct message_reader *r = report->r;
+    struct problem_owner owner;
+    report->status = STATUS_OK;
+    TRY(find_covered(report, serial));
+    TRY(problem_owner_read(&r->health, r->view, serial, &owner, r->err));
+    TRY(problems_walk(&r->health, r->view, &owner, visit_problem, report, r->err));
+    return report->status;
+}
+
+static enum status add_mutes(struct report *report)
+{
+    const struct message_reader *r = report->r;
+    auto_mutes struct mutes all = {.count = 0};
+    TRY(mutes_load(r->view, report->until_ms, &all, r->err));
+
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct mute *mute = &all.items[i];
+        if (!mute_is_visible(r->view, mute, r->health.scope))
+            continue;
+
+        char subject[MUTE_SUBJECT_SIZE], until[TIME_TEXT_SIZE];
+        mute_subject(r->view, mute, subject);
+        add_line(report, SECTION_MUTED, "%s, until %s: %s", subject, local_time(report, mute->until_ms, until),
+                 mute->comment);
+    }
+    return STATUS_OK;
+}
+
+/* --- failures and durations --- */
+
+struct days {
+    uint64_t failures;
+    int64_t timed, sum_ms, newest_ms; /* days with a success, and their median durations */
+};
+
+static enum status add_days(const struct report *report, uint64_t serial, uint32_t first, uint32_t last,
+                            struct days *days)
+{
+    for (uint32_t number = first; number <= last; number++) {
+        struct trend_day day;
+        const enum status status = trends_get_day(report->r->view, serial, number, &day, report->r->err);
+        if (status == STATUS_NOT_FOUND)
+            continue;
+        TRY(status);
+
+        days->failures += day.results[RUN_FAILED] + day.results[RUN_TIMEOUT] + day.results[RUN_LOST];
+        if (day.duration_ms.count == 0)
+            continue;
+        days->timed++;
+        days->sum_ms += day.duration_ms.median;
+        days->newest_ms = day.duration_ms.median;
+    }
+    return STATUS_OK;
+}
+
+/* Trends have whole days, so only the history gives an exact count. NOT_FOUND: it does not reach back far enough. */
+static enum status count_failures(struct report *report, uint64_t serial, uint64_t *ret)
+{
+    const struct message_reader *r = report->r;
+    struct job_marks marks;
+    TRY(state_get_marks(r->view, serial, &marks, r->err));
+
+    uint64_t count = 0;
+    for (struct id at = marks.newest; !id_is_zero(&at);) {
+        if (report->runs_read++ >= RUNS_READ_MAX)
+            return STATUS_NOT_FOUND;
+
+        struct execution_row ended;
+        if (state_get_execution(r->view, &at, &ended, r->err) != STATUS_OK) {
+            struct open_run open;
+            TRY(state_get_open(r->view, &at, &open, r->err));
+            at = open.previous;
+            continue;
+        }
+        if (ended.completed_ms < report->from_ms && ended.status != RUN_SKIPPED)
+            break;
+        count += run_status_is_failure(ended.status);
+        at = ended.previous;
+    }
+    *ret = count;
+    return STATUS_OK;
+}
+
+static enum status add_if_slower(struct report *report, const struct job_spec *job, int64_t newest_ms)
+{
+    if (newest_ms < SLOWER_MIN_MS)
+        return STATUS_OK;
+
+    const uint32_t first = trend_day_of(report->from_ms);
+    struct days before = {.timed = 0};
+    TRY(add_days(report, job->serial, first - USUAL_DAYS, first - 1, &before));
+
+    const int64_t usual_ms = before.timed > 0 ? before.sum_ms / before.timed : newest_ms;
+    if (newest_ms - usual_ms < SLOWER_MIN_MS || newest_ms - usual_ms < usual_ms / 2)
+        return STATUS_OK;
+
+    char newest[DURATION_TEXT_SIZE], usual[DURATION_TEXT_SIZE];
+    duration_format(newest_ms / 1000 * 1000, newest);
+    duration_format(usual_ms / 1000 * 1000, usual);
+    add_line(report, SECTION_SLOWER, "%s takes %s, and took %s in the week before", job->name, newest, usual);
+    return STATUS_OK;
+}
+
+static enum status add_job(struct report *report, uint64_t serial)
+{
+    struct job_spec job;
+    TRY(find_covered(report, serial));
+    TRY(state_get_spec(report->r->view, serial, &job, report->r->err));
+    if (job.rules.tells != 0)
+        return STATUS_OK;
+    report->jobs++;
+
+    struct days days = {.timed = 0};
+    TRY(add_days(report, serial, trend_day_of(report->from_ms), trend_day_of(report->until_ms), &days));
+
+    enum status counted = STATUS_OK;
+    if (days.failures > 0)
+        counted = count_failures(report, serial, &days.failures);
+    TRY(or_absent(counted));
+
+    if (days.failures > 0)
+        add_line(report, SECTION_FAILED, "%s: %s%" PRIu64 " failed %s", job.name, counted == STATUS_OK ? "" : "up to ",
+                 days.failures, days.failures == 1 ? "run" : "runs");
+    return add_if_slower(report, &job, days.newest_ms);
+}
+
+/* --- the whole report --- */
+
+static enum status add_each(struct report *report, const struct row_table *table,
+                            enum status (*add)(struct report *report, uint64_t serial))
+{
+    struct rows rows = rows_of(report->r->view, KEY(table), report->r->err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows))
+        status = or_absent(add(report, key_number(&rows.key, 0)));
+    return rows_end(&rows, status);
+}
+
+static void write_headline(const struct report *report, struct buffer *out)
+{
+    buffer_append_string(out, report->r->notifier.rules.report_days > 1 ? "Weekly report" : "Daily report");
+    const size_t empty = out->size;
+    for (int i = 0; i < SECTION_COUNT; i++) {
+        const uint32_t count = report->counts[i];
+        if (count > 0)
+            buffer_appendf(out, "%s %" PRIu32 " %s", out->size == empty ? ":" : ",", count,
+                           count == 1 ? sections[i].one : sections[i].many);
+    }
+    if (out->size == empty)
+        buffer_append_string(out, ": all is well");
+}
+
+static enum status write_text(const struct report *report, const char *timezone, struct buffer *out)
+{
+    const struct message_reader *r = report->r;
+    char from[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE];
+    buffer_appendf(out, "Period: %s to %s %s\nJobs: %" PRIu32 "\n", local_time(report, report->from_ms, from),
+                   local_time(report, report->until_ms, until), timezone, report->jobs);
+    buffer_appendf(out, "Cluster: %" PRIu32 " of %" PRIu32 " nodes reachable\n", r->source->reachable_nodes,
+                   r->source->nodes);
+
+    struct host_census census;
+    TRY(state_get_census(r->view, &census, r->err));
+    if (census.hosts > 0 && !is_of_team(report))
+        buffer_appendf(out, "Hosts: %" PRId64 " of %" PRId64 " up\n", census.hosts - census.lost, census.hosts);
+
+    for (int i = 0; i < SECTION_COUNT; i++) {
+        if (report->lines[i].failed)
+            return error_no_memory(r->err);
+        if (report->counts[i] > 0)
+            buffer_appendf(out, "\n%s:\n%s", sections[i].heading, report->lines[i].data);
+        if (report->counts[i] > LINES_MAX)
+            buffer_appendf(out, "- and %" PRIu32 " more\n", report->counts[i] - LINES_MAX);
+    }
+    return STATUS_OK;
+}
+
+static enum status fill(struct report *report, cJSON *event)
+{
+    const struct message_reader *r = report->r;
+    const char *timezone = r->notifier.timezone;
+    if (zone_table_get(r->zones, timezone, &report->zone, r->err) != STATUS_OK) {
+        timezone = "UTC";
+        TRY(zone_table_get(r->zones, timezone, &report->zone, r->err));
+    }
+
+    if (!is_of_team(report)) /* the lost hosts have no row of health */
+        TRY(state_walk_problems(r->view, 0, visit_problem, report, r->err));
+    TRY(report->status);
+    TRY(add_each(report, &health_table, add_problems_of));
+    TRY(add_each(report, &sched_table, add_job));
+    TRY(add_mutes(report));
+
+    auto_buffer struct buffer headline = {.limit = TEXT_MAX};
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    write_headline(report, &headline);
+    TRY(write_text(report, timezone, &text));
+    if (headline.failed || text.failed)
+        return error_no_memory(r->err);
+
+    bool is_whole = cJSON_AddStringToObject(event, "headline", headline.data) != NULL;
+    is_whole &= cJSON_AddStringToObject(event, "report", text.data) != NULL;
+    for (int i = 0; i < SECTION_COUNT; i++)
+        is_whole &= cJSON_AddNumberToObject(event, sections[i].member, report->counts[i]) != NULL;
+    return is_whole ? STATUS_OK : error_no_memory(r->err);
+}
+
+enum status report_complete(const struct message_reader *reader, cJSON *event)
+{
+    struct report report = {.r = reader, .until_ms = reader->source->now_ms};
+    report.from_ms = report.until_ms - reader->notifier.rules.report_days * TREND_DAY_MS;
+
+    /* A report that an outage has delayed reaches back to the one before. */
+    int64_t previous_ms = report.from_ms;
+    (void)json_get_time(event, "scheduled_time", &previous_ms);
+    if (previous_ms < report.from_ms && report.until_ms - previous_ms < (int64_t)PERIOD_DAYS_MAX * TREND_DAY_MS)
+        report.from_ms = previous_ms;
+
+    for (int i = 0; i < SECTION_COUNT; i++)
+        buffer_init(&report.lines[i], TEXT_MAX);
+    const enum status status = fill(&report, event);
+    for (int i = 0; i < SECTION_COUNT; i++)
+        buffer_deinit(&report.lines[i]);
+    return status;
+}

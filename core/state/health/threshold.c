@@ -1,0 +1,88 @@
+#include "state/health/threshold.h"
+
+#include <strings.h>
+
+#include "state/jobs/selection.h"
+#include "state/rounds/read.h"
+#include "state/sets/sets.h"
+
+struct threshold threshold_of(const struct job_rules *notifier, const struct job_rules *job)
+{
+    const bool overrides = job != NULL && (job->notify_after_failures > 0 || job->notify_after_ms > 0);
+    const struct job_rules *rules = overrides ? job : notifier;
+    return (struct threshold){rules->notify_after_failures, rules->notify_after_ms};
+}
+
+int64_t threshold_reached_ms(struct threshold threshold, struct trouble_age trouble)
+{
+    /* A deadline is a threshold of its own, and a late warning would be useless. */
+    if (trouble.kind == EVENT_DEADLINE_AT_RISK || trouble.kind == EVENT_DEADLINE_MISSED)
+        return 0;
+
+    const bool is_counted = trouble.kind == EVENT_FAILED && threshold.failures > 0;
+    if (is_counted && (trouble.streak == 0 || trouble.streak >= threshold.failures))
+        return 0;
+    if (threshold.wait_ms > 0)
+        return trouble.opened_ms + threshold.wait_ms;
+    return is_counted ? INT64_MAX : 0;
+}
+
+struct trouble_age trouble_age_of_event(const struct event_row *event)
+{
+    const int64_t opened_ms = id_is_zero(&event->problem) ? event->at_ms : id_time_ms(&event->problem);
+    return (struct trouble_age){(enum job_event)event->kind, event->streak, opened_ms};
+}
+
+enum threshold_verdict threshold_judge(struct threshold threshold, struct trouble_age trouble, int64_t at_ms)
+{
+    if (threshold_reached_ms(threshold, trouble) > at_ms)
+        return THRESHOLD_BELOW;
+
+    trouble.streak--;
+    const bool was_below = trouble.streak > 0 && threshold_reached_ms(threshold, trouble) > at_ms;
+    return was_below ? THRESHOLD_REACHED : THRESHOLD_PASSED;
+}
+
+/* --- failures that a later run can cover --- */
+
+static bool recurs(const struct job_spec *spec)
+{
+    if (!spec->enabled || !spec_has_schedule(spec))
+        return false;
+
+    for (uint32_t i = 0; i < spec->schedule_count; i++) {
+        const char *text = spec->schedules[i];
+        if (strncasecmp(text, "@at", strlen("@at")) != 0 && strncasecmp(text, "@reboot", strlen("@reboot")) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* NOT_FOUND: no schedule will ask for this work again. */
+static enum status find_later_run(struct state_view *view, const struct problem *problem, struct error *err)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(view, problem->key.serial, &spec, err));
+
+    const bool is_step = spec.enabled && spec.rules.depends_count > 0;
+    if (is_step && !recurs(&spec)) {
+        struct round_row round;
+        TRY(state_get_round(view, &problem->failed.round, &round, err));
+        TRY(state_get_spec(view, (uint64_t)round.first, &spec, err));
+    }
+
+    struct value_set set;
+    const bool has_usual_values = problem->key.values == 0 || sets_find(spec.rules.sets, problem->key.values, &set);
+    return recurs(&spec) && has_usual_values ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status problem_streak(struct state_view *view, const struct problem *problem, int64_t *ret, struct error *err)
+{
+    enum status status = STATUS_NOT_FOUND;
+    if (problem->key.kind == PROBLEM_WORK && problem->key.variant == 0)
+        status = find_later_run(view, problem, err);
+    TRY(or_absent(status));
+
+    *ret = status == STATUS_OK ? problem->failed.count : 0;
+    return STATUS_OK;
+}

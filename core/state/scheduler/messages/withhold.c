@@ -1,0 +1,171 @@
+#include "state/scheduler/messages/withhold.h"
+
+static struct threshold threshold_for(const struct scheduler *s, const struct rules *notifier, uint64_t serial)
+{
+    const struct job *job = scheduler_job(s, serial);
+    return threshold_of(&notifier->given, job != NULL && job->rules != NULL ? &job->rules->given : NULL);
+}
+
+static bool begin_view(const struct scheduler *s, struct state_view *ret)
+{
+    return s->config.begin_view != NULL && s->config.begin_view(s->config.arg, ret);
+}
+
+/* --- mutes --- */
+
+void withhold_forget_mutes(struct scheduler *s)
+{
+    struct pending_event *event;
+    for (uint32_t cursor = 0; (event = map_next(&s->events, &cursor)) != NULL;)
+        event->muting = MUTING_UNKNOWN;
+
+    mutes_deinit(&s->mutes);
+    s->are_mutes_stale = true;
+    s->events_ms = INT64_MIN;
+    watched_all_changed(s);
+}
+
+static bool may_have_mutes(const struct scheduler *s)
+{
+    return s->are_mutes_stale || s->mutes.count > 0;
+}
+
+static void select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
+                         struct job_mutes *ret)
+{
+    if (s->are_mutes_stale) {
+        struct error ignored; /* the next call tries again */
+        mutes_deinit(&s->mutes);
+        s->are_mutes_stale = mutes_load(view, 0, &s->mutes, &ignored) != STATUS_OK;
+    }
+    mutes_select(&s->mutes, view, serial, at_ms, ret);
+}
+
+static enum muting muting_of(struct scheduler *s, struct state_view *view, const struct pending_event *event)
+{
+    /* No problem stands for these, so they would be lost for good. */
+    if (event->kind == EVENT_APPROVAL || event->is_of_lost_line)
+        return MUTING_NONE;
+
+    struct job_mutes mutes;
+    select_mutes(s, view, event->serial, event->at_ms, &mutes);
+    if (mutes.count == 0)
+        return MUTING_NONE;
+
+    struct problem problem;
+    struct error ignored;
+    enum status status = STATUS_NOT_FOUND;
+    if (event->names_problem)
+        status = state_find_problem(view, &event->problem, &problem, &ignored);
+
+    const bool is_success = event->kind == EVENT_SUCCESS || event->kind == EVENT_UNUSUAL;
+    const struct mute *mute = status == STATUS_OK
+                                  ? mute_of_problem(&mutes, view, &problem)
+                                  : mute_of_run(&mutes, view, event->serial, &event->execution, is_success);
+    return mute != NULL ? MUTING_ALL : MUTING_OTHER_HOSTS;
+}
+
+void withhold_mark_events(struct scheduler *s)
+{
+    struct state_view view;
+    if (!may_have_mutes(s) || !begin_view(s, &view))
+        return;
+
+    struct pending_event *event;
+    for (uint32_t cursor = 0; (event = map_next(&s->events, &cursor)) != NULL;)
+        if (event->muting == MUTING_UNKNOWN && job_event_is_message(event->kind))
+            event->muting = muting_of(s, &view, event);
+    state_view_end(&view);
+}
+
+/* --- events --- */
+
+enum threshold_verdict withhold_judge(const struct scheduler *s, const struct rules *notifier,
+                                      const struct pending_event *event)
+{
+    if (event->muting == MUTING_ALL)
+        return THRESHOLD_BELOW;
+    return threshold_judge(threshold_for(s, notifier, event->serial), event->age, event->at_ms);
+}
+
+bool withhold_applies(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
+{
+    if (trouble_worst(notifier->given.tells) == EVENT_NONE) /* it has asked for recoveries alone */
+        return event->muting == MUTING_ALL;
+    return event->muting > MUTING_NONE || threshold_is_set(threshold_for(s, notifier, event->serial));
+}
+
+/* --- what is owed --- */
+
+struct review {
+    struct scheduler *s;
+    struct watched *watched;
+    struct state_view view;
+    struct threshold threshold;
+    struct job_mutes mutes;
+    int64_t told_ms;
+    int64_t withheld, released, fresh; /* troubles; `fresh` ones have lasted long enough only since told_ms */
+};
+
+static void review_trouble(struct review *r, struct trouble_age trouble, int64_t muted_until_ms)
+{
+    const int64_t now_ms = r->s->wall_ms, bit = INT64_C(1) << trouble.kind;
+    const int64_t reached_ms = threshold_reached_ms(r->threshold, trouble);
+    const int64_t due_ms = reached_ms > muted_until_ms ? reached_ms : muted_until_ms;
+    if (due_ms <= now_ms) {
+        r->released |= bit;
+        r->fresh |= reached_ms > r->told_ms ? bit : 0;
+        return;
+    }
+
+    r->withheld |= bit;
+    if (due_ms != INT64_MAX)
+        watched_look_at(r->s, r->watched, due_ms);
+}
+
+static bool review_problem(void *arg, const struct problem *problem)
+{
+    enum { SKEW_MAX_MS = 60 * 1000 };
+    struct review *r = arg;
+    struct trouble_age trouble = {.opened_ms = id_time_ms(&problem->id)};
+    if (trouble.opened_ms > r->s->wall_ms + SKEW_MAX_MS)
+        trouble.opened_ms = 0; /* The clock was set back, so the age is unknown. */
+
+    struct error ignored;
+    if (problem_streak(&r->view, problem, &trouble.streak, &ignored) != STATUS_OK)
+        trouble.streak = 0;
+
+    const struct mute *mute = mute_of_problem(&r->mutes, &r->view, problem);
+    const bool has_lost_hosts = problem->key.kind == PROBLEM_HOSTS_LOST && !problem->is_dismissed;
+    const int64_t troubles = has_lost_hosts ? 1 << EVENT_HOSTS_LOST : problem->troubles;
+    for (trouble.kind = EVENT_FAILED; trouble.kind < EVENT_COUNT; trouble.kind++)
+        if ((troubles >> trouble.kind & 1) != 0)
+            review_trouble(r, trouble, mute != NULL ? mute->until_ms : 0);
+    return true;
+}
+
+int64_t withhold_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched, int64_t owed)
+{
+    const struct threshold threshold = threshold_for(s, notifier, watched->serial);
+    const struct alert *alert = alert_find(watched, notifier->job->serial);
+    const bool may_withhold = owed != 0 && (threshold_is_set(threshold) || may_have_mutes(s));
+    const bool may_add = alert != NULL && threshold.wait_ms > 0;
+    if (!may_withhold && !may_add)
+        return owed;
+
+    struct review r = {.s = s, .watched = watched, .threshold = threshold, .told_ms = INT64_MAX};
+    if (may_add && notifier_chooses(s, notifier, watched->serial))
+        r.told_ms = alert->told_ms;
+    if (!begin_view(s, &r.view))
+        return owed;
+
+    struct error ignored;
+    select_mutes(s, &r.view, watched->serial, s->wall_ms, &r.mutes);
+    const enum status status = state_walk_problems(&r.view, watched->serial, review_problem, &r, &ignored);
+    state_view_end(&r.view);
+    if (status != STATUS_OK)
+        return owed;
+
+    const int64_t delivered = may_add ? alert->delivered.troubles & watched->troubles & ~watched->untold : 0;
+    return (owed & (r.released | ~r.withheld)) | (r.fresh & delivered);
+}

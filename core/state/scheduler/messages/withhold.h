@@ -1,0 +1,21 @@
+/* Thresholds and mutes on the leader. A withheld event is dropped. Nothing is lost that way, because alerts.c finds
+ * that the notifier still owes the problem, and asks withhold_owed whether its time has come. In doubt a message is
+ * sent. */
+#ifndef CHRONOS_STATE_SCHEDULER_MESSAGES_WITHHOLD_H
+#define CHRONOS_STATE_SCHEDULER_MESSAGES_WITHHOLD_H
+
+#include "state/scheduler/scheduler_internal.h"
+
+void withhold_forget_mutes(struct scheduler *s); /* after a mute has changed */
+void withhold_mark_events(struct scheduler *s);  /* sets `muting`; call it before choosing events */
+
+/* For an event that reports a trouble. BELOW also if it is muted. */
+enum threshold_verdict withhold_judge(const struct scheduler *s, const struct rules *notifier,
+                                      const struct pending_event *event);
+/* For an event that ends a trouble: whether its beginning may have been withheld from the notifier. */
+bool withhold_applies(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event);
+/* Removes the withheld troubles from `owed`, and plans the next look at the job. If the alert is open, it adds the
+ * troubles of a further problem that has lasted long enough. */
+int64_t withhold_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched, int64_t owed);
+
+#endif
