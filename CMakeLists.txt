@@ -22,7 +22,7 @@ set(module_folders
   replication/lease replication/cluster
   exec/isolation exec/trace exec/attempt exec/agent_protocol
   model
-  node/config node/backup node/job node/views node/runner node/agent_server node/web node/index node/forecast node/search node/api
+  node/config node/trust node/backup node/job node/views node/runner node/agent_server node/web node/index node/forecast node/search node/api
   agent node/daemon ctl)
 set(CHRONOS_MODULES "" CACHE STRING "Names of the modules to build, for work on one of them; empty: all")
 if("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http")

@@ -1,6 +1,6 @@
 # This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
 set(chronos_cold_sources
-  "(auth|backup|cluster|config|crontab|views|isolation|membership|oidc|sandbox|secrets|tls|trace)/"
+  "(auth|backup|cluster|config|crontab|views|isolation|membership|oidc|sandbox|secrets|tls|trace|trust)/"
   "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
   "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
   "daemon/(crash|daemon|drill|job_review|main|options|parts|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
@@ -34,7 +34,7 @@ function(chronos_module name)
   target_include_directories(chronos_${name} PUBLIC ${PROJECT_SOURCE_DIR}/core)
   target_link_libraries(chronos_${name} PRIVATE chronos_flags PUBLIC ${arg_USES})
   # The tests spend little time in these large modules, and sanitized code compiles in a third of the time without optimisation.
-  if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|crontab|ctl|job|membership|model|oidc|views)$")
+  if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|crontab|ctl|job|membership|model|oidc|trust|views)$")
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
   foreach(source ${sources})

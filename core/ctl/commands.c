@@ -91,6 +91,8 @@ static const struct command *const commands[] = {
     &command_cluster_status, &command_cluster_join, &command_cluster_transfer_leadership,
         &command_cluster_snapshot, &command_cluster_restore,
     &command_node_list, &command_node_drain, &command_node_delete,
+    &command_node_join, &command_node_token_create, &command_node_token_list, &command_node_token_delete,
+    &command_node_key_list, &command_node_key_rotate,
     &command_executor_list, &command_executor_get, &command_executor_release,
     &command_plugin_check, &command_plugin_list,
     &command_context_list, &command_context_use,

@@ -25,6 +25,7 @@ void state_changes_clear(struct state_changes *changes)
     }
     changes->count = 0;
     changes->draining = false;
+    changes->roster = false;
     if (changes->rows.capacity > CHANGE_ROWS_KEPT)
         buffer_deinit(&changes->rows);
     buffer_clear(&changes->rows);

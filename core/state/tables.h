@@ -69,6 +69,8 @@
     /* differences/rows.c */ \
     X(differences_table) X(differing_hosts_table) \
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) \
+    /* nodes/roster.c */ \
+    X(roster_table) \
     /* sources/rows.c */ \
     X(sources_table) X(drift_table) \
     /* sources/record.c */ \

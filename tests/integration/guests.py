@@ -28,6 +28,7 @@ def install_agent(usr):
 
 class Guest(threading.Thread):
     """start() boots it with these services. It boots again after each reboot, while `returns` is true. `downs` has the end of each boot."""
+    namespaces = ("--mount", "--uts", "--ipc")
 
     def __init__(self, name, work, services):
         super().__init__(name=name, daemon=True)
@@ -69,7 +70,7 @@ class Guest(threading.Thread):
     def shell(self, script, code=0):
         """Runs it as root in the booted guest, without the rights to change the clock or the kernel of this machine. Returns its output."""
         init, = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
-        done = subprocess.run(["setpriv", "--bounding-set=-sys_time,-sys_module,-sys_boot,-sys_rawio", "nsenter", "--target", init, "--mount", "--uts", "--ipc",
+        done = subprocess.run(["setpriv", "--bounding-set=-sys_time,-sys_module,-sys_boot,-sys_rawio", "nsenter", "--target", init, *self.namespaces,
                                "--pid", "--root", "env", "-i", "-C", "/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "LC_ALL=C.UTF-8", "HOME=/root", "sh", "-ec", script],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=3 * DEADLINE_S)
         assert done.returncode == code, f"{self.name}: exit code {done.returncode}:\n{script}\n{done.stdout}"

@@ -213,6 +213,12 @@ def the_node(c, admin):
     c.ask("POST", "executors/shell/release", status=(404,))  # it is not quarantined
     c.ask("POST", "cluster/join", {"node_id": "n" * 63, "address": f"127.0.0.1:{c.node.port}"}, status=(409,))  # this node has no links
     c.ask("POST", "cluster/transfer-leadership", {"node_id": "n" * 63}, status=(404, 409))
+    c.get("node-tokens", "cluster/keys")
+    c.ask("POST", "node-tokens", {"address": "n" * 1000}, status=(422,))
+    c.ask("DELETE", "node-tokens/" + "n" * 63, status=(404,))
+    c.ask("POST", "node/join", {"token": "chronosnode1_" + "n" * 1000}, status=(422,))
+    c.ask("POST", f"cluster/nodes/{'n' * 63}/rotate-key", status=(404,))
+    c.ask("POST", "cluster/secrets-key/rotate", status=(204, 409))
     c.ask("DELETE", "cluster/nodes/" + "n" * 63, status=(404, 409))
 
 

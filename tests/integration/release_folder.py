@@ -23,9 +23,11 @@ def release():
 
 
 class ReleaseCase(BareGuestCase):
+    guest_class = Guest
+
     def add_guest(self, name, services=(), has_release=True):
         """It has booted, and has no crontab."""
-        guest = Guest(name, self.work, ("basic.target", *services))
+        guest = self.guest_class(name, self.work, ("basic.target", *services))
         self.addCleanup(guest.close)
         for path in (*guest.path("/etc/cron.d").iterdir(), *guest.path("/var/spool/cron/crontabs").iterdir()):
             path.unlink()

@@ -13,7 +13,7 @@ REFUSED, RUN_FAILED, NOT_FOUND = 1, 4, 5
 
 class TwoTeams(ManualCase):
     def follow_the_recipe(self):
-        page, keys = TEAMS["Two teams that do not trust each other"], SECRETS["The key for secret variables"]
+        page, keys = TEAMS["Two teams that do not trust each other"], SECRETS["Use your own key"]
         host, = self.hosts.add(1)
         host.configure()
         config = host.path("/etc/chronos/chronos.yaml")

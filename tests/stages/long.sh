@@ -129,6 +129,11 @@ part_installer() { # the archives for amd64 under systemd: install.sh, and the p
     counted sh packaging/tests/release.sh installer
 }
 
+part_cluster_join() { # installed nodes join with a token and outlive the first machine; a kill at each step of a join
+    check "kills during a join" full CHRONOS_TEST_SEEDS=56 python3 -B tests/integration/test_join_kills.py
+    check "three installed nodes" full python3 -B tests/integration/three_nodes.py
+}
+
 part_archives() { # the archives for amd64 on old systems; a second build gives the same bytes
     counted sh packaging/tests/release.sh amd64 again
 }

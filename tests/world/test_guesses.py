@@ -79,8 +79,10 @@ class Guesses(CtlCase):
 
     def test_secret_stores_no_plain_variable(self):
         self.assertIn("is a secret", self.err("secret", "create", "PW", "hunter2", code=USAGE))
-        self.assertIn("key_file", self.err("secret", "set", "PW", stdin="hunter2\n", code=REFUSED))
         self.assertEqual(self.out("secret", "list", "-o", "name"), "")
+        self.ctl("secret", "set", "PW", stdin="hunter2\n")
+        self.assertTrue(self.node.get("/api/v1/variables/PW").json["secret"])
+        self.ctl("secret", "delete", "PW")
 
     def test_create_says_what_it_has_understood(self):
         said = self.ctl("job", "create", "a", "--schedule", "30 8 * * 1-5", "--timezone", "Europe/Berlin", "--command", "true", "--retries", "1")[1]

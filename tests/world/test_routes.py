@@ -7,6 +7,7 @@ import unittest
 from world import Fleet, Node, listens
 
 from harness import Receiver, TestCase, wait_for
+from members import free_port
 from test_sign_in import user_line
 
 ROOT_TOKEN = f"chr_{1:064x}"
@@ -29,6 +30,7 @@ OWN_HANDLER = {
 }
 # Apply stores a key with the change, and these changes are no commands of the log.
 WITHOUT_KEY = {
+    "POST /node/join": "it replaces the log of this node",
     "POST /cluster/join": "it changes the members of Raft",
     "DELETE /cluster/nodes/{node}": "it changes the members of Raft",
     "POST /cluster/transfer-leadership": "it starts an election",
@@ -51,6 +53,9 @@ REPEATED_ELSEWHERE = {
     "POST /host-jobs/drop": "it needs an agent that invents a job: integration/test_hub_copies.py",
     "POST /executors/{executor}/release": "it needs a plugin that has crashed: unit/api/request/test_idempotency.c",
 }
+
+# These come last, because a node with links ticks, which makes simulated time slow.
+OPENS_LINKS = ("POST /node-tokens", "DELETE /node-tokens/{node_token}", "POST /cluster/nodes/{node}/rotate-key")
 
 JOB = {"schedule": "@manually", "command": "true"}
 DOCUMENTS = {"calendar": {"days": ["2035-12-25"]}, "lock": {"capacity": 2}, "notifier": {"command": "true"}, "variable": {"value": "1"},
@@ -234,6 +239,23 @@ class Samples:
     def deleteHostToken(self):
         return f"host-tokens/{self.done('POST', *self.createHostToken())['name']}", None
 
+    def createNodeToken(self):
+        has_links = self.done("GET", "cluster/keys")["nodes"]
+        if not has_links:  # the first token causes further entries: the node's address, and the copies of its tokens
+            self.done("POST", "node-tokens", {"address": f"127.0.0.1:{free_port('127.0.0.1')}"})
+            wait_for(lambda: self.done("GET", "cluster/keys")["nodes"][0]["tokens"] and self.node.status()["leader_address"], "the links")
+        return "node-tokens", {}
+
+    def deleteNodeToken(self):
+        return f"node-tokens/{self.done('POST', *self.createNodeToken())['id']}", None
+
+    def rotateNodeKey(self):
+        self.createNodeToken()
+        return f"cluster/nodes/{self.node.status()['node_id']}/rotate-key", None
+
+    def rotateSecretsKey(self):
+        return "cluster/secrets-key/rotate", None
+
     def rotateHostKey(self):
         return "host-key/rotate", None
 
@@ -324,9 +346,13 @@ class Routes(TestCase):
             samples = Samples(node, fleet)
             fleet.add("first")
             for name, operation in changing_routes(node).items():
-                if takes_key(operation) and name not in REPEATED_ELSEWHERE:
+                if takes_key(operation) and name not in REPEATED_ELSEWHERE and name not in OPENS_LINKS:
                     with self.subTest(name):
                         self.check_repetition(node, name.split()[0], operation, *getattr(samples, operation["operationId"])())
+            for name in OPENS_LINKS:
+                with self.subTest(name):
+                    operation = changing_routes(node)[name]
+                    self.check_repetition(node, name.split()[0], operation, *getattr(samples, operation["operationId"])())
 
     def check_repetition(self, node, method, operation, path, body):
         def send(body):

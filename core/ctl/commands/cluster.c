@@ -7,8 +7,10 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/node_keys.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -218,23 +220,12 @@ static int say(struct invocation *invocation, const cJSON *answer, const char *n
     return EXIT_CODE_OK;
 }
 
-static const cJSON *find_node(const cJSON *nodes, const char *name)
-{
-    const cJSON *node;
-    cJSON_ArrayForEach(node, nodes) {
-        const char *id = json_get_string(node, "id");
-        if (id != NULL && strcmp(id, name) == 0)
-            return node;
-    }
-    return NULL;
-}
-
 static int run_cluster_join(struct invocation *invocation)
 {
     const char *node = invocation->arguments.operands[0];
     cJSON *answer = NULL;
     int code = post(invocation, "/api/v1/cluster/join", node, invocation->arguments.operands[1], &answer);
-    bool votes = json_has_true(find_node(json_get(answer, "peers"), node), "voter"); /* it was a member */
+    bool votes = json_has_true(node_in_list(json_get(answer, "peers"), node), "voter"); /* it was a member */
     if (code == EXIT_CODE_OK)
         code = say(invocation, answer, node,
                    votes ? "admitted; it votes already" : "admitted; it votes once it has caught up");
@@ -250,7 +241,7 @@ static int look_for_end(struct invocation *invocation, const char *name, bool *r
                          &status, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *node = find_node(json_get(status, "peers"), name);
+    const cJSON *node = node_in_list(json_get(status, "peers"), name);
     bool is_out = node == NULL || json_has_true(status, "removed");
     *ret = !is_out;
     if (!is_out && !json_has_true(node, "draining")) {
@@ -277,22 +268,34 @@ static int wait_until_removed(struct invocation *invocation, const char *name)
     }
 }
 
+int node_remove(struct invocation *invocation, const char *node, bool waits, bool *ret_is_draining)
+{
+    auto_json cJSON *keys = NULL;
+    (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* an older node has no such list */
+
+    struct response response;
+    struct buffer path;
+    api_path(&path, "cluster/nodes", node, NULL);
+    int code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    *ret_is_draining = response.status == 202;
+    response_deinit(&response);
+    if (*ret_is_draining && waits)
+        code = wait_until_removed(invocation, node);
+    if (code == EXIT_CODE_OK)
+        node_keys_tell_removed(keys, node);
+    return code;
+}
+
 static int run_node_delete(struct invocation *invocation)
 {
     bool waits = !arguments_switch(&invocation->arguments, "no-wait", false);
     for (uint32_t i = 0; i < (uint32_t)invocation->arguments.operand_count; i++) {
         const char *node = invocation->arguments.operands[i];
-        struct response response;
-        struct buffer path;
-        api_path(&path, "cluster/nodes", node, NULL);
-        int code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
-        buffer_deinit(&path);
-        if (code != EXIT_CODE_OK)
-            return code;
-        bool is_draining = response.status == 202;
-        response_deinit(&response);
-        if (is_draining && waits)
-            code = wait_until_removed(invocation, node);
+        bool is_draining = false;
+        int code = node_remove(invocation, node, waits, &is_draining);
         if (code == EXIT_CODE_OK)
             code = say(invocation, NULL, node, is_draining && !waits ? "gets no new runs and leaves" : "removed");
         if (code != EXIT_CODE_OK)
@@ -368,6 +371,8 @@ static int run_cluster_snapshot(struct invocation *invocation)
     if (code == EXIT_CODE_OK && path != NULL)
         code = download(invocation, answer, &draft);
     file_draft_discard(&draft); /* does nothing after a successful download */
+    if (code == EXIT_CODE_OK)
+        node_keys_tell_to_save(invocation);
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML))
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK)
@@ -431,7 +436,7 @@ const struct command command_node_delete = {
     .examples = "chronosctl node delete chronos-4\n",
     .details =
         "A node with runs gets no new ones. It leaves when they have ended, or after executors.lease_timeout. Until then\n"
-        "cluster join keeps it in the cluster; later cluster join adds it again.\n",
+        "cluster join keeps it in the cluster; later it must join anew. The command names the secrets that the node knew.\n",
 };
 
 const struct command command_cluster_transfer_leadership = {

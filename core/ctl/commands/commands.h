@@ -32,6 +32,8 @@ extern const struct command command_notifier_list, command_notifier_get, command
     command_notifier_delete;
 extern const struct command command_pause_list, command_pause_get, command_pause_create, command_pause_delete;
 extern const struct command command_mute_list, command_mute_create, command_mute_delete;
+extern const struct command command_node_join, command_node_token_create, command_node_token_list,
+    command_node_token_delete, command_node_key_list, command_node_key_rotate;
 extern const struct command command_cluster_status, command_cluster_join, command_cluster_transfer_leadership,
     command_cluster_snapshot, command_cluster_restore, command_cluster_nodes;
 extern const struct command command_node_list, command_node_drain, command_node_delete;

@@ -8,7 +8,9 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/progress.h"
 #include "state/calls/calls.h"
@@ -21,6 +23,7 @@ struct content {
     cJSON *jobs, *notifiers;                 /* names */
     uint32_t resources[RESOURCE_KIND_COUNT]; /* of feature level 2 */
     int64_t calls[CALL_STATUS_COUNT];
+    uint32_t secrets;
     bool has_failed;
 };
 
@@ -42,6 +45,18 @@ static void add_name(struct content *content, struct bytes key)
     }
 }
 
+static bool is_secret(struct bytes row)
+{
+    struct resource_row resource;
+    auto_json cJSON *variable = NULL;
+    struct error ignored; /* the reader has checked the rows */
+    if (row_decode(&resources_table, row, &resource, &ignored) != STATUS_OK)
+        return false;
+    if (json_parse(resource.document.data, resource.document.size, &variable, &ignored) != STATUS_OK)
+        return false;
+    return json_has_true(variable, "secret");
+}
+
 static void on_row(void *arg, enum state_table table, struct bytes key, struct bytes row)
 {
     struct content *content = arg;
@@ -56,8 +71,10 @@ static void on_row(void *arg, enum state_table table, struct bytes key, struct b
             content->calls[i] += counts.of[i];
     if (table == STATE_NAMES)
         add_name(content, key);
-    else if (table == STATE_RESOURCES && resource_key_read(key, &kind, name))
-        content->resources[kind]++;
+    if (table != STATE_RESOURCES || !resource_key_read(key, &kind, name))
+        return;
+    content->resources[kind]++;
+    content->secrets += kind == RESOURCE_VARIABLE && is_secret(row);
 }
 
 static bool on_read(void *arg, uint64_t bytes)
@@ -99,6 +116,7 @@ static cJSON *describe(const char *path, const struct snapshot_info *info, const
         (void)snprintf(member, sizeof member, "%ss", resource_kind_name((enum resource_kind)kind));
         done = cJSON_AddNumberToObject(answer, member, content->resources[kind]) != NULL;
     }
+    done = done && cJSON_AddNumberToObject(answer, "secrets", content->secrets) != NULL;
     done = done && cJSON_AddItemToObject(answer, "notifiers", content->notifiers);
     content->notifiers = done ? NULL : content->notifiers;
     done = done && cJSON_AddItemToObject(answer, "jobs", content->jobs);
@@ -152,6 +170,14 @@ static void show_text(struct invocation *invocation, const cJSON *answer)
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         buffer_appendf(&line, ", %s %" PRId64, others[i], json_get_int(answer, others[i], 0));
     append_line(invocation, "also", &line);
+    buffer_clear(&line);
+    const int64_t secrets = json_get_int(answer, "secrets", 0);
+    buffer_appendf(&line,
+                   "%" PRId64
+                   "; a restore needs their key: save keys/secrets.key of a data directory, or your secrets.key_file",
+                   secrets);
+    if (secrets > 0)
+        append_line(invocation, "secrets", &line);
     buffer_append_string(&invocation->out, "no problems found\n");
     buffer_deinit(&line);
 }

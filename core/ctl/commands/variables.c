@@ -8,6 +8,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/node_keys.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/file.h"
@@ -154,6 +155,12 @@ static int run_variable_rotate(struct invocation *invocation)
     struct buffer path;
     cJSON *answer;
     const cJSON *variable;
+    const struct arguments *arguments = &invocation->arguments;
+    if (arguments_switch(arguments, "new-key", false) && !arguments_switch(arguments, "dry-run", false)) {
+        const int made = node_keys_rotate_secrets(invocation);
+        if (made != EXIT_CODE_OK)
+            return made;
+    }
     api_path(&path, kinds[KIND_VARIABLE].list, NULL, NULL);
     int code = rest_list(invocation, path.data, kinds[KIND_VARIABLE].list, 0, &answer);
     buffer_deinit(&path);
@@ -218,7 +225,7 @@ const struct command command_variable_set = {
                 "chronosctl job update nightly --env 'PGPASSWORD=${var:DB_PASSWORD}'\n",
     .details =
         "The next attempt of each run gets the new value. Without VALUE and --from-file, the value comes from standard input.\n"
-        "A secret is never taken from the command line, which other users can read. It needs secrets.key_file on all nodes.\n",
+        "A secret is never taken from the command line, which other users can read. The first secret generates the key.\n",
 };
 
 const struct command command_variable_delete = {
@@ -232,7 +239,11 @@ const struct command command_variable_delete = {
     .examples = "chronosctl variable delete DB_HOST\n",
 };
 
-static const struct flag variable_rotate_flags[] = {DRY_RUN_FLAG, END_OF_FLAGS};
+static const struct flag variable_rotate_flags[] = {
+    {"new-key", 0, FLAG_SWITCH, NULL, "first generate a new key; not with secrets.key_file"},
+    DRY_RUN_FLAG,
+    END_OF_FLAGS,
+};
 
 const struct command command_variable_rotate = {
     .group = "variable",
@@ -240,7 +251,7 @@ const struct command command_variable_rotate = {
     .operands = "",
     .flags = variable_rotate_flags,
     .run = run_variable_rotate,
-    .summary = "Encrypt all secrets with the first key of secrets.key_file",
+    .summary = "Encrypt all secrets with the newest key",
     .examples = "chronosctl variable rotate\n",
-    .details = "Afterwards no secret needs the other keys of the file.\n",
+    .details = "Afterwards no secret needs an older key.\n",
 };

@@ -214,3 +214,9 @@ const char *tokens_find(const struct tokens *tokens, const uint8_t digest[TOKEN_
     }
     return found != UINT32_MAX ? tokens->items[found].name : NULL;
 }
+
+const char *tokens_at(const struct tokens *tokens, uint32_t index, uint8_t out_digest[TOKEN_DIGEST_SIZE])
+{
+    memcpy(out_digest, tokens->items[index].digest, TOKEN_DIGEST_SIZE);
+    return tokens->items[index].name;
+}

@@ -16,6 +16,8 @@ must_use enum status tokens_parse(const char *label, struct bytes text, struct t
 struct tokens *tokens_none(void);        /* without a token, for nodes where people sign in; NULL: out of memory */
 void tokens_free(struct tokens *tokens); /* accepts NULL */
 uint32_t tokens_count(const struct tokens *tokens);
+/* Returns the name. `index` is below tokens_count. */
+const char *tokens_at(const struct tokens *tokens, uint32_t index, uint8_t out_digest[TOKEN_DIGEST_SIZE]);
 bool tokens_have_name(const struct tokens *tokens, const char *name);
 /* The name of the token with this digest, or NULL; lives as long as `tokens`. Takes constant time, so that a caller
  * learns nothing about the stored digests. */

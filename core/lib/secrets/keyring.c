@@ -20,6 +20,7 @@ struct key {
 
 struct keyring {
     pthread_mutex_t lock;
+    bool is_automatic;
     uint32_t count;
     struct key keys[SECRET_KEYS_MAX];
 };
@@ -91,6 +92,7 @@ void keyring_copy(struct keyring *keyring, const struct keyring *from)
 {
     (void)pthread_mutex_lock(&keyring->lock); /* cannot fail, here and below */
     keyring->count = from->count;
+    keyring->is_automatic = from->is_automatic;
     memcpy(keyring->keys, from->keys, sizeof from->keys);
     (void)pthread_mutex_unlock(&keyring->lock);
 }
@@ -119,6 +121,33 @@ enum status keyring_load(struct keyring *keyring, const char *path, struct error
 }
 
 /* --- keys --- */
+
+void keyring_export(const struct keyring *keyring, struct key_list *ret)
+{
+    *ret = (struct key_list){.count = keyring->count};
+    for (uint32_t i = 0; i < keyring->count; i++)
+        memcpy(ret->keys[i], keyring->keys[i].bytes, SECRET_KEY_SIZE);
+}
+
+enum status keyring_import(struct keyring *keyring, const struct key_list *list, bool is_automatic, struct error *err)
+{
+    struct keyring made = {.count = list->count, .is_automatic = is_automatic};
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < list->count && status == STATUS_OK; i++) {
+        memcpy(made.keys[i].bytes, list->keys[i], SECRET_KEY_SIZE);
+        status = name_key(&made.keys[i], err);
+    }
+
+    if (status == STATUS_OK)
+        keyring_copy(keyring, &made);
+    explicit_bzero(&made, sizeof made);
+    return status;
+}
+
+bool keyring_is_automatic(const struct keyring *keyring)
+{
+    return keyring != NULL && keyring->is_automatic;
+}
 
 /* Copies the key with this name; NULL: the first one. */
 static bool find_key(const struct keyring *keyring, const char *name, struct key *ret)

@@ -26,6 +26,17 @@ must_use enum status keyring_parse(struct keyring *keyring, const char *label, s
 /* The same from a ring that no other thread changes. */
 void keyring_copy(struct keyring *keyring, const struct keyring *from);
 
+/* The keys as plain bytes. Only the thread that loads the keys may call these three functions. */
+struct key_list {
+    uint32_t count;
+    uint8_t keys[SECRET_KEYS_MAX][SECRET_KEY_SIZE];
+};
+void keyring_export(const struct keyring *keyring, struct key_list *ret);
+must_use enum status keyring_import(struct keyring *keyring, const struct key_list *list, bool is_automatic,
+                                    struct error *err);
+/* True if the cluster has supplied the first key, so that perhaps nobody has a copy of it. */
+bool keyring_is_automatic(const struct keyring *keyring);
+
 /* The functions below run on any thread, also while keys are loaded. `keyring` NULL: there are no keys. */
 
 /* Writes the name of the key that encrypts. False: there is none. */

@@ -25,6 +25,7 @@ enum {
 
 struct tls_context {
     SSL_CTX *ssl;
+    bool is_pinned;
     int64_t crl_expires_s; /* INT64_MAX: no list has a next update */
 };
 
@@ -363,6 +364,71 @@ enum status tls_context_new(const struct tls_files *files, struct tls_context **
     return STATUS_OK;
 }
 
+/* The handshake still proves that the peer has the private key. The caller compares the public key with its pin. */
+static int accept_certificate(X509_STORE_CTX *store, void *arg)
+{
+    (void)store;
+    (void)arg;
+    return 1;
+}
+
+/* TLS needs a certificate to carry the key. Nobody reads its name or dates. */
+static bool sign_own_certificate(X509 *certificate, EVP_PKEY *key)
+{
+    X509_NAME *name = X509_get_subject_name(certificate);
+    bool is_made =
+        X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const uint8_t *)"chronos node", -1, -1, 0) == 1;
+    is_made &= X509_set_issuer_name(certificate, name) == 1;
+    is_made &= ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1;
+    is_made &= ASN1_TIME_set_string(X509_getm_notBefore(certificate), "700101000000Z") == 1;
+    is_made &= ASN1_TIME_set_string(X509_getm_notAfter(certificate), "99991231235959Z") == 1;
+    is_made &= X509_set_pubkey(certificate, key) == 1;
+    is_made &= X509_sign(certificate, key, NULL) > 0;
+    return is_made;
+}
+
+static bool use_seed(SSL_CTX *ssl, const uint8_t seed[TLS_KEY_SIZE])
+{
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, TLS_KEY_SIZE);
+    X509 *certificate = X509_new();
+    bool is_used = key != NULL && certificate != NULL;
+    if (is_used)
+        is_used = sign_own_certificate(certificate, key);
+    if (is_used)
+        is_used = SSL_CTX_use_cert_and_key(ssl, certificate, key, NULL, 1) == 1;
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    return is_used;
+}
+
+enum status tls_context_new_pinned(const uint8_t seed[TLS_KEY_SIZE], struct tls_context **ret, struct error *err)
+{
+    struct tls_context *context = malloc(sizeof *context);
+    if (context == NULL)
+        return error_no_memory(err);
+
+    *context = (struct tls_context){.ssl = SSL_CTX_new(TLS_method()), .is_pinned = true, .crl_expires_s = INT64_MAX};
+    bool is_made = context->ssl != NULL;
+    if (is_made)
+        is_made = configure(context->ssl, &(struct tls_files){.use = TLS_NODE_LINKS});
+    if (is_made)
+        is_made = use_seed(context->ssl, seed);
+    if (!is_made) {
+        tls_context_free(context);
+        return error_set(err, STATUS_INTERNAL, "set up TLS 1.3 with Ed25519: %s", reason());
+    }
+
+    SSL_CTX_set_verify(context->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_cert_verify_callback(context->ssl, accept_certificate, NULL);
+    *ret = context;
+    return STATUS_OK;
+}
+
+bool tls_context_is_pinned(const struct tls_context *context)
+{
+    return context != NULL && context->is_pinned;
+}
+
 void tls_thread_deinit(void)
 {
     OPENSSL_thread_stop();
@@ -378,6 +444,8 @@ void tls_context_free(struct tls_context *context)
 
 int64_t tls_context_expires_s(const struct tls_context *context)
 {
+    if (context->is_pinned)
+        return INT64_MAX;
     struct tm at;
     const X509 *own = SSL_CTX_get0_certificate(context->ssl);
     return ASN1_TIME_to_tm(X509_get0_notAfter(own), &at) == 1 ? (int64_t)timegm(&at) : 0;
@@ -550,4 +618,16 @@ bool tls_session_names(const struct tls_session *session, const char *host)
         return false;
     unsigned flags = X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
     return X509_check_host(peer, host, 0, flags, NULL) == 1 || X509_check_ip_asc(peer, host, 0) == 1;
+}
+
+bool tls_session_peer_key(const struct tls_session *session, uint8_t out[TLS_KEY_SIZE])
+{
+    if (session == NULL || !tls_session_is_ready(session))
+        return false;
+    const EVP_PKEY *key = X509_get0_pubkey(SSL_get0_peer_certificate(session->ssl));
+    if (key == NULL || !EVP_PKEY_is_a(key, "ED25519"))
+        return false;
+
+    size_t size = TLS_KEY_SIZE;
+    return EVP_PKEY_get_raw_public_key(key, out, &size) == 1;
 }

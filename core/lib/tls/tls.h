@@ -56,4 +56,14 @@ bool tls_session_is_revoked(const struct tls_session *session, const struct tls_
 /* Whether the peer's certificate is valid for this DNS name or IP address (RFC 6125, without partial wildcards). */
 bool tls_session_names(const struct tls_session *session, const char *host);
 
+/* --- pinned keys: node links without a CA --- */
+
+enum { TLS_KEY_SIZE = 32 }; /* of an Ed25519 seed, and of its public key */
+/* The handshake accepts every key, so the caller must check tls_session_peer_key. Nothing expires. Any thread. */
+must_use enum status tls_context_new_pinned(const uint8_t seed[TLS_KEY_SIZE], struct tls_context **ret,
+                                            struct error *err);
+bool tls_context_is_pinned(const struct tls_context *context); /* accepts NULL */
+/* False: `session` is NULL, its handshake is unfinished, or the peer has another type of key. */
+must_use bool tls_session_peer_key(const struct tls_session *session, uint8_t out[TLS_KEY_SIZE]);
+
 #endif

@@ -7,7 +7,9 @@
 #include <sys/socket.h>
 
 #include "lib/base/logging.h"
+#include "lib/base/cleanup.h"
 #include "lib/transport/transport_internal.h"
+#include "lib/transport/visit.h"
 
 /* --- states --- */
 
@@ -270,10 +272,32 @@ static void send_refusal(struct link *link, enum refusal reason, const struct er
         link_close(link, NULL);
 }
 
+bool link_has_pinned_key(const struct link *link, const char *name)
+{
+    const struct transport_ops *ops = &link->transport->config.ops;
+    uint8_t key[TLS_KEY_SIZE];
+    if (!tls_session_peer_key(link->tls, key))
+        return false;
+    return ops->trusts(ops->arg, name, key);
+}
+
+static enum status check_pin(const struct link *link, struct hello *remote, struct error *err)
+{
+    remote->is_name_proven = link_has_pinned_key(link, remote->name);
+    if (remote->is_name_proven)
+        return STATUS_OK;
+    return error_set(
+        err, STATUS_UNAUTHENTICATED,
+        "the key of node \"%s\" is unknown or revoked; a new or removed node joins with `chronosctl node token create`",
+        remote->name);
+}
+
 /* The certificate must be valid for the node's node_id or for the host of its address. */
 static enum status check_certificate(const struct link *link, struct hello *remote, struct error *err)
 {
     struct address address = {.host = ""};
+    if (tls_context_is_pinned(link->transport->tls))
+        return check_pin(link, remote, err);
     remote->is_name_proven = link->tls == NULL || tls_session_names(link->tls, remote->name);
     if (remote->is_name_proven)
         return STATUS_OK;
@@ -404,6 +428,22 @@ static void take_refusal(struct link *link, struct bytes payload)
     link_close(link, is_one_of_many ? NULL : why);
 }
 
+static void take_visit(struct link *link, struct bytes request)
+{
+    const struct transport_ops *ops = &link->transport->config.ops;
+    uint8_t key[TLS_KEY_SIZE];
+    if (link->is_dialled || !tls_session_peer_key(link->tls, key)) {
+        link_close(link, "it asks to join without a key");
+        return;
+    }
+
+    auto_buffer struct buffer response = {.limit = VISIT_RESPONSE_MAX};
+    ops->visited(ops->arg, key, request, &response);
+    if (response.failed == STATUS_OK)
+        (void)put_frame(link, FRAME_VISIT, buffer_bytes(&response)); /* without a response the visitor asks again */
+    link_retire(link);
+}
+
 /* --- receiving --- */
 
 static void take_frame(struct link *link, const struct frame *frame)
@@ -416,6 +456,8 @@ static void take_frame(struct link *link, const struct frame *frame)
         take_refusal(link, frame->payload);
     } else if (link->state == LINK_GREETING && frame->type == FRAME_HELLO) {
         take_hello(link, frame);
+    } else if (link->state == LINK_GREETING && frame->type == FRAME_VISIT && tls_context_is_pinned(transport->tls)) {
+        take_visit(link, frame->payload);
     } else if (link->state == LINK_GREETING || frame->from != link->remote.node) {
         (void)error_set(&err, STATUS_MALFORMED, "it sends before it has introduced itself, or for another node");
         send_refusal(link, REFUSAL_OTHER, &err);

@@ -151,12 +151,22 @@ static void close_revoked(struct transport *transport)
     }
 }
 
+void transport_check_pins(struct transport *transport)
+{
+    for (uint32_t i = 0; i < TRANSPORT_LINKS_MAX && tls_context_is_pinned(transport->tls); i++) {
+        struct link *link = transport->links[i];
+        if (link != NULL && link->state == LINK_OPEN && !link_has_pinned_key(link, link->remote.name))
+            link_close(link, "its key is revoked");
+    }
+}
+
 void transport_set_tls(struct transport *transport, struct tls_context *tls)
 {
-    assert(transport->tls != NULL);
+    assert(transport->tls != NULL || tls_context_is_pinned(tls));
     tls_context_free(transport->tls);
     transport->tls = tls;
     close_revoked(transport);
+    transport_check_pins(transport);
     renew_all(transport);
 }
 

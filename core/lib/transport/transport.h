@@ -41,6 +41,10 @@ struct transport_ops {
     void (*probed)(void *arg, const char *address, const struct hello *remote);
     /* Completes an introduction just before it is sent. May be NULL. */
     void (*introduce)(void *arg, struct hello *self);
+    /* The next two are only for pinned keys. Whether this key belongs to the node of this name. */
+    bool (*trusts)(void *arg, const char *name, const uint8_t key[TLS_KEY_SIZE]);
+    /* Responds to the one request of a visitor, who may have any key (lib/transport/visit.h). */
+    void (*visited)(void *arg, const uint8_t key[TLS_KEY_SIZE], struct bytes request, struct buffer *response);
     void *arg;
 };
 
@@ -69,8 +73,11 @@ void transport_close(struct transport *transport, void (*closed)(void *arg), voi
 /* Changes the introduction for new links, for example after joining a cluster. */
 void transport_set_self(struct transport *transport, const struct hello *self);
 /* Takes ownership of `tls`. New links use it. Existing links are replaced one by one, also those that the other node
- * opened; links to nodes with a revoked certificate are closed at once. Only for a transport with TLS. */
+ * opened; links to nodes with a revoked certificate are closed at once. Only a pinned context may replace plain links.
+ */
 void transport_set_tls(struct transport *transport, struct tls_context *tls);
+/* With pinned keys: closes the links of nodes that `trusts` refuses by now. */
+void transport_check_pins(struct transport *transport);
 /* Expiry of this node's certificate, Unix time; INT64_MAX: no TLS. */
 int64_t transport_tls_expires_s(const struct transport *transport);
 int64_t transport_tls_begins_s(const struct transport *transport);  /* 0: no TLS */

@@ -13,7 +13,7 @@
 #include "lib/transport/transport.h"
 
 /* Other nodes read these numbers: never renumber. RENEW asks the node that opened the link to replace it. */
-enum frame_type { FRAME_HELLO = 1, FRAME_REFUSED = 2, FRAME_RENEW = 3 };
+enum frame_type { FRAME_HELLO = 1, FRAME_REFUSED = 2, FRAME_RENEW = 3, FRAME_VISIT = 4 };
 /* The first byte of REFUSED; a text follows. Other nodes read these numbers: never renumber. */
 enum refusal { REFUSAL_OTHER = 0, REFUSAL_SELF = 1 /* the node has connected to itself */ };
 
@@ -154,6 +154,7 @@ void link_begin(struct link *link);
 void link_close(struct link *link, const char *why);
 bool link_send(struct link *link, uint8_t type, struct bytes payload);
 void link_flush(struct link *link);
+bool link_has_pinned_key(const struct link *link, const char *name);
 /* A newer link replaces this one: closes it after sending the rest, without calling `down`. */
 void link_retire(struct link *link);
 size_t link_waiting(const struct link *link);

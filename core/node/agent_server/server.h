@@ -10,8 +10,8 @@ struct agent_server;
 
 /* Builds the command that creates the cluster key, or with `rotates` replaces it; the caller proposes it. `out` stays
  * empty if there is a key and `rotates` is false. If two nodes do this at once, one command gets STALE. A node that
- * listens creates the key by itself. */
-must_use enum status agent_server_key_command(struct agent_server *server, bool rotates, struct buffer *out,
+ * listens creates the key by itself. `seals`: even a generated key for secrets encrypts it. */
+must_use enum status agent_server_key_command(struct agent_server *server, bool rotates, bool seals, struct buffer *out,
                                               struct error *err);
 
 /* The node has agents.address, and the state still lacks that or the cluster key, so a token would be refused or

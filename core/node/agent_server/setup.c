@@ -45,13 +45,19 @@ struct sealed {
     struct buffer text;
 };
 
-static enum status seal_pair(const struct agent_server *server, struct sealed *sealed, struct cluster_key_pair *pair,
-                             struct error *err)
+/* A restore without the generated key must not lock all hosts out, so that key seals only on request. */
+static bool is_to_seal(const struct agent_server *server, const struct cluster_key_row *row)
+{
+    return !keyring_is_automatic(server->config.keys) || row->current.sealed_with.size > 0;
+}
+
+static enum status seal_pair(const struct agent_server *server, bool seals, struct sealed *sealed,
+                             struct cluster_key_pair *pair, struct error *err)
 {
     memcpy(pair->public_key, sealed->plain.public_key, PROTOCOL_KEY_SIZE);
     pair->secret = (struct bytes){sealed->plain.seed, PROTOCOL_KEY_SIZE};
     pair->sealed_with = (struct bytes){0};
-    if (!keyring_current(server->config.keys, sealed->key))
+    if (!seals || !keyring_current(server->config.keys, sealed->key))
         return STATUS_OK;
     buffer_init(&sealed->text, CLUSTER_KEY_SECRET_MAX);
     enum status status = keyring_seal(server->config.keys, seal_context, pair->secret, sealed->key, &sealed->text, err);
@@ -66,7 +72,7 @@ static void sealed_deinit(struct sealed *sealed)
     buffer_deinit(&sealed->text);
 }
 
-static enum status encode_new_key(struct agent_server *server, struct state_view *view, bool rotates,
+static enum status encode_new_key(struct agent_server *server, struct state_view *view, bool rotates, bool seals,
                                   struct buffer *out, struct error *err)
 {
     struct cluster_key_row row = {0};
@@ -79,20 +85,21 @@ static enum status encode_new_key(struct agent_server *server, struct state_view
     row.rotated_ms = is_present(&row.previous) ? row.current.created_ms : 0;
     status = protocol_keypair_generate(&sealed.plain, err);
     if (status == STATUS_OK)
-        status = seal_pair(server, &sealed, &row.current, err);
+        status = seal_pair(server, seals || is_to_seal(server, &row), &sealed, &row.current, err);
     if (status == STATUS_OK)
         cluster_key_encode(&row, out);
     sealed_deinit(&sealed);
     return status;
 }
 
-enum status agent_server_key_command(struct agent_server *server, bool rotates, struct buffer *out, struct error *err)
+enum status agent_server_key_command(struct agent_server *server, bool rotates, bool seals, struct buffer *out,
+                                     struct error *err)
 {
     struct state_view view;
     enum status status = state_view_begin(cluster_state(server->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
-    status = encode_new_key(server, &view, rotates, out, err);
+    status = encode_new_key(server, &view, rotates, seals, out, err);
     state_view_end(&view);
     return status;
 }
@@ -106,7 +113,7 @@ static bool reseal(const struct agent_server *server, struct cluster_key_pair *p
         (pair->sealed_with.size == strlen(sealed->key) &&
          memcmp(pair->sealed_with.data, sealed->key, pair->sealed_with.size) == 0) ||
         open_pair(server, pair, &sealed->plain, &ignored) != STATUS_OK ||
-        seal_pair(server, sealed, &changed, &ignored) != STATUS_OK)
+        seal_pair(server, true, sealed, &changed, &ignored) != STATUS_OK)
         return false;
     *pair = changed;
     return true;
@@ -120,6 +127,8 @@ static void encode_resealed(struct agent_server *server, struct buffer *out)
     struct error ignored; /* the next change tries again */
     if (cluster_leader_contact_ms(server->config.cluster) != 0 ||
         state_get_cluster_key(&server->view, &row, &ignored) != STATUS_OK)
+        return;
+    if (!is_to_seal(server, &row))
         return;
     bool has_changed = reseal(server, &row.current, &sealed[0]);
     if (reseal(server, &row.previous, &sealed[1]) || has_changed)
@@ -251,7 +260,7 @@ void setup_encode(struct agent_server *server, struct outbox *outbox, struct buf
             server_queue_leave(&server->setup); /* otherwise the outbox tries again */
         return;
     }
-    if (needs_key && encode_new_key(server, &server->view, false, out, &ignored) != STATUS_OK)
+    if (needs_key && encode_new_key(server, &server->view, false, false, out, &ignored) != STATUS_OK)
         return;
     if (out->size == 0)
         encode_addresses(server, out);

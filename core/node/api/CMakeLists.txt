@@ -6,4 +6,4 @@ add_custom_command(OUTPUT ${OPENAPI_SOURCE}
   COMMENT "Embedding core/node/api/openapi/openapi.yaml" VERBATIM)
 chronos_module(api GENERATED ${OPENAPI_SOURCE} USES chronos_crontab chronos_job chronos_views chronos_index chronos_forecast chronos_search chronos_sandbox chronos_base chronos_yaml chronos_auth chronos_config chronos_http chronos_plugin chronos_schedule chronos_state chronos_cluster
     chronos_scheduler chronos_runner chronos_agent_server chronos_trace PkgConfig::CRYPTO
-    chronos_secrets chronos_oidc chronos_web)
+    chronos_secrets chronos_trust chronos_oidc chronos_web)

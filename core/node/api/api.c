@@ -436,6 +436,11 @@ void api_set_users(struct api *api, const struct config *config)
     monitoring_check_callers(api);
 }
 
+void api_wake(struct api *api)
+{
+    operations_wake(api);
+}
+
 void api_set_server(struct api *api, struct http_server *server)
 {
     api->server = server;

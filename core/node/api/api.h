@@ -25,6 +25,7 @@ struct api_config {
     struct scheduler *scheduler;
     struct runner *runner;
     struct agent_server *agent_server;
+    struct trust *trust;        /* NULL: the node generates and pins no keys */
     struct trace *trace;        /* NULL: no traces are sent */
     const struct keyring *keys; /* of secret variables; borrowed until api_free; NULL: none */
     int64_t started_ms;
@@ -60,6 +61,9 @@ void api_forget_tokens(struct api *api);
 void api_forget_sessions(struct api *api);
 /* Call it regularly on the leader. Once, it logs the link of auth.first_sign_in, if that is needed. */
 void api_offer_first_sign_in(struct api *api, const char *page_url);
+/* Call it regularly on each node: see node/api/access/token_copies.c. */
+void api_copy_tokens(struct api *api);
+void api_wake(struct api *api); /* requests that wait for the key for secrets look again */
 /* The node stops after its runs have ended. Until then /ready and every write answer 503 SHUTTING_DOWN; clients can
  * read and cancel runs. */
 void api_drain(struct api *api);

@@ -18,6 +18,7 @@ struct backup_config {
     /* For the drill; config_file NULL: the node has none. */
     const char *config_file, *data_dir;
     int64_t min_free_bytes;
+    const char *generated_key; /* the path of the key for secrets within data_dir; the file may not exist */
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <chronos/plugin_error.h>
 
@@ -190,6 +191,16 @@ static enum status check_and_prune(struct run *run, const struct backup *backup,
     return status == STATUS_OK ? status : error_wrap(err, "the backup is written, but older ones cannot be deleted");
 }
 
+static void remind_of_key(struct run *run)
+{
+    char path[FILE_PATH_SIZE];
+    struct error ignored; /* the node has opened longer paths */
+    if (path_join(path, sizeof path, executor.config->data_dir, executor.config->generated_key, &ignored) != STATUS_OK)
+        return;
+    if (access(path, F_OK) == 0)
+        say(run, "a restore also needs the key for secrets; keep a copy of %s apart from the backups", path);
+}
+
 static enum status make_backup(struct run *run, int *ret_code, struct error *err)
 {
     struct backup backup;
@@ -199,6 +210,7 @@ static enum status make_backup(struct run *run, int *ret_code, struct error *err
         status = snapshot_read_info(backup.file, &info, err);
     if (status != STATUS_OK)
         return status;
+    remind_of_key(run);
     backup_name(&info.cluster_id, run->named_ms, backup.name);
     status = executor.config->directory != NULL ? to_folder(run, &backup, err)
                                                 : snapshot_verify(backup.file, &watch, &info, &backup.summary, err);

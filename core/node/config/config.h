@@ -50,6 +50,7 @@ struct config {
         uint32_t snapshot_threshold, retain_snapshots;
         char *tls_cert_file, *tls_key_file, *tls_ca_file; /* all or none of them */
         char *tls_crl_file;                               /* needs the three above */
+        bool is_pinned;                                   /* the links use pinned keys: see node/config/member.h */
     } cluster_raft;
     struct {
         char *http_address;

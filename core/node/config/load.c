@@ -320,8 +320,10 @@ static enum status load(const struct config_sources *sources, bool has_text, con
     if (sources->environment)
         apply_environment(&loader, sources->environment);
     apply_overrides(&loader, sources->overrides, sources->override_count);
+    const bool needs_tokens = !has_text && apply_member_file(&loader);
     compute_defaults(&loader, sources->program_directory);
     check_config(&loader);
+    loader.config->auth.enabled |= needs_tokens;
     choose_backend(&loader);
     return loader_finish(&loader, ret);
 }
@@ -341,7 +343,7 @@ enum status config_load_text(const struct config_sources *sources, const char *t
 
 bool config_has_first_sign_in(const struct config *config)
 {
-    return config->auth.first_sign_in && config->cluster_raft.peer_count == 0;
+    return config->auth.first_sign_in && (config->cluster_raft.peer_count == 0 || config->cluster_raft.is_pinned);
 }
 
 /* Addresses are IP literals. True for 127.0.0.0/8 and ::1. */
@@ -368,7 +370,8 @@ bool config_http_is_plain(const struct config *config)
 bool config_raft_is_open(const struct config *config)
 {
     const char *address = config->cluster_raft.address;
-    return address != NULL && config->cluster_raft.tls_cert_file == NULL && !is_loopback(address);
+    const bool has_tls = config->cluster_raft.tls_cert_file != NULL || config->cluster_raft.is_pinned;
+    return address != NULL && !has_tls && !is_loopback(address);
 }
 
 struct bytes config_public_url(const struct config *config)

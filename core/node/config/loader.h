@@ -53,4 +53,7 @@ struct tree *config_defaults(void);
 extern const char config_defaults_text[];
 extern const size_t config_defaults_text_size;
 
+/* member.c: applies the settings of a join, after all other sources. True: the cluster requires tokens. */
+bool apply_member_file(struct loader *loader);
+
 #endif

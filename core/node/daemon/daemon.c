@@ -121,6 +121,26 @@ static void on_invited(void *arg)
     begin_anew(arg, CLUSTER_ASIDE_JOIN);
 }
 
+static void on_trust(void *arg, enum trust_event event)
+{
+    struct node *node = arg;
+    if (event == TRUST_SIGN_IN)
+        api_set_users(node->api, trust_sign_in(node->trust));
+    if (node->stopping)
+        return;
+
+    if (event == TRUST_KEYS) {
+        scheduler_keys_changed(node->scheduler);
+        agent_server_keys_changed(node->agent_server);
+    } else if (event == TRUST_CONFIRMED) {
+        api_wake(node->api);
+    } else if (event == TRUST_ROSTER) {
+        api_copy_tokens(node->api);
+    } else if (event == TRUST_JOINED) {
+        begin_anew(node, NULL); /* the next start moves the data aside, as it does after a crash */
+    }
+}
+
 static void on_second(void *arg)
 {
     struct node *node = arg;
@@ -198,7 +218,7 @@ static enum status start_signals(struct node *node, struct error *err)
 static enum status start(struct node *node, struct error *err)
 {
     static const struct parts_endings endings = {
-        .superseded = on_superseded, .second = on_second, .invited = on_invited};
+        .superseded = on_superseded, .second = on_second, .invited = on_invited, .trust = on_trust};
     enum status status = parts_open(node, &endings, err);
     starting_end(&node->starting);
     if (status == STATUS_OK)
@@ -227,7 +247,7 @@ static enum status finish(struct node *node, struct error *err)
 {
     enum status status = STATUS_OK;
     parts_free(node);
-    if (node->end.why == DAEMON_BEGINS_ANEW)
+    if (node->end.why == DAEMON_BEGINS_ANEW && node->aside != NULL)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);
     config_free(node->reloaded);
     plugins_unload(&node->plugins);

@@ -80,10 +80,8 @@ void key_files_use(struct node *node, enum key_files_kind kind, struct key_files
         LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(read->tokens)));
         api_set_tokens(node->api, read->tokens);
     } else if (kind == KEY_FILES_SECRET_KEYS) {
-        keyring_copy(node->keys, read->keys);
+        trust_set_own_keys(node->trust, read->keys);
         LOG_INFO("keys of secret variables reloaded");
-        scheduler_keys_changed(node->scheduler);
-        agent_server_keys_changed(node->agent_server);
     } else if (kind == KEY_FILES_LINK_TLS) {
         cluster_set_tls(node->cluster, read->tls);
         LOG_INFO("certificate of the node links reloaded; links reconnect with it");

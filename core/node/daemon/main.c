@@ -18,6 +18,7 @@
 #include "node/config/warnings.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/drill.h"
+#include "node/daemon/join_option.h"
 #include "node/daemon/options.h"
 #include "node/daemon/startup_checks.h"
 #include "node/daemon/store_check_command.h"
@@ -204,9 +205,8 @@ static int begin_anew(char **argv, const char *join)
     if (join[0] != '\0')
         *to++ = option;
     *to = NULL;
-    process_start_restore();
     if (setenv("CHRONOS_CLUSTER_RAFT_BOOTSTRAP", "false", 1) == 0)
-        (void)execv("/proc/self/exe", words); /* returns only if it fails */
+        process_start_again(words); /* returns only if it fails */
     (void)fprintf(stderr, "chronos: cannot start again: %s\n", strerror(errno));
     return EXIT_FAILURE;
 }
@@ -370,6 +370,12 @@ int main(int argc, char **argv)
     struct config *config = load(&options);
     if (config == NULL)
         return EXIT_CONFIG;
+    if (options.join_token != NULL && options.action == ACTION_RUN) {
+        const enum status status = join_option_run(config, options.join_token, argv, &err);
+        (void)fprintf(stderr, "chronos: cannot join: %s\n", err.message);
+        config_free(config);
+        return status == STATUS_INVALID ? EXIT_USAGE : EXIT_FAILURE;
+    }
     int code = options.action == ACTION_PRINT                                 ? print(config, options.print)
                : options.action == ACTION_CONFIG_VALIDATE                     ? validate(&options, config)
                : options.drill_file != NULL                                   ? run_drill(&options, config, argv)

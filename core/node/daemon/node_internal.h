@@ -5,6 +5,7 @@
 #include "node/api/api.h"
 #include "node/backup/executor.h"
 #include "node/daemon/condition/watch.h"
+#include "node/trust/trust.h"
 #include "replication/cluster/node.h"
 #include "node/daemon/key_watch.h"
 #include "node/daemon/daemon.h"
@@ -32,6 +33,7 @@ struct node {
     const struct clock *clock;
     uv_loop_t loop;
     struct plugins plugins;
+    struct trust *trust;
     struct cluster_config cluster_config;
     struct cluster *cluster;
     struct scheduler *scheduler;
@@ -58,7 +60,7 @@ struct node {
     struct tokens *tokens; /* until the API takes ownership */
     struct keyring *keys;  /* of secret variables */
     struct daemon_end end;
-    const char *aside; /* DAEMON_BEGINS_ANEW: why the content of the data directory is moved aside */
+    const char *aside; /* DAEMON_BEGINS_ANEW: why the content of the data directory is moved aside; NULL: it stays */
     bool stopping;
 };
 

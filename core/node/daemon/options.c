@@ -25,6 +25,8 @@ const char options_help[] =
     "  --bootstrap               found a new cluster if the data directory is empty\n"
     "  --join ADDRESS            never create a cluster; ask ADDRESS and the peers for admission. A node\n"
     "                            sets this itself when it restarts to join a restored cluster\n"
+    "  --join-token TOKEN        join the cluster of `chronosctl node token create`, if the data\n"
+    "                            directory is empty. A value with a slash is a file with the token\n"
     "  --restore-snapshot FILE   found a new cluster with the data of a snapshot; old data is moved\n"
     "                            aside. A second start with the same file does nothing\n"
     "  --restore-catch-up        with --restore-snapshot: treat times since the snapshot as missed,\n"
@@ -61,9 +63,21 @@ static const struct {
     {"--log-level", "logging.level"},
 };
 
-static const char *const known_options[] = {
-    "--config",           "--data-dir",         "--http-address", "--log-level", "--version", "--help", "--bootstrap",
-    "--restore-snapshot", "--restore-catch-up", "--print",        "--drill",     "--check",   "--join", NULL};
+static const char *const known_options[] = {"--config",
+                                            "--data-dir",
+                                            "--http-address",
+                                            "--log-level",
+                                            "--version",
+                                            "--help",
+                                            "--bootstrap",
+                                            "--restore-snapshot",
+                                            "--restore-catch-up",
+                                            "--print",
+                                            "--drill",
+                                            "--check",
+                                            "--join",
+                                            "--join-token",
+                                            NULL};
 
 static enum status unknown(const char *argument, struct error *err)
 {
@@ -189,6 +203,9 @@ static enum status parse_one(int argc, char **argv, int *i, struct options *opti
     const char *join = value == NULL ? value_of("--join", argc, argv, i, &missing) : NULL;
     if (join != NULL)
         options->join = value = join;
+    const char *token = value == NULL ? value_of("--join-token", argc, argv, i, &missing) : NULL;
+    if (token != NULL)
+        options->join_token = value = token;
     const char *print = value == NULL ? value_of("--print", argc, argv, i, &missing) : NULL;
     if (print != NULL) {
         options->print = value = print;
@@ -234,6 +251,8 @@ static enum status check_together(const struct options *options, struct error *e
     if (options->join != NULL && (strlen(options->join) > NODE_ADDRESS_MAX ||
                                   address_split(options->join, &address) != NULL || !address_is_callable(&address)))
         return error_set(err, STATUS_INVALID, "--join takes the address of a node's link, as in 10.0.0.1:7000");
+    if (options->join_token != NULL && (options->restore_file != NULL || options->drill_file != NULL))
+        return error_set(err, STATUS_INVALID, "a node either joins or starts from a snapshot: leave out --join-token");
     if (options->restore_catch_up && options->restore_file == NULL)
         return error_set(err, STATUS_INVALID, "--restore-catch-up needs --restore-snapshot FILE");
     if (options->drill_file == NULL)

@@ -30,6 +30,7 @@ struct options {
     bool restore_catch_up;
     const char *drill_file; /* --drill; NULL: not given */
     const char *join;       /* --join; NULL: not given */
+    const char *join_token; /* --join-token; NULL: not given */
     bool is_check;          /* --check: the drill ends by itself */
     bool as_restore;        /* STORE_REPAIR */
 };

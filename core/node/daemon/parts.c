@@ -60,6 +60,17 @@ static void on_rebuilding(void *arg, uint64_t done, uint64_t total)
     starting_tell(&node->starting, done, total);
 }
 
+static enum status open_trust(struct node *node, const struct parts_endings *endings, struct error *err)
+{
+    const struct trust_config trust = {.config = node->config, .keys = node->keys, .told = endings->trust, .arg = node};
+    TRY(trust_open(&trust, &node->trust, err));
+    if (!trust_has_old_data(node->trust))
+        return STATUS_OK;
+
+    TRY(cluster_move_aside(&node->cluster_config, CLUSTER_ASIDE_JOIN, err));
+    return trust_old_data_is_gone(node->trust, err);
+}
+
 static enum status open_cluster(struct node *node, const struct parts_endings *endings, struct error *err)
 {
     const struct config *config = node->config;
@@ -98,6 +109,7 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
         .tls = node->raft_tls.cert_file != NULL ? &node->raft_tls : NULL,
     };
     node->starting.config = config;
+    TRY(open_trust(node, endings, err));
     enum status status = cluster_open(&node->cluster_config, &node->cluster, err);
     starting_rebuilt(&node->starting);
     return status;
@@ -152,6 +164,7 @@ static enum status open_backups(struct node *node, struct error *err)
                                           .keep = config->backup.keep,
                                           .is_drilled = config->backup.drill,
                                           .config_file = node->sources->file,
+                                          .generated_key = SECRETS_KEY_FILE,
                                           .data_dir = config->cluster.data_dir,
                                           .min_free_bytes = config->storage.min_free_bytes};
     backup_job_init(&node->leader.backup, &node->backup, node->cluster, node->scheduler);
@@ -254,6 +267,7 @@ static enum status open_server(struct node *node, struct error *err)
         .scheduler = node->scheduler,
         .runner = node->runner,
         .agent_server = node->agent_server,
+        .trust = node->trust,
         .trace = node->trace,
         .keys = node->keys,
         .started_ms = clock_read_wall_ms(node->clock),
@@ -407,6 +421,7 @@ void parts_attach(struct node *node)
     cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
     cluster_attach_output(node->cluster, read_output, node->runner);
     cluster_attach_passed(node->cluster, api_passed, node->api);
+    trust_attach(node->trust, node->cluster);
 }
 
 void parts_free(struct node *node)
@@ -418,6 +433,7 @@ void parts_free(struct node *node)
     backup_executor_free();
     trace_free(node->trace);
     cluster_free(node->cluster);
+    trust_free(node->trust);
     agent_server_free(node->agent_server);
     scheduler_free(node->scheduler);
 }

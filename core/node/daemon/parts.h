@@ -9,6 +9,7 @@ struct parts_endings {
     void (*superseded)(void *arg, const char *address);
     void (*second)(void *arg);
     void (*invited)(void *arg);
+    void (*trust)(void *arg, enum trust_event event);
 };
 
 /* Needs the loop and the plugins. After a failure some parts may exist; the process then ends. */

@@ -50,7 +50,7 @@ static void reload_config(struct node *node)
         return;
     }
     apply_log_level(config->logging.level);
-    api_set_users(node->api, config);
+    trust_reload(node->trust, config);
     config_free(node->reloaded);
     node->reloaded = config;
     LOG_INFO("configuration reloaded", LOG_U64("users", config->auth.user_count));

@@ -91,7 +91,7 @@ void warn_insecure(uv_timer_t *timer)
         LOG_WARN("insecure: the HTTP API listens beyond this machine without TLS, so the network can read its tokens",
                  LOG_STRING("address", config->server.http_address),
                  LOG_HINT("set server.http.tls, or listen on 127.0.0.1 behind a proxy with TLS"));
-    if (config_raft_is_open(config))
+    if (config_raft_is_open(config) && trust_roster(node->trust) == NULL)
         LOG_WARN("insecure: links between nodes are neither encrypted nor authenticated",
                  LOG_STRING("address", config->cluster_raft.address), LOG_HINT("set cluster.raft.tls on all nodes"));
     warn_of_old_list(node);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/encoding.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/resources/rows.h"
@@ -43,8 +44,19 @@ static int64_t time_of(const cJSON *document, const char *key, int64_t fallback_
     return text[0] != '\0' && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
 }
 
+static void read_file(const cJSON *file, struct token_file *ret)
+{
+    const char *pin = json_get_text(file, "pin"), *digest = json_get_text(file, "digest");
+    uint8_t bytes[sizeof ret->pin];
+    if (!hex_parse((struct bytes){pin, strlen(pin)}, bytes, sizeof bytes))
+        return;
+    if (token_digest_parse((struct bytes){digest, strlen(digest)}, ret->digest))
+        ret->pin = load_be64(bytes);
+}
+
 static bool read_document(const cJSON *document, struct issued_token *ret)
 {
+    read_file(json_get(document, "file"), &ret->file);
     const char *digest = json_get_text(document, "digest");
     int64_t withdrawn_ms = time_of(document, "withdrawn_at", INT64_MAX);
     ret->is_withdrawn = withdrawn_ms != INT64_MAX;

@@ -8,7 +8,14 @@
 #include "lib/base/map.h"
 #include "state/state.h"
 
+/* The line of auth.tokens_file that a token is a copy of. It stays when the token is revoked. */
+struct token_file {
+    uint64_t pin; /* the id of the node's pin; 0: the token is no copy */
+    uint8_t digest[TOKEN_DIGEST_SIZE];
+};
+
 struct issued_token {
+    struct token_file file;
     struct caller caller;
     uint8_t digest[TOKEN_DIGEST_SIZE];
     bool is_withdrawn; /* it has no digest, only a name that stays taken */

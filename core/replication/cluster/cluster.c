@@ -158,6 +158,8 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
         membership_read_state(cluster->membership);
     cluster->config.leader.changes(cluster->config.leader.arg, changes, applied);
     cluster->config.runner.changes(cluster->config.runner.arg, changes, applied);
+    if (changes->roster && links_have_notices(cluster))
+        cluster->pinning.roster_changed(cluster->pinning.arg);
 }
 
 static void on_answered(void *arg)
@@ -204,6 +206,8 @@ static void on_replaced(void *arg)
     cluster->config.runner.reload(cluster->config.runner.arg);
     forward_applied(cluster->forward);
     membership_replaced(cluster->membership);
+    if (links_have_notices(cluster))
+        cluster->pinning.roster_changed(cluster->pinning.arg);
 }
 
 /* A single node has no leader to wait for. */
@@ -217,10 +221,13 @@ static enum status campaign_if_alone(struct cluster *cluster, struct error *err)
 
 static void on_look(void *arg)
 {
+    const struct cluster *cluster = arg;
     struct error err;
     if (campaign_if_alone(arg, &err) != STATUS_OK)
         LOG_DEBUG("cannot start an election immediately", LOG_ERROR_FIELD(&err)); /* its ticks have started one */
     look_at_members(arg);
+    if (links_have_notices(cluster) && !cluster->stopping)
+        cluster->pinning.look(cluster->pinning.arg);
 }
 
 static void on_driven(void *arg)

@@ -9,6 +9,7 @@
 #include "replication/cluster/heard.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/node.h"
+#include "replication/cluster/pinning.h"
 #include "replication/consensus/consensus.h"
 #include "replication/forward/forward.h"
 #include "replication/lease/lease.h"
@@ -37,6 +38,8 @@ struct cluster {
     struct transport *transport; /* NULL: this node has no links */
     uint64_t frames_unknown;     /* skipped frames of newer versions */
     struct heard heard;
+    struct pinning_ops pinning;
+    const uint8_t *seed;                /* NULL: the links use no pinned keys */
     char http_address[HELLO_HTTP_SIZE]; /* of this node; "": unknown */
 
     uv_timer_t leader_timer;
@@ -54,5 +57,9 @@ int64_t cluster_own_clock_ms(const struct cluster *cluster); /* this node's wall
 /* --- links.c --- */
 must_use enum status links_open(struct cluster *cluster, struct error *err);
 void links_close(struct cluster *cluster, void (*closed)(void *arg), void *arg);
+
+/* --- pinning.c --- */
+must_use enum status links_use_seed(struct cluster *cluster, struct error *err);
+bool links_have_notices(const struct cluster *cluster);
 
 #endif

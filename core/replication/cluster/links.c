@@ -43,6 +43,10 @@ static bool on_frame(void *arg, struct transport_link link, const struct hello *
     case FRAME_BEAT:
     case FRAME_BEAT_ANSWER:
         return !is_peer || lease_receive(cluster->lease, remote, frame, payload, err);
+    case FRAME_NOTICE:
+        if (links_have_notices(cluster) && (is_peer || cluster_awaits_admission(cluster)))
+            cluster->pinning.noticed(cluster->pinning.arg, remote, payload);
+        return true;
     case FRAME_JOIN:
     case FRAME_ADMITTED:
     case FRAME_COME:
@@ -61,6 +65,8 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
               LOG_INT("lane", remote->channel));
     consensus_links_changed(cluster->consensus);
     membership_link_up(cluster->membership, link, remote, is_dialled);
+    if (is_dialled && remote->channel == CHANNEL_CONTROL && links_have_notices(cluster))
+        cluster->pinning.reached(cluster->pinning.arg, remote->name);
 }
 
 static void on_down(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled)
@@ -98,6 +104,18 @@ static void on_introduce(void *arg, struct hello *self)
     membership_complete_introduction(cluster->membership, self);
 }
 
+static bool on_trusts(void *arg, const char *name, const uint8_t key[TLS_KEY_SIZE])
+{
+    const struct cluster *cluster = arg;
+    return cluster->pinning.trusts(cluster->pinning.arg, name, key);
+}
+
+static void on_visited(void *arg, const uint8_t key[TLS_KEY_SIZE], struct bytes request, struct buffer *response)
+{
+    const struct cluster *cluster = arg;
+    cluster->pinning.visited(cluster->pinning.arg, key, request, response);
+}
+
 static void attach(struct cluster *cluster, struct transport *transport)
 {
     cluster->transport = transport;
@@ -122,17 +140,21 @@ enum status links_open(struct cluster *cluster, struct error *err)
                 .reached_self = on_reached_self,
                 .probed = on_probed,
                 .introduce = on_introduce,
+                .trusts = on_trusts,
+                .visited = on_visited,
                 .arg = cluster},
     };
     enum status status = transport_new(&transport, &made, err);
     attach(cluster, made);
+    if (status == STATUS_OK && cluster->seed != NULL)
+        status = links_use_seed(cluster, err);
     if (status == STATUS_OK)
         status = transport_listen(made, config->raft_address, &port, err);
     if (status != STATUS_OK)
         return error_wrap(err, "cluster.raft.address");
     LOG_INFO("listening for other nodes", LOG_STRING("address", config->raft_address),
              LOG_STRING("advertise", config->raft_advertise != NULL ? config->raft_advertise : ""),
-             LOG_BOOL("tls", config->tls != NULL));
+             LOG_BOOL("tls", cluster_links_are_secure(cluster)));
     return STATUS_OK;
 }
 

@@ -376,6 +376,8 @@ static void on_expire(uv_timer_t *timer)
 void consensus_connect(struct consensus *consensus, struct transport *transport)
 {
     consensus->transport = transport;
+    if (transport != NULL && consensus->is_leader)
+        consensus_tick(consensus); /* a leader without links has stopped its ticks */
 }
 
 void consensus_link_lost(struct consensus *consensus, uint64_t node)

@@ -43,6 +43,7 @@ const struct hello *membership_introduce(struct membership *membership);
 /* Sets the fields that change over time, just before the introduction is sent. */
 void membership_complete_introduction(const struct membership *membership, struct hello *self);
 void membership_publish_http(struct membership *membership, const char *address); /* before the first link */
+void membership_advertise(struct membership *membership, const char *address);    /* only while this node is alone */
 /* NULL: no links any more. Borrowed */
 void membership_connect(struct membership *membership, struct transport *transport);
 void membership_begin(struct membership *membership); /* links work: founding can begin */

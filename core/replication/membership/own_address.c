@@ -24,6 +24,13 @@ static void set(struct membership *membership, const char *address)
     membership->config.raft_advertise = membership->self.address;
 }
 
+void membership_advertise(struct membership *membership, const char *address)
+{
+    set(membership, address);
+    if (membership->transport != NULL)
+        transport_set_self(membership->transport, &membership->self);
+}
+
 void own_address_begin(struct membership *membership)
 {
     const struct raft_member *self = consensus_member(membership->config.consensus, membership->self.node);

@@ -280,8 +280,10 @@ static int run_key_rotate(struct invocation *invocation)
         return code;
     const bool uses_key = json_get_int(status, "feature_level", 1) >= LEVEL_POLICY;
     cJSON_Delete(status);
-    return call_key(invocation,
-                    &(struct request){.method = "POST", .path = "/api/v1/host-key/rotate", .once = uses_key});
+    const char *body = arguments_switch(&invocation->arguments, "seal", false) ? "{\"seal\":true}" : NULL;
+    return call_key(
+        invocation,
+        &(struct request){.method = "POST", .path = "/api/v1/host-key/rotate", .body = body, .once = uses_key});
 }
 
 /* --- flags and help --- */
@@ -374,10 +376,16 @@ const struct command command_host_key_get = {
     .details = "Each host token has both.\n",
 };
 
+static const struct flag key_rotate_flags[] = {
+    {"seal", 0, FLAG_SWITCH, NULL, "encrypt this and later keys with the key for secrets, which a restore then needs"},
+    END_OF_FLAGS,
+};
+
 const struct command command_host_key_rotate = {
     .group = "host",
     .name = "key rotate",
     .operands = "",
+    .flags = key_rotate_flags,
     .run = run_key_rotate,
     .summary = "Replace the cluster key",
     .examples = "chronosctl host key rotate\n",

@@ -1,9 +1,11 @@
 #include "lib/base/process/start.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stddef.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { SIGNALS_MAX = 64 };
 
@@ -63,4 +65,15 @@ void process_start_restore(void)
             (void)sigaddset(&blocked, number);
     }
     (void)sigprocmask(SIG_SETMASK, &blocked, NULL);
+}
+
+void process_start_again(char **argv)
+{
+    char path[PATH_MAX] = "";
+    process_start_restore();
+
+    /* The real path keeps the name of the process. It is gone if an upgrade has replaced the file. */
+    if (readlink("/proc/self/exe", path, sizeof path - 1) > 0)
+        (void)execv(path, argv);
+    (void)execv("/proc/self/exe", argv);
 }

@@ -20,5 +20,7 @@ void process_start_set(const struct process_start *given);
 const struct process_start *process_start_get(void);
 /* Restores the recorded values before this process replaces itself by another program (execve). */
 void process_start_restore(void);
+/* Restores them, and replaces this process by its own program. Returns only after a failure: see errno. */
+void process_start_again(char **argv);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "node/api/access/access.h"
@@ -231,6 +232,7 @@ static enum status show_token(const struct api *api, struct bytes document, enum
     if (status != STATUS_OK)
         return error_wrap(err, "a stored token");
     cJSON_DeleteItemFromObjectCaseSensitive(json, "digest");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "file");
     json_print(out, json);
     cJSON_Delete(json);
     return STATUS_OK;
@@ -291,11 +293,13 @@ static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
     (void)outcome; /* if it was refused, the next use or the next minute proposes it again */
 }
 
-static void propose(struct api *api, struct buffer *command)
+void token_propose(struct api *api, const char *name, int64_t expected_version, struct bytes document)
 {
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
     struct error err;
-    if (command->failed == STATUS_OK && cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(command),
-                                                        (struct waiter){on_outcome, api, 0}, &err) != STATUS_OK)
+    put_token(name, expected_version, document, &command);
+    if (command.failed == STATUS_OK && cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(&command),
+                                                       (struct waiter){on_outcome, api, 0}, &err) != STATUS_OK)
         LOG_DEBUG("a token's row is not written now", LOG_ERROR_FIELD(&err));
 }
 
@@ -310,7 +314,7 @@ void token_note_use(struct api *api)
     struct issued_token *token = token_table_get(&api->indexes.issued, api->caller.name);
     int64_t now_ms = cluster_wall_ms(api->config.cluster);
     uint64_t clock_ms = monotonic_ms(api);
-    struct buffer document, command;
+    struct buffer document;
     struct state_view view;
     struct resource present;
     struct error err;
@@ -320,14 +324,10 @@ void token_note_use(struct api *api)
         return;
     token->noted_ms = clock_ms;
     buffer_init(&document, ENTRY_SIZE_MAX);
-    buffer_init(&command, ENTRY_SIZE_MAX);
     if (get_token(&view, api->caller.name, &present, &err) == STATUS_OK &&
-        write_time(present.row.document, "last_used_at", now_ms, true, &document, &err) == STATUS_OK) {
-        put_token(api->caller.name, token->version, buffer_bytes(&document), &command);
-        propose(api, &command);
-    }
+        write_time(present.row.document, "last_used_at", now_ms, true, &document, &err) == STATUS_OK)
+        token_propose(api, api->caller.name, token->version, buffer_bytes(&document));
     buffer_deinit(&document);
-    buffer_deinit(&command);
     state_view_end(&view);
 }
 
@@ -341,13 +341,9 @@ void api_forget_tokens(struct api *api)
         return;
     api->access->tokens_forgotten_ms = clock_ms;
     while (count < FORGOTTEN_AT_ONCE && (token = map_next(&api->indexes.issued.by_name, &cursor)) != NULL) {
-        struct buffer command;
-        if (token->end_ms == INT64_MAX || now_ms - token->end_ms < NAME_KEPT_MS)
+        if (token->end_ms == INT64_MAX || now_ms - token->end_ms < NAME_KEPT_MS || token_has_line(api, token))
             continue;
-        buffer_init(&command, ENTRY_SIZE_MAX);
-        put_token(token->caller.name, token->version, (struct bytes){NULL, 0}, &command);
-        propose(api, &command);
-        buffer_deinit(&command);
+        token_propose(api, token->caller.name, token->version, (struct bytes){NULL, 0});
         count++;
     }
 }

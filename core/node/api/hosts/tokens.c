@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/agent_server/server.h"
+#include "node/api/request/change_trust.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
@@ -443,11 +444,12 @@ static enum status read_key(struct host_query *query, struct state_view *view, s
 
 static enum status build_rotation(struct change *change, struct state_view *view, struct error *err)
 {
-    (void)view;
     change_audit(change, &(struct audit_target){.type = "host_key"}, NULL, NULL);
-    const enum status status = check_agent_server(change->api, err);
-    return status == STATUS_OK ? agent_server_key_command(change->api->config.agent_server, true, change->command, err)
-                               : status;
+    TRY(check_agent_server(change->api, err));
+    const bool seals = field_bool(&change->body, "seal", false);
+    if (seals)
+        TRY(change_need_secrets_key(change, view, err));
+    return agent_server_key_command(change->api->config.agent_server, true, seals, change->command, err);
 }
 
 static enum status answer_key(struct change *change, struct state_view *view, struct error *err)
@@ -493,6 +495,7 @@ static const struct change_type revocation = {
 };
 static const struct change_type rotation = {
     .action = "host_key.rotate",
+    .fields = CHANGE_NAMES("seal"),
     .http_status = 200,
     .level = LEVEL_ROUNDS,
     .build = build_rotation,

@@ -24,6 +24,7 @@ parameters:
     backfill: BackfillId
     call: text - key of a call
     node: text - node_id of a member
+    node_token: text - id of a node token
     snapshot: text - id of a snapshot
     executor: text - name of an executor
     calendar: text - name of a calendar
@@ -157,6 +158,41 @@ routes:
     body: NewNode
     "200": Members
     refuses: 404 409
+  GET /api/v1/node-tokens:
+    id: listNodeTokens
+    summary: List the node tokens
+    "200": NodeTokens
+  POST /api/v1/node-tokens:
+    id: createNodeToken
+    summary: Create a token with which nodes join. A single node begins to listen for them
+    body: NewNodeToken
+    "201": NodeToken
+    refuses: 409
+  DELETE /api/v1/node-tokens/{node_token}:
+    id: deleteNodeToken
+    summary: Delete a node token
+    "204":
+  POST /api/v1/node/join:
+    id: joinCluster
+    summary: Make this node, which has no jobs, a member of the token's cluster
+    body: NodeJoin
+    "200": JoinedNode - it is already a member
+    "202": JoinedNode
+    refuses: 409
+  GET /api/v1/cluster/keys:
+    id: getClusterKeys
+    summary: The pinned keys of the nodes, and the names of the secrets that each node knows
+    "200": ClusterKeys
+  POST /api/v1/cluster/nodes/{node}/rotate-key:
+    id: rotateNodeKey
+    summary: Begin to replace the pinned key of a node
+    "204":
+    refuses: 409
+  POST /api/v1/cluster/secrets-key/rotate:
+    id: rotateSecretsKey
+    summary: Generate a new key for secrets. A secret keeps its key until it is stored again
+    "204":
+    refuses: 409
   POST /api/v1/cluster/transfer-leadership:
     id: transferLeadership
     summary: Transfer leadership to another node
@@ -796,6 +832,7 @@ routes:
   POST /api/v1/host-key/rotate:
     id: rotateHostKey
     summary: Replace the key that agents pin. A retry replaces it again
+    body?: HostKeyRotation
     "200": HostKey
     refuses: 409
   GET /api/v1/executions/{execution}/hosts:
@@ -2302,6 +2339,48 @@ types:
     command: text or null - null if no node serves the agent
     reason: text or null - why none does, and what to do
     archives: list of text - names of the files that these nodes serve
+  NewNodeToken:
+    uses?: integer 1..15 - by default enough for three nodes, at least 1
+    expires_in?: duration - from 1s to 24h; default 1h
+    address?: text - HOST or HOST:PORT, where new nodes reach a single node
+    ...: none
+  NodeToken:
+    id: text
+    state: valid|used|expired
+    uses_left: integer
+    expires_at: time
+    created_by: text or null
+    address?: text - of the node that created it, in that response
+    token?: text - the secret, only in the response that creates it
+    command?: text - the line for the new machine, with the secret
+  NodeTokens:
+    node_tokens: list of NodeToken
+  NodeJoin:
+    token: text
+    node_id?: text - by default the node's own, with the next free number
+    address?: text - HOST or HOST:PORT, where the other nodes reach this one
+    ...: none
+  JoinedNode:
+    node_id: text
+    address: text
+    restarts: boolean
+    warnings?: list of text
+    warning_details?: list of Warning
+  NodeKey:
+    node_id: text
+    public_key: text - Ed25519, in hexadecimal digits
+    rotating: boolean
+    valid_until: time or null - null for a member
+    tokens: list of text - names of the API tokens that were copied from its auth.tokens_file
+  ClusterKeys:
+    nodes: list of NodeKey - empty with plain links or a CA
+    secrets_key: text or null - name of the key that encrypts
+    secrets_key_file: text or null - on this node
+    secrets_key_generated: boolean - false if this node has a secrets.key_file
+    secrets: list of text - names of the secret variables
+  HostKeyRotation:
+    seal?: boolean - true encrypts this and later keys, even with a generated key for secrets
+    ...: none
   HostKey:
     digest: text or null
     created_at: time or null

@@ -3,6 +3,7 @@
 #include "node/api/request/bearer.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -98,10 +99,35 @@ enum status bearer_digest(const struct http_request *request, uint8_t digest[TOK
     return status == STATUS_OK ? token_digest(token, digest, err) : status;
 }
 
+void bearer_name_copy(const struct api *api, const char *name, char out[TOKEN_NAME_MAX + 1])
+{
+    (void)snprintf(out, TOKEN_NAME_MAX + 1, "%.31s@%.31s", name, cluster_node_id(api->config.cluster));
+}
+
+static const struct issued_token *copy_called(const struct api *api, const char *name, const uint8_t *digest)
+{
+    const struct issued_token *token = token_table_get(&api->indexes.issued, name);
+    return token != NULL && memcmp(token->file.digest, digest, TOKEN_DIGEST_SIZE) == 0 ? token : NULL;
+}
+
+const struct issued_token *bearer_find_copy(const struct api *api, const char *name,
+                                            const uint8_t digest[TOKEN_DIGEST_SIZE])
+{
+    const struct issued_token *copy = copy_called(api, name, digest);
+    if (copy != NULL || api->indexes.issued.by_name.count == 0)
+        return copy;
+
+    char longer[TOKEN_NAME_MAX + 1];
+    bearer_name_copy(api, name, longer);
+    return copy_called(api, longer, digest);
+}
+
 /* False: no valid token has this digest. */
 static bool find_caller(const struct api *api, const uint8_t digest[TOKEN_DIGEST_SIZE], struct caller *ret)
 {
     const char *name = api->tokens != NULL ? tokens_find(api->tokens, digest) : NULL;
+    if (name != NULL && bearer_find_copy(api, name, digest) != NULL)
+        name = NULL; /* the copy decides, so that its revocation counts on this node too */
     const struct issued_token *issued = name == NULL ? token_table_find(&api->indexes.issued, digest) : NULL;
     if (name != NULL) {
         memcpy(ret->name, name, strlen(name));

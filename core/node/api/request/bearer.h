@@ -30,4 +30,10 @@ void bearer_keep(const struct api *api, const struct http_request *request, stru
 /* False: the token has ended, or has another role or scope. `scope`: of the caller at the time of the request. */
 bool bearer_holds(const struct api *api, const struct bearer *bearer, const struct scope *scope);
 
+/* The cluster's copy of a token of auth.tokens_file, even if it is revoked; NULL: there is none. */
+const struct issued_token *bearer_find_copy(const struct api *api, const char *name,
+                                            const uint8_t digest[TOKEN_DIGEST_SIZE]);
+/* The name of the copy if `name` is taken: "admin@chronos-2". */
+void bearer_name_copy(const struct api *api, const char *name, char out[TOKEN_NAME_MAX + 1]);
+
 #endif

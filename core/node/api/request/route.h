@@ -39,6 +39,9 @@ enum route_flags {
     X(snapshot_file_routes)                                                                                            \
     X(node_drain_routes)                                                                                               \
     X(node_routes)                                                                                                     \
+    X(node_token_routes)                                                                                               \
+    X(node_join_routes)                                                                                                \
+    X(cluster_key_routes)                                                                                              \
     X(executor_routes)                                                                                                 \
     X(executor_try_routes)                                                                                             \
     X(quarantine_routes)                                                                                               \

@@ -46,6 +46,7 @@ struct resource_edit {
     bool needs_version;                /* a put has an effect even if the document stays */
     bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */
     int64_t agreed_version;
+    bool makes_key; /* the node had no key for secrets when the request came */
     /* Of a type with tags, for the current attempt: */
     bool is_read_only, changes_tags; /* the caller does not manage the present one; it gets other tags */
     unsigned reviews, passed;        /* enum resource_review: those that it needs, and those that it has passed */

@@ -6,6 +6,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
+#include "node/api/request/change_trust.h"
 #include "node/api/request/context.h"
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
@@ -66,6 +67,50 @@ static void keep_value_version(struct resource_edit *edit, const struct resource
                    (long long)variable_value_version(present->row.document, present->row.version));
 }
 
+/* A dry run generates no key, so before the first secret it encrypts with one that nobody keeps. */
+static enum status write_value(struct resource_edit *edit, const char *value, bool is_secret, struct error *err)
+{
+    const struct api_config *config = &edit->change.api->config;
+    const bool is_trial = edit->change.is_dry_run || change_is_drafted(&edit->change);
+    const bool lacks_key = is_trial && config->trust != NULL && trust_secrets_key_path(config->trust) == NULL;
+    if (!is_secret || !lacks_key)
+        return variable_write(config->keys, edit->name, value, is_secret, &edit->written, err);
+
+    struct key_list list = {.count = 1};
+    struct keyring *keys = keyring_new();
+    if (keys == NULL)
+        return error_no_memory(err);
+    random_bytes_secure(list.keys[0], SECRET_KEY_SIZE);
+    enum status status = keyring_import(keys, &list, true, err);
+    if (status == STATUS_OK)
+        status = variable_write(keys, edit->name, value, true, &edit->written, err);
+    keyring_free(keys);
+    return status;
+}
+
+static enum status need_key(struct resource_edit *edit, struct state_view *view, struct error *err)
+{
+    const struct trust *trust = edit->change.api->config.trust;
+    if (trust == NULL || edit->is_read_only)
+        return STATUS_OK;
+
+    edit->makes_key |= trust_secrets_key_path(trust) == NULL;
+    const enum status status = change_need_secrets_key(&edit->change, view, err);
+    if (status == STATUS_CONFLICT) {
+        field_errors_add(edit->change.body.errors, "/secret", "%s", err->message);
+        return STATUS_INVALID;
+    }
+    TRY(status);
+
+    const char *path = trust_secrets_key_path(trust);
+    if (edit->makes_key && path != NULL)
+        warnings_add(
+            &edit->warnings, "secrets_key_generated", "",
+            "the cluster has generated its key for secrets; a restore needs it, so copy %s from a node, and keep it apart from the backups",
+            path);
+    return STATUS_OK;
+}
+
 static enum status write_wanted(struct resource_edit *edit, const struct resource *present,
                                 const struct variable_wanted *wanted, struct error *err)
 {
@@ -93,8 +138,7 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     if (is_same && (!before.is_secret || has_current_key(edit, &before))) {
         buffer_append(&edit->written, present->row.document.data, present->row.document.size);
     } else if (status == STATUS_OK || !wanted->keeps_value) { /* a new value replaces one that this node cannot read */
-        status = variable_write(keys, edit->name, wanted->keeps_value ? value.data : wanted->value, wanted->is_secret,
-                                &edit->written, err);
+        status = write_value(edit, wanted->keeps_value ? value.data : wanted->value, wanted->is_secret, err);
         if (status == STATUS_OK && has_same_value && before.is_secret && wanted->is_secret)
             keep_value_version(edit, present);
         if (status == STATUS_OK)
@@ -119,7 +163,8 @@ static enum status write_unset(struct resource_edit *edit, struct error *err)
     return STATUS_OK;
 }
 
-static enum status write_variable(struct resource_edit *edit, const struct resource *present, struct error *err)
+static enum status write_variable(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
 {
     struct field_errors *errors = edit->change.body.errors;
     struct variable before = {.is_secret = false};
@@ -141,6 +186,11 @@ static enum status write_variable(struct resource_edit *edit, const struct resou
         return write_unset(edit, err);
     const bool is_hidden = before.is_secret && !wanted.is_declared && change_is_blind(&edit->change);
     wanted.keeps_value &= !is_hidden;
+    /* No new key can open the stored value. */
+    const bool is_unreadable =
+        wanted.keeps_value && before.is_secret && !keyring_has(edit->change.api->config.keys, before.key);
+    if (wanted.is_secret && !is_unreadable)
+        TRY(need_key(edit, view, err));
     status = write_wanted(edit, is_hidden ? NULL : present, &wanted, err);
     if (is_hidden ||
         (edit->is_read_only && change_is_blind(&edit->change))) /* no change is known, or not its readers */
@@ -156,7 +206,7 @@ static enum status build_variable(struct resource_edit *edit, struct state_view 
     const enum status status =
         edit->action == RESOURCE_REMOVE
             ? resource_check_unused(view, RESOURCE_VARIABLE, edit->name, &edit->change.caller->scope, err)
-            : write_variable(edit, present, err);
+            : write_variable(edit, view, present, err);
     if (status == STATUS_OK)
         resource_put_written(edit, RESOURCE_VARIABLE, present);
     return status;

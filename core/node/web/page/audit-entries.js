@@ -43,6 +43,10 @@ const ACTIONS = {
   "notifier.test": "sent a test message to",
   "executor.test": "tried options, without a job, with the executor",
   "node.join": "added the node",
+  "node.rotate_key": "rotated the key of the node",
+  "node_token.create": "created the node token",
+  "node_token.delete": "deleted the node token",
+  "secrets_key.rotate": "rotated the key for secrets",
   "node.remove": "deleted the node",
   "node.update": "changed the drain of the node",
   "leader.transfer": "handed over leadership to",
@@ -71,6 +75,7 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
     case "host":
       return {name, href: `#/hosts/${encodeURIComponent(name)}`};
     case "host_key":
+    case "secrets_key":
     case "pause":
     case "session":
       return {};

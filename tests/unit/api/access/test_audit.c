@@ -171,6 +171,12 @@ static const struct sample {
     /* world/test_routes.py for these */
     {"/api/v1/mutes", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/mutes/:mute", METHOD_DELETE, NULL, NULL, NULL},
+    /* world/test_routes.py and test_join.py for these */
+    {"/api/v1/node-tokens", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/node-tokens/:node_token", METHOD_DELETE, NULL, NULL, NULL},
+    {"/api/v1/node/join", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/cluster/nodes/:node/rotate-key", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/cluster/secrets-key/rotate", METHOD_POST, NULL, NULL, NULL},
     /* test_hosts.py and world/test_hosts_rollout.py for these */
     {"/api/v1/hosts/:host", METHOD_PATCH, NULL, NULL, NULL},
     {"/api/v1/hosts/:host", METHOD_DELETE, NULL, NULL, NULL},

@@ -1,0 +1,21 @@
+/* Chooses the addresses of a node that has none in its configuration. Any thread. */
+#ifndef CHRONOS_NODE_TRUST_ADDRESSES_H
+#define CHRONOS_NODE_TRUST_ADDRESSES_H
+
+#include "lib/base/address.h"
+#include "lib/base/error.h"
+#include "lib/base/limits.h"
+
+enum { LINK_PORT_DEFAULT = 7000 };
+
+/* Reads HOST or HOST:PORT; the port is 0 if it is missing. INVALID: other nodes could not call it. */
+must_use enum status addresses_parse(const char *text, struct address *ret, struct error *err);
+void addresses_format(const struct address *address, char out[NODE_ADDRESS_MAX + 1]);
+/* The IPv4 address of the interface with the default route, or else of any other; at last that of the loopback. */
+void addresses_find_own(struct address *ret);
+/* Where a node listens that others reach at `public`: there if it is a loopback address, otherwise on all interfaces.
+ * If `may_move`, a port that is in use becomes the next free one. CONFLICT: the node cannot listen. */
+must_use enum status addresses_choose(struct address *public, bool may_move, char out[NODE_ADDRESS_MAX + 1],
+                                      struct error *err);
+
+#endif

@@ -1,0 +1,27 @@
+/* ROSTER replaces the whole document. Its version makes sure that two nodes never spend the same use of a token. */
+#include "state/nodes/roster.h"
+
+#include "state/apply/apply_internal.h"
+
+enum status apply_roster(struct apply *a)
+{
+    char admitted[NODE_NAME_MAX + 1];
+    struct roster_row row = {.version = take_i64(&a->body)};
+    row.document = take_blob(&a->body);
+    take_string(&a->body, admitted, sizeof admitted);
+    const struct id token = take_id(&a->body);
+    const bool is_possible = row.version > 0 && row.document.size <= ROSTER_SIZE_MAX;
+    if (!reader_done(&a->body) || !is_possible)
+        return apply_malformed(a);
+
+    struct roster_row stored;
+    TRY(apply_get_or_zeros(a, KEY(&roster_table), &stored));
+    if (stored.version != row.version - 1)
+        return apply_refuse(a, STATUS_STALE);
+
+    if (admitted[0] != '\0')
+        TRY(note_removed(a, admitted, false));
+    a->changes->roster = true;
+    a->result->id = token;
+    return apply_put(a, KEY(&roster_table), &row);
+}

@@ -1,0 +1,183 @@
+#!/usr/bin/env python3
+# ctest: once timeout=300
+"""Joining with a token: what a new node receives, what is refused, and the rotation and revocation of keys."""
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness import DEADLINE_S, wait_for
+from joining import JoinCase
+from members import free_port
+from test_sign_in import hang_up, user_line
+
+ANA = {"name": "ana", "password": "ana's pass phrase"}
+OPS = f"chr_{7:064x}"
+USES_SECRET = {"name": "dump", "schedule": "@manually", "command": 'test "$P" = invented', "env": {"P": "${var:SHOP}"}}
+
+
+def secrets_key(machine):
+    return (machine.data_dir / "keys/secrets.key").read_text().splitlines()[1]
+
+
+def set_secret(machine, *flags, code=0):
+    return machine.ctl("variable", "set", "SHOP", "--secret", *flags, stdin="invented", code=code)
+
+
+def agents():
+    return f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'
+
+
+class Join(JoinCase):
+    def test_three_nodes_outlive_the_first(self):
+        first = self.machine('agents: {address: "127.0.0.1:0"}\n', auth="  users:\n" + user_line(*ANA.values(), "viewer"))
+        first.write_tokens(admin=first.token, ops=OPS)
+        set_secret(first.start())
+        first.create(**USES_SECRET)
+        session = first.post("/api/v1/session", ANA).json["token"]
+        second, third = self.grow(first)
+        self.assertEqual(third.voters(), ["node-1", "node-2", "node-3"])
+        wait_for(lambda: len(third.peek("host-key")["addresses"]) == 3, "all nodes to listen for agents")
+        self.assertEqual(len(third.peek("audit?action=node.join")["entries"]), 2)
+        self.assertTrue(third.accepts(OPS) and third.accepts(session))
+
+        first.write_tokens(admin=first.token)
+        wait_for(lambda: not first.accepts(OPS) and not third.accepts(OPS), "the deleted line to count on all nodes")
+        self.assertIn("is running", second.ctl("node", "token", "create", "--replace", "node-1", code=1))
+
+        first.kill9()
+        self.settle(second, third)
+        self.assertTrue(third.accepts(first.token))
+        self.assertIn("token", third.post("/api/v1/session", ANA).json)
+        third.ctl("job", "trigger", "dump", "--wait")
+
+        said = second.ctl("node", "token", "create", "--replace", "node-1")
+        self.assertRegex(said, "(?s)variables SHOP.*API tokens admin")
+        fourth = self.machine().start()
+        self.assertIn('"node-1" joined', fourth.join(said.split("chronosctl node join ")[1].split()[0]))
+        self.assertEqual(secrets_key(fourth), secrets_key(first))
+        first.spawn()
+        wait_for(lambda: "unknown or revoked" in first.log(), "the old key to be refused")
+
+        fourth.ctl("token", "delete", "admin", "admin@node-2")
+        for machine in (second, third, fourth):
+            wait_for(lambda m=machine: not m.accepts(first.token) and not m.accepts(second.token), "the revocation")
+        self.assertTrue(fourth.accepts(fourth.token))
+
+    def test_a_refusal_changes_nothing(self):
+        first, other = self.machine("scheduler: {timezone: Europe/Berlin}\n").start(), self.machine().start()
+        deleted, expired, once = first.invite(), first.invite("--expires-in", "1s"), first.invite("--uses", "1")
+        first.ctl("node", "token", "delete", first.ctl("node", "token", "list", "-o", "name").split()[0])
+        wait_for(lambda: "expired" in first.ctl("node", "token", "list"), "the token to expire")
+        editor = first.post("/api/v1/tokens", {"name": "ci", "role": "editor"}).json["token"]
+        self.problem(first.post("/api/v1/node-tokens", {}, headers={"Authorization": f"Bearer {editor}"}), 403, "FORBIDDEN")
+        for body in ({"uses": 0}, {"uses": 1.5}, {"expires_in": "25h"}, {"address": "0.0.0.0"}):
+            self.problem(first.post("/api/v1/node-tokens", body), 422, "INVALID")
+
+        for token, why in ((deleted, "was deleted"), (expired, "has expired"), (once[:-3], "cut or changed"), ("chronos1_x", "not a node token")):
+            self.assertIn(why, other.join(token, code=1))
+        self.assertIn("already has a node", other.join(once, "--name", "node-1", code=1))
+        other.create(name="mine", schedule="@manually", command="true")
+        self.assertIn("has jobs", other.join(once, code=1))
+        self.assertFalse((other.data_dir / "keys").exists())
+
+        exposed = self.machine()  # it never listens
+        exposed.arguments = ["--join-token", once, "--http-address", "0.0.0.0:1"]
+        self.assertEqual(exposed.spawn().wait_exit(), 1)
+        self.assertIn("as plain HTTP", exposed.log())
+
+        other.delete("/api/v1/jobs/mine")
+        self.assertIn("scheduler.timezone", other.join(once))
+        self.assertIn("already a member", other.join(once))
+        late = self.machine().start()
+        self.assertIn("used up", late.join(once, code=1))
+
+        valid = first.invite()
+        first.kill9()
+        other.kill9()
+        shutil.rmtree(first.data_dir)
+        first.start().invite()
+        self.assertIn("another key than the token names", late.join(valid, code=1))
+
+    def test_a_container_joins_at_its_start_and_follows_the_users(self):
+        ana = "  users:\n" + user_line(*ANA.values(), "viewer")
+        first, second = self.machine(auth=ana).start(), self.machine(has_token=False)
+        token = first.invite()
+        second.arguments = ["--join-token", token]
+        second.environment["CHRONOS_CLUSTER_RAFT_ADDRESS"] = second.link
+        second.use_token(first.token)
+        self.settle(first, second.start())
+        self.assertNotIn(token, Path(f"/proc/{second.process.pid}/cmdline").read_text() + second.log() + first.log())
+        self.assertEqual(second.stop(), 0)
+        self.settle(first, second.start())
+        self.assertFalse(second.accepts(OPS))
+
+        session = second.post("/api/v1/session", ANA).json["token"]
+        (first.work / "chronos.yaml").write_text(first.config.replace(ana, ""))
+        hang_up(first)
+        wait_for(lambda: not second.accepts(session), "the session to end")
+        wait_for(lambda: "token" not in second.post("/api/v1/session", ANA).json, "the user to be gone")
+
+    def test_keys_are_rotated_and_revoked(self):
+        first = self.machine().start()
+        second, third = self.grow(first)
+        third.kill9()
+        self.settle(first, second)
+        self.assertIn('"node-3" is unreachable', set_secret(second, code=1))
+        self.assertIn('"node-3" is unreachable', first.ctl("node", "key", "rotate", "node-1", code=1))
+        self.settle(first, second, third.start())
+        set_secret(second)
+        old_key, = {secrets_key(machine) for machine in (first, second, third)}
+        third.ctl("variable", "rotate", "--new-key")
+        new_key, = {secrets_key(machine) for machine in (first, second, third)}
+        self.assertNotEqual(new_key, old_key)
+
+        before = second.pins()
+        second.ctl("node", "key", "rotate", "node-1")
+        self.assertEqual([name for name, key in second.pins().items() if key != before[name]], ["node-1"])
+        first.kill9()
+        self.settle(first.start(), second, third)
+        first.ctl("node", "delete", "node-3")
+        wait_for(lambda: set(second.pins()) == {"node-1", "node-2"}, "the key to be revoked")
+        wait_for(lambda: "unknown or revoked" in first.log(), "the removed node to be refused")
+
+    def test_members_follow_a_restored_node(self):
+        first = self.machine().start()
+        unused = first.invite()
+        first.ctl("cluster", "snapshot", "-f", first.work / "backup")
+        second, = self.grow(first, 1)
+        second.kill9()
+        first.kill9()
+        first.arguments = ["--restore-snapshot", first.work / "backup"]
+        self.settle(first.start(), second.spawn())
+        self.assertIn("unknown", self.machine().start().join(unused, code=1))
+
+    def test_the_generated_key(self):
+        node = self.machine(agents()).start()
+        key_file, backup = node.data_dir / "keys/secrets.key", node.work / "backup"
+        set_secret(node, "--dry-run")
+        self.assertFalse(key_file.exists())
+        self.assertIn(str(key_file), set_secret(node))
+        node.create(**USES_SECRET)
+        node.create(**{**USES_SECRET, "name": "reads", "command": "true", "env": {"P": f"${{file:{key_file}}}"}})
+        self.assertEqual(node.ended(node.trigger("reads")["id"])["status"], "failed")
+        self.assertIn(str(key_file), node.ctl("cluster", "snapshot", "-f", backup))
+        self.assertIn("a restore needs their key", node.ctl("cluster", "restore", "--check", backup))
+        found = subprocess.run(["grep", "-rlF", secrets_key(node), node.work], capture_output=True, text=True, timeout=DEADLINE_S)
+        self.assertEqual(found.stdout.split(), [str(key_file)])
+        node.ctl("host", "key", "rotate", "--seal")
+        node.ctl("cluster", "snapshot", "-f", node.work / "sealed")
+
+        plain, sealed = self.machine(agents()), self.machine(agents())
+        plain.arguments, sealed.arguments = ["--restore-snapshot", backup], ["--restore-snapshot", node.work / "sealed"]
+        self.assertIn("lacks the key of some secrets", plain.start().log())
+        sealed.start()
+        wait_for(lambda: "cannot open the cluster key" in sealed.log(), "the sealed key to be missed")
+        self.assertNotIn("cannot open the cluster key", plain.log())
+        shutil.copytree(key_file.parent, plain.data_dir / "keys")
+        hang_up(plain)
+        plain.ctl("job", "trigger", "dump", "--wait")
+
+
+if __name__ == "__main__":
+    unittest.main()
