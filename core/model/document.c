@@ -595,7 +595,7 @@ static void warn_of_crowd(struct parsing *p)
                      SCHEDULER_CROWD);
 }
 
-/* A time that `concurrency` drops is not wanted, so it is no problem. */
+/* Each time that `concurrency` drops needs a retry. */
 static void warn_of_dropped_times(struct parsing *p)
 {
     const struct job_spec *spec = &p->job->spec;

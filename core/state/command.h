@@ -440,7 +440,7 @@ struct note {
 void note_encode(const struct note *items, uint32_t count, struct buffer *out);
 
 /* BACKFILL: begins one, gives it runs, or ends it. A step is a compare-and-set on the cursor. */
-enum backfill_step { BACKFILL_BEGIN = 1, BACKFILL_GO_ON = 2, BACKFILL_END = 3 };
+enum backfill_step { BACKFILL_BEGIN = 1, BACKFILL_GO_ON = 2, BACKFILL_END = 3, BACKFILL_RESUME = 4 /* level 5 */ };
 struct backfill_due_time {
     struct id execution;
     int64_t scheduled_ms;

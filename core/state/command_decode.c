@@ -485,7 +485,7 @@ void take_backfill(struct reader *r, struct backfill *ret, struct placement_node
                    struct reader *ret_due_times)
 {
     struct error ignored; /* the reader's `failed` says enough */
-    *ret = (struct backfill){.step = (enum backfill_step)take_enum(r, BACKFILL_END + 1)};
+    *ret = (struct backfill){.step = (enum backfill_step)take_enum(r, BACKFILL_RESUME + 1)};
     ret->job = take_known_id(r);
     ret->id = take_known_id(r);
     ret->from_cursor_ms = take_i64(r);

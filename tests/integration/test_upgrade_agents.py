@@ -59,7 +59,7 @@ class OldAgents(TestCase):
 
     def has_no_problem(self):
         try:
-            wait_for(lambda: not self.api("GET", "problems")["problems"], "the end of all problems", MINUTE_S)
+            wait_for(lambda: all(one["kind"] == "restore" for one in self.api("GET", "problems")["problems"]), "the end of all problems", MINUTE_S)
         except AssertionError:
             self.fail(self.api("GET", "problems"))
 

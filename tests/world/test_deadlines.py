@@ -241,7 +241,7 @@ class Problems(DeadlineCase):
         problem, = self.stage.get("/problems")["problems"]
         self.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"})
         self.go_to(self.stage.clock.now() + 11 * MINUTE_S)
-        self.deadline(self.newest("report"), "missed")
+        self.deadline(self.newest("report"), None)
         self.assertEqual((self.problems(), self.inbox.events("chat")), ([], [("report", RISK)]))
 
     def test_it_holds_when_no_run_starts(self):

@@ -77,7 +77,7 @@ class Mixed(TestCase):
         fleet.agents["web-2"].stop()
         self.until(10)
         self.node.trigger("job")
-        self.until(15)
+        self.until(12)  # the problem does not show this failure yet
         self.dismiss(*self.problems())
         fleet.agents["web-2"].start()
         self.until(25)
@@ -121,10 +121,7 @@ class Mixed(TestCase):
         [problem] = self.problems()
         self.assertEqual((problem["job_name"], problem["count"], instant(problem["since"])), ("step", 3, START + 60))
         answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True})
-        self.assertIn("backfill its first job", " ".join(answer.json["warnings"]))
-        self.until(310)
-        self.assertEqual([(problem["count"], problem["can_retry"]) for problem in self.problems()], [(2, False)])
-        self.node.post("/api/v1/jobs/first/backfill", {"from": rfc3339(START + 60), "to": rfc3339(START + 180)})
+        self.assertEqual(len(answer.json["rounds"]), 3)
         self.until(315)
         self.assertEqual(self.problems(), [])
 
@@ -156,7 +153,7 @@ class Mixed(TestCase):
         self.node.start()
         self.node.clock.step(1)
         [problem] = self.node.get("/api/v1/problems?job=step").json["problems"]
-        self.assertEqual((problem["count"], instant(problem["since"]), problem["can_retry"]), (4, START + 60, False))
+        self.assertEqual((problem["count"], instant(problem["since"]), "retry_refusal" in problem), (4, START + 60, True))
         self.assertEqual(problem["command"], f"chronosctl job backfill first --since {problem['since']} --until {problem['scheduled_time']} --include-done")
 
     def fail_on_one_host_after_an_outage(self):
@@ -259,7 +256,7 @@ class Mixed(TestCase):
         self.until(340)
         fleet.agents["web-2"].start()
         self.until(355)
-        self.assertEqual([(instant(problem["since"]), problem["cause"].partition(":")[0]) for problem in self.problems()], [(START + 120, "failed 4 times in a row")])
+        self.assertEqual([(instant(problem["since"]), problem["cause"].partition(":")[0]) for problem in self.problems()], [(START + 120, "failed 2 times in a row")])
 
     def test_a_late_failure_of_a_host_that_has_left_the_job_is_no_problem(self):
         fleet = self.hosts("web-1", "web-2")

@@ -10,6 +10,14 @@ from test_problems import MINUTE_S
 
 
 class Restore(Hosts):
+    def problems(self, *members):
+        """Without that of the restore itself, as in `told`. test_repair.py has it."""
+        found = [problem for problem in super().problems() if problem["kind"] != "restore"]
+        return [tuple(problem[member] for member in members) if members else problem for problem in found]
+
+    def told(self, notifier="chat"):
+        return [text for text in super().told(notifier) if not text.startswith("held the restore")]
+
     def snapshot(self):
         file = self.node.work / "snapshot"
         file.write_bytes(Path(self.api("POST", "/cluster/snapshots")["file"]).read_bytes())

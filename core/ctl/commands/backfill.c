@@ -298,6 +298,11 @@ static int end_backfills(struct invocation *invocation, const char *reference)
     cJSON_ArrayForEach(row, rows) {
         const char *id = json_get_string(row, "id");
         int one = id != NULL ? end_one(invocation, reference, id) : EXIT_CODE_OK;
+        const int64_t total = json_get_int(row, "total", 0);
+        const int64_t left = total - json_get_int(row, "ended", 0) - json_get_int(row, "active", 0);
+        if (one == EXIT_CODE_OK && left > 0)
+            complain(NULL, "the last %" PRId64 " of its %" PRId64 " runs, up to %s, will not start", left, total,
+                     json_get_text(row, "to"));
         code = code == EXIT_CODE_OK ? one : code;
     }
     cJSON_Delete(answer);

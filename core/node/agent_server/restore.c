@@ -40,7 +40,7 @@ bool restore_awaits_hosts(struct agent_server *server)
 
 /* --- the report of one host --- */
 
-/* Without a catch-up, only the runs of the snapshot need their results. */
+/* The results since the snapshot keep a catch-up or a retry from repeating their work. */
 void restore_begin_link(struct agent_server *server, struct agent *agent, const struct host_row *row)
 {
     enum { SLACK_MS = 60 * 1000 }; /* for clocks, and for the time that a snapshot takes */
@@ -53,7 +53,8 @@ void restore_begin_link(struct agent_server *server, struct agent *agent, const 
     const struct past_restore *last = &restores.items[restores.count - 1];
     if (cluster_feature_level(server->config.cluster) >= LEVEL_POLICY) {
         agent->restore.recall_acked_after_ms = last->snapshot_ms - SLACK_MS;
-        agent->restore.recall_runs_until_ms = last->dropped_ms == 0 ? last->restored_ms : last->snapshot_ms;
+        const bool takes_all = last->dropped_ms == 0 || cluster_feature_level(server->config.cluster) >= LEVEL_EVERYDAY;
+        agent->restore.recall_runs_until_ms = takes_all ? last->restored_ms : last->snapshot_ms;
     } else if (!restore_is_recent(last->restored_ms, cluster_wall_ms(server->config.cluster))) {
         return; /* the state cannot note the report, and no job waits for it */
     }

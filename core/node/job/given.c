@@ -17,6 +17,7 @@
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
+#include "state/problems/identity.h"
 
 enum { TAKEN_MAX = 4 * JOB_PARAMS_MAX }; /* own and inherited parameters that a trigger knows; the nearest count */
 enum { KEY_SIZE = ID_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX };
@@ -311,7 +312,7 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
         status = find_inheritance(view, serial, &ret->may_inherit, err);
     const bool repairs = status == STATUS_OK && ret->may_inherit && taken.own_count > 0 &&
                          cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&
-                         state_find_broken_round(view, serial, &broken, err) == STATUS_OK;
+                         state_find_round_to_repair(view, serial, &broken, err) == STATUS_OK;
     if (status == STATUS_OK)
         status = read_params(&taken, params, repairs, ret, err);
     if (status == STATUS_OK)

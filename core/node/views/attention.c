@@ -13,6 +13,7 @@
 #include "model/scope.h"
 #include "node/views/run_json.h"
 #include "state/runs/typical.h"
+#include "node/views/retry/suspect_edit.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 
@@ -142,16 +143,15 @@ static void write_id(struct json_writer *w, const char *key, const char *prefix,
     json_member_string(w, key, id_is_zero(id) ? NULL : text);
 }
 
-/* The newest version of the job, if somebody made it within a day before the first failure. */
+/* The newest version of the job, if it may have caused the first failure. */
 static enum status write_change(struct json_writer *w, const struct attention_reader *reader, struct state_view *view,
                                 const struct id *job, int64_t since_ms, struct error *err)
 {
     struct job_row row;
-    enum status status = state_get_job(view, job, &row, err);
+    const enum status status = suspect_edit_find(view, job, since_ms, &row, err);
     json_key(w, "changed_before");
-    if (status != STATUS_OK)
-        return status;
-    if (row.version > 1 && row.updated_ms < since_ms && since_ms - row.updated_ms < DAY_MS)
+    TRY(or_absent(status));
+    if (status == STATUS_OK)
         return version_write_newest(reader->registry, reader->reader, view, job, w, err);
     json_null(w);
     return STATUS_OK;

@@ -31,6 +31,8 @@ struct health_reader {
     uint32_t pause_count;      /* in force */
     bool are_all_paused;
     struct pause_table *pauses;
+    struct zone_loader zones;
+    uint64_t *advice_work; /* what the advice for one response has cost so far (retry/advice.h); may be NULL */
 };
 /* Loop thread. False: no memory. */
 must_use bool health_reader_init(struct health_reader *reader, const struct scheduler *scheduler, int64_t now_ms,

@@ -21,6 +21,9 @@
 #include "state/watched/kept_output.h"
 #include "lib/base/messages/released.h"
 #include "node/views/mutes.h"
+#include "node/views/retry/advice.h"
+#include "node/views/retry/due_times.h"
+#include "node/views/retry/suspect_edit.h"
 
 enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
 
@@ -215,6 +218,10 @@ static struct bytes find_first_params(const struct writing *p)
     struct error ignored;
     if (state_get_execution(p->view, &p->problem->first_execution, &run, &ignored) == STATUS_OK)
         return run.params;
+    struct open_run open;
+    if (state_get_open(p->view, &p->problem->first_execution, &open, &ignored) == STATUS_OK)
+        return open.extras.params;
+
     struct value_set set;
     struct job_spec spec;
     if (!state_get_spec(p->view, key->serial, &spec, &ignored) && sets_find(spec.rules.sets, key->values, &set))
@@ -264,42 +271,24 @@ static bool has_hidden_cause(const struct writing *p)
            !scope_has_job(p->view, culprit, p->reader->scope);
 }
 
-/* False: a retry finds work to repeat. Otherwise `ret` has the command for the oldest times, or "" if the reader may
- * not see the job to backfill. */
-static bool find_backfill(const struct writing *p, char ret[PROBLEM_REMEDY_SIZE])
+static enum status write_edit(const struct writing *p)
 {
-    const struct problem_key *key = &p->problem->key;
-    char from[TIME_TEXT_SIZE] = "", to[TIME_TEXT_SIZE];
-    struct problem_time time;
-    struct job_spec first;
-    struct error ignored; /* a retry reports a damaged row */
-    uint64_t serial = 0;
-    bool has_work = key->kind != PROBLEM_TIMES;
-    if (has_work || state_problem_is_effect(p->view, p->problem, &has_work, &ignored) || has_work)
-        return false;
-    struct rows rows = rows_of(p->view, KEY(&problem_times_table, key->serial, key->values), &ignored);
-    while (!has_work && rows_next(&rows, &time)) {
-        const bool is_range = key_number(&rows.key, 2) == TIME_RANGE;
-        has_work = is_range ? !range_needs_backfill(&time) : time.event != EVENT_NONE;
-        if (!is_range || from[0] != '\0')
-            continue;
-        serial = (uint64_t)time.part.culprit;
-        time_format((int64_t)key_number(&rows.key, 3), from);
-        time_format(time.part.due_ms, to);
-    }
-    if (rows_end(&rows, STATUS_OK) || has_work)
-        return false;
-    if (scope_has_job(p->view, serial, p->reader->scope) && !state_get_spec(p->view, serial, &first, &ignored))
-        (void)snprintf(ret, PROBLEM_REMEDY_SIZE, "chronosctl job backfill %s --since %s --until %s%s", first.name, from,
-                       to, first.rules.is_autonomous ? " --include-done" : "");
-    return true;
+    if (p->problem->key.kind > PROBLEM_TIMES || p->problem->failed.count == 0)
+        return STATUS_OK;
+
+    struct job_row job;
+    const enum status status =
+        suspect_edit_find(p->view, &p->owner->id, id_time_ms(&p->problem->first_execution), &job, p->err);
+    if (!status)
+        json_member_time(p->w, "edited_at", job.updated_ms);
+    return or_absent(status);
 }
 
-static void write_help(const struct writing *p)
+static enum status write_help(const struct writing *p)
 {
     char remedy[PROBLEM_REMEDY_SIZE];
     memcpy(remedy, p->problem->remedy, sizeof remedy);
-    const bool needs_backfill = find_backfill(p, remedy);
+
     const enum problem_kind kind = p->problem->key.kind;
     struct job_spec spec = {.serial = 0};
     struct error ignored; /* problem_owner_read has read this row */
@@ -310,18 +299,24 @@ static void write_help(const struct writing *p)
         retry = WAITING_RETRY_NONE;
     const bool awaits_retry = retry == WAITING_RETRY_STARTS || retry == WAITING_RETRY_STARTS_OLD;
     struct id step;
-    const bool has_work = kind <= PROBLEM_CALLS || awaits_retry;
-    const bool can_retry = is_job && has_work && spec.rules.ping_grace_ms <= 0 && !spec.rules.watched && !is_hidden &&
-                           !is_unpaired && !needs_backfill;
-    const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
+    const bool has_work = problem_has_retry(kind) || awaits_retry;
+    const bool can_retry =
+        is_job && has_work && spec.rules.ping_grace_ms <= 0 && !spec.rules.watched && !is_hidden && !is_unpaired;
+    struct retry_advice advice = {.command = ""};
+    if (can_retry)
+        TRY(retry_advise(p->reader, p->view, p->problem, &advice, p->err));
+    if (advice.refusal.code != STATUS_OK)
+        json_member_string(p->w, "retry_refusal", advice.refusal.message);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + HOST_NAME_TEXT_SIZE], round[ID_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE];
     (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(p->problem->hosts, ","), p->problem->hosts);
     id_format(EXECUTION_ID_PREFIX, &p->part->round, round);
     if (p->owner->is_notifier) {
         words = "notifier test";
-    } else if (can_retry) {
-        words = "retry";
+    } else if (advice.command[0] != '\0') {
+        memcpy(remedy, advice.command, sizeof remedy);
+    } else if (kind == PROBLEM_SYSTEM && system_kind_of(p->owner->serial) == SYSTEM_RESTORE) {
+        words = "problem dismiss --comment reviewed";
         operand = p->id;
     } else if (retry != WAITING_RETRY_NONE) {
         words = "run cancel";
@@ -359,11 +354,12 @@ static void write_help(const struct writing *p)
         words = "run get";
         operand = p->run;
     }
-    (void)snprintf(text, sizeof text, "chronosctl %s %s%s", words, operand, is_lost ? " --include-lost" : "");
+    (void)snprintf(text, sizeof text, "chronosctl %s %s", words, operand);
     json_member_string(p->w, "command", remedy[0] != '\0' ? remedy : text);
     json_member_bool(p->w, "can_retry", can_retry);
     (void)snprintf(text, sizeof text, "#/problems/%s", p->id);
     json_member_string(p->w, "link", text);
+    return STATUS_OK;
 }
 
 enum status problem_write_json(const struct health_reader *reader, struct state_view *view,
@@ -390,6 +386,7 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     json_member_string(w, "job_state", switched != HEALTH_OK ? health_name(switched) : NULL);
     write_subject(&p);
     json_member_time(w, "since", problem->since_ms);
+    json_member_time(w, "opened_at", id_time_ms(&problem->id));
     json_member_time(w, "scheduled_time", problem_newest_ms(problem));
     json_member_int(w, "count", problem->count);
     write_hosts(&p);
@@ -398,7 +395,12 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
         status = write_blocks(&p);
     if (status == STATUS_OK)
         status = mute_write_of_problem(view, problem, reader->now_ms, w, err);
-    write_help(&p);
+    if (status == STATUS_OK && problem->key.kind == PROBLEM_TIMES)
+        status = problem_write_times(view, problem, w, err);
+    if (status == STATUS_OK)
+        status = write_edit(&p);
+    if (status == STATUS_OK)
+        status = write_help(&p);
     json_object_end(w);
     return status;
 }

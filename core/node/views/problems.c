@@ -223,6 +223,7 @@ enum health_state problem_health(const struct problem *problem)
     static const enum health_state of_kind[PROBLEM_KIND_COUNT] = {
         [PROBLEM_HELD] = HEALTH_HELD,       [PROBLEM_SLOW] = HEALTH_SLOW,   [PROBLEM_SILENT] = HEALTH_SILENT,
         [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
+        [PROBLEM_BACKFILL] = HEALTH_MISSED,
     };
     enum job_event event;
     if (problem->key.kind == PROBLEM_SYSTEM)
@@ -310,7 +311,10 @@ static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, con
     } else if (part->reason == REASON_APPROVAL_TIMEOUT) {
         say(text, "nobody approved its run in time");
     } else {
-        say(text, "%" PRId64 " due %s no run", part->count, part->count == 1 ? "time had" : "times had");
+        if (problem->key.kind == PROBLEM_TIMES && text[0] != '\0') /* after "the newest" */
+            say(text, "had no run");
+        else
+            say(text, "%" PRId64 " due %s no run", part->count, part->count == 1 ? "time had" : "times had");
         say_nodes(text, problem->nodes);
         say_why(text, part);
     }
@@ -394,6 +398,10 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
     case PROBLEM_TIMES:
     case PROBLEM_REST:
         say_work(ret, view, owner, problem);
+        break;
+    case PROBLEM_BACKFILL:
+        say(ret, "a restore has stopped its backfill with %" PRId64 " due time%s left", problem->count,
+            problem->count == 1 ? "" : "s");
         break;
     case PROBLEM_CALLS:
         say_calls(ret, view, problem);

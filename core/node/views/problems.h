@@ -36,12 +36,6 @@ must_use enum status job_health_walk(const struct health_reader *reader, struct 
 must_use enum status problem_fit_scope(struct state_view *view, const struct scope *scope, struct problem *problem,
                                        struct error *err);
 
-/* Due times that a step lacks, and for which its first job, the culprit, has no round that a retry could resume. */
-static inline bool range_needs_backfill(const struct problem_time *range)
-{
-    return range->event == EVENT_BLOCKED || range->part.culprit != 0;
-}
-
 /* OK: it changes no health. */
 enum health_state problem_health(const struct problem *problem);
 /* Lower for a worse one. */

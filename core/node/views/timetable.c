@@ -147,6 +147,14 @@ enum status era_compile(struct timetable *timetable, struct era *era, struct err
     return status != STATUS_OK || schedule_after_ms(era->schedule) == 0 ? status : count_from_mark(timetable, era, err);
 }
 
+struct era *timetable_era_of_backfill(const struct timetable *timetable, const struct backfill_row *row)
+{
+    uint32_t i = timetable->era_count - 1;
+    while (row->schedule.size > 0 && i > 0 && timetable->eras[i].from_ms > row->created_ms)
+        i--;
+    return &timetable->eras[i];
+}
+
 bool era_next(const struct era *era, int64_t from_ms, int64_t *ret_ms)
 {
     int64_t next_ms;

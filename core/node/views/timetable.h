@@ -42,6 +42,8 @@ void timetable_close(struct timetable *timetable); /* accepts a zeroed one */
 
 /* The version in force at that time. NULL: the job was not there yet, or the version is gone. */
 struct era *timetable_era(struct timetable *timetable, int64_t at_ms);
+/* The version whose due times the backfill runs. */
+struct era *timetable_era_of_backfill(const struct timetable *timetable, const struct backfill_row *row);
 /* INVALID: this node cannot read the schedule or its time zone. */
 must_use enum status era_compile(struct timetable *timetable, struct era *era, struct error *err);
 /* The first due time after from_ms, whatever calendars and pauses say. The era is compiled. */

@@ -404,6 +404,9 @@ must_use enum status end_backfill_run(struct apply *a, const struct open_run *ru
 /* A round keeps the place of its first run until its last step has ended. */
 must_use enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds);
 must_use enum status forget_backfills(struct apply *a, uint64_t serial);
+must_use enum status forget_backfill(struct apply *a, uint64_t serial, const struct id *id);
+/* An edit changes the job's due times. Its backfills keep those that they were asked for. */
+must_use enum status backfills_follow_schedule(struct apply *a, const struct job_spec *before);
 /* For a restore, before it ends the runs: all backfills stay listed, and start no more runs. */
 must_use enum status stop_backfills(struct apply *a);
 

@@ -15,6 +15,9 @@
 #include "state/sets/sets.h"
 #include "state/trends/trends.h"
 #include "state/tables.h"
+#include "state/problems/identity.h"
+#include "state/problems/classes.h"
+#include "state/policy/old_rules.h"
 
 enum {
     THOROUGH_STEPS = 200, /* further steps are expected to take as long as their last run */
@@ -116,6 +119,7 @@ struct step_outlook {
     bool is_stored;
     bool is_uncertain; /* it waits for a join with parents in other rounds, and may run in one of those */
     bool is_covered;
+    bool is_waived; /* see find_waiver */
     struct step_outlook *next_covered;
 };
 
@@ -125,6 +129,8 @@ struct survey {
     uint64_t top;    /* the job that has the deadline */
     uint64_t values; /* of the round's first step */
     bool accepts_later;
+    bool reads_problems; /* level 5, with `accepts_later` */
+    bool is_missed;      /* the deadline is a problem already */
     struct map by_serial;
     uint32_t count, links;
     struct step_outlook steps[DEADLINE_STEPS_MAX];
@@ -200,7 +206,8 @@ static bool can_stand_in(const struct cover *c, const struct execution_row *run)
         return false;
     const enum reason reason = ended_reason(run);
     const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;
-    return (c->is_overlap || is_in_time) && (reason == REASON_NONE || reason == REASON_SKIPS_REST);
+    const bool is_own = c->is_overlap || run->scheduled_ms == c->due_ms;
+    return (c->is_overlap || is_in_time) && (reason == REASON_NONE || (reason == REASON_SKIPS_REST && is_own));
 }
 
 struct stand_in {
@@ -247,7 +254,7 @@ static enum status find_cover(struct survey *s, const struct step_row *row, uint
     cover.needs_own_time = spec.rules.every_run_counts != 0;
     const bool has_sets = spec.rules.set_count > 0, has_defaults = sets_find(spec.rules.sets, 0, NULL);
     status = or_absent(state_get_step_params(r->view, &s->round, serial, &params, r->err));
-    cover.values = s->round.is_single ? s->values : values_key(params);
+    cover.values = s->round.is_single || id_is_zero(&row->execution) ? s->values : values_key(params);
     cover.takes_any_values = has_sets && cover.values == 0 && !has_defaults;
     struct set_result of_set = {.due_ms = 0}; /* the runs of other sets may hide its newest one from the search */
     if (!status && has_sets)
@@ -275,6 +282,52 @@ static enum status find_left_out_instead(struct survey *s, uint64_t above, uint6
     return STATUS_OK;
 }
 
+/* Sets *is_owed if the job has a problem with the work of this step, or may still get one. */
+static enum status find_debt(struct survey *s, uint64_t serial, const struct step_row *row, bool *is_owed)
+{
+    struct outlook_reader *r = s->r;
+    struct job_marks marks;
+    struct bytes params = {NULL, 0};
+    TRY(state_get_marks(r->view, serial, &marks, r->err));
+    TRY(or_absent(state_get_step_params(r->view, &s->round, serial, &params, r->err)));
+    const struct work_key work = {serial, params.size > 0 ? values_key(params) : s->values,
+                                  later(row->scheduled_ms, row->run_ms)};
+
+    /* The late results of agents become a problem only when the runs of their backlog have ended. */
+    const bool may_change = (marks.flags & MARKS_HAS_COPIES) != 0 || reason_is_overlap((enum reason)row->end.cause);
+    *is_owed |= may_change && marks.active > 0;
+
+    struct problem stop;
+    TRY(row_get_or_zeros(r->view, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &stop, r->err));
+    *is_owed |= stop.troubles != 0;
+
+    /* The problems of calls and corrections have other times or values than the step. */
+    struct health_row health;
+    TRY(state_get_health(r->view, serial, &health, r->err));
+    if (s->round.row.trigger == TRIGGER_CALL || s->round.row.is_corrected)
+        *is_owed |= (health.troubles & (TROUBLE_FAILED | TROUBLE_MISSED | TROUBLE_BLOCKED)) != 0;
+    return *is_owed ? STATUS_OK : state_work_is_listed(r->view, &work, is_owed, r->err);
+}
+
+/* A step without a success is waived if the list of problems does not ask for its work: that was dismissed or
+ * covered. A step that was switched off or dropped can miss the deadline, but leaves nothing to repair afterwards. */
+static enum status find_waiver(struct survey *s, const struct step_row *row, struct step_outlook *step)
+{
+    const enum reason cause = (enum reason)row->end.cause;
+    const bool is_switched_off = (cause == REASON_DISABLED || cause == REASON_PAUSED) && step->serial != s->top;
+    const bool was_listed = work_end_of(&row->end, true) != WORK_NOT_WANTED && row->end.reason != REASON_FAILURES;
+    const bool may_be_waived = was_listed || (s->is_missed && (is_switched_off || reason_is_overlap(cause)));
+    if (!s->reads_problems || !may_be_waived)
+        return STATUS_OK;
+
+    bool is_owed = false;
+    TRY(find_debt(s, step->serial, row, &is_owed));
+    if (!is_owed && row->end.reason == REASON_PARENT)
+        TRY(or_absent(find_debt(s, (uint64_t)row->end.culprit, row, &is_owed)));
+    step->is_waived = !is_owed;
+    return STATUS_OK;
+}
+
 /* After an overlap, the run that was in the way does the work. */
 static enum status take_result(struct survey *s, const struct step_row *row, struct step_outlook *step)
 {
@@ -292,7 +345,9 @@ static enum status take_result(struct survey *s, const struct step_row *row, str
     enum status status = accepts_later ? find_cover(s, row, step->serial, is_overlap, &cover) : STATUS_OK;
     if (!status && accepts_later && is_overlap && cover.end_ms == 0 && culprit != step->serial)
         status = find_left_out_instead(s, culprit, step->serial, &is_unwanted);
-    if (is_unwanted)
+    if (!or_absent(status) && !is_unwanted && cover.end_ms == 0)
+        status = find_waiver(s, row, step);
+    if (is_unwanted || step->is_waived)
         return STATUS_OK;
     if (cover.end_ms != 0)
         step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = cover.end_ms};
@@ -417,10 +472,12 @@ static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *
 {
     struct step_outlook *top, *last, *child;
     enum status status = look_at(s, serial, &top);
-    if (status || top->outlook.kind == OUTLOOK_NONE)
+    if (status || (top->outlook.kind == OUTLOOK_NONE && !top->is_waived))
         return status;
+    bool has_waived = false;
     for (struct step_outlook *step = last = top; step != NULL && !status; step = step->next_covered) {
         add_step(&step->outlook, ret);
+        has_waived |= step->is_waived;
         for (uint64_t other = 0; !(status = next_linked(s, &children_table, step->serial, &other)) &&
                                  !(status = look_at(s, other, &child));) {
             if (child->is_covered || (!child->is_stored && child->outlook.kind == OUTLOOK_NONE) ||
@@ -431,6 +488,8 @@ static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *
         }
         status = or_absent(status);
     }
+    if (has_waived && ret->kind == OUTLOOK_DONE) /* nobody can say that the deadline was met */
+        *ret = (struct outlook){.kind = OUTLOOK_NONE};
     return status;
 }
 
@@ -465,6 +524,18 @@ static enum status find_round(struct survey *s, const struct deadline_key *key)
     return row.missed_for != REASON_NONE ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
+static enum status read_deadline(struct survey *s, const struct deadline_key *key)
+{
+    uint32_t level = 0;
+    TRY(state_get_feature_level(s->r->view, &level, s->r->err));
+    s->reads_problems = level_has_rule(level, RULE_DROPPED_WORK);
+
+    struct deadline_row row;
+    const enum status status = state_get_deadline(s->r->view, &deadlines_table, key, &row, s->r->err);
+    s->is_missed = !status && row.is_owed;
+    return or_absent(status);
+}
+
 enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
                              struct outlook *ret)
 {
@@ -477,6 +548,8 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
     map_init(&s->by_serial);
     *ret = (struct outlook){.kind = OUTLOOK_NONE};
     enum status status = find_round(s, key);
+    if (!status && accepts_later)
+        status = read_deadline(s, key);
     s->top = key->serial != 0 ? key->serial : (uint64_t)s->round.row.first;
     if (!status)
         status = sum_steps(s, s->top, ret);

@@ -9,7 +9,7 @@
 
 enum { REPEATS_READ_MAX = 64 };
 
-static enum host_need need_after(const struct host_run *run, const struct host_row *host)
+static enum host_need need_after(const struct host_run *run, const struct host_row *host, bool time_counts)
 {
     const unsigned status = host_run_status(run);
     if (status == RUN_SUCCESS)
@@ -17,7 +17,7 @@ static enum host_need need_after(const struct host_run *run, const struct host_r
     if (status == RUN_LOST || status == HOST_STATUS_UNKNOWN || run->reason == REASON_NOT_REPORTED)
         return HOST_MAY_HAVE_DONE;
     if (status == RUN_SKIPPED &&
-        (reason_is_overlap(run->reason) || host->is_draining || (host->is_ephemeral && !host->is_up)))
+        ((reason_is_overlap(run->reason) && !time_counts) || host->is_draining || (host->is_ephemeral && !host->is_up)))
         return HOST_OWES_NOTHING;
     return HOST_LACKS_WORK;
 }
@@ -39,15 +39,20 @@ enum status state_host_has_done(struct state_view *view, struct id at, uint32_t 
 
 /* A repetition has only some hosts, and names the run before it. A host that the job names lacks the work if it joined
  * after the first run. */
-static enum status ask_runs(struct state_view *view, struct id at, const struct host_row *host, bool is_named,
-                            enum host_need *ret, struct error *err)
+static enum status ask_runs(struct state_view *view, const struct host_work *work, const struct host_row *host,
+                            bool is_named, enum host_need *ret, struct error *err)
 {
+    struct id at = work->run;
     for (int i = 0; i < REPEATS_READ_MAX && !id_is_zero(&at); i++) {
         struct rollout_row rollout;
         struct host_run run;
         enum status status = state_get_host_run(view, &at, host->serial, &run, err);
+        struct problem_time time = {.keeps_round = 0}; /* a time from below level 5 excuses an overlap */
+        if (!status && reason_is_overlap(run.reason))
+            TRY(row_get_or_zeros(view, KEY(&problem_times_table, work->serial, work->values, TIME_SINGLE, work->due_ms),
+                                 &time, err));
         if (!status)
-            *ret = need_after(&run, host);
+            *ret = need_after(&run, host, time.keeps_round != 0);
         if (status != STATUS_NOT_FOUND || (status = state_get_rollout(view, &at, &rollout, err)))
             return status;
         at = rollout.failed_of;
@@ -108,7 +113,7 @@ enum status state_find_host_need(struct state_view *view, const struct host_work
     if (work->only_hosts.size > 0 && !host_patterns_match(work->only_hosts, host->name))
         return STATUS_OK;
     bool has_done = false;
-    enum status status = ask_runs(view, work->run, host, is_named, ret, err);
+    enum status status = ask_runs(view, work, host, is_named, ret, err);
     if (!or_absent(status) && *ret >= HOST_LACKS_WORK) /* a report may have come after a repetition */
         status = state_host_has_done(view, work->run, host->serial, &has_done, err);
     if (has_done)

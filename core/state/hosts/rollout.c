@@ -84,6 +84,7 @@ static const struct member_field rollout_fields[] = {
     INT(92, rollout_row, reopened_from),
     INT(95, rollout_row, has_former_hosts),
     INT(96, rollout_row, last_work_ms),
+    INT(110, rollout_row, listed_failures),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -134,8 +134,9 @@ struct rollout_row {
     int64_t unreported;                     /* host runs that have ended as `not_reported` */
     int64_t delay_ms;                       /* by how much the latest result was late */
     int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
-    int64_t correct_ms;                     /* a stamp: when the ended run follows its host runs; 0: it does */
-    int64_t left_out;                       /* level 4: hosts with an unknown result, which it does not repeat */
+    int64_t correct_ms;       /* a stamp: when the ended run, or the problem of an open one, follows its hosts */
+    int64_t listed_failures;  /* level 5: failed hosts that became a problem while the run was open */
+    int64_t left_out;         /* level 4: hosts with an unknown result, which it does not repeat */
     int64_t is_outdated;      /* level 4: it follows an edit of its job if it turns out not to have started */
     int64_t catches_up;       /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
     int64_t may_repeat;       /* level 4: a retry, or a call that was lost: a late success may make it needless */

@@ -65,6 +65,7 @@ enum {
     X(SETTINGS, "agent_settings")                                                                                      \
     X(CRON_DAEMON, "cron_daemon")                                                                                      \
     X(FAILING_LINES, "failing_lines") /* of HOSTS_SERIAL: it stands for all problems with `is_of_takeover` */          \
+    X(BACKFILL, "backfill")           /* a restore has stopped `backfill`; `variant` is a hash of that id */           \
     X(SYSTEM, "system")               /* users see its enum system_kind */
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
@@ -73,6 +74,10 @@ const char *problem_kind_name(enum problem_kind kind);
 static inline bool problem_is_work(enum problem_kind kind)
 {
     return kind <= PROBLEM_REST;
+}
+static inline bool problem_has_retry(enum problem_kind kind)
+{
+    return kind <= PROBLEM_CALLS || kind == PROBLEM_BACKFILL;
 }
 static inline bool problem_is_difference(enum problem_kind kind)
 {
@@ -134,6 +139,7 @@ uint64_t problem_id_serial(const struct id *id);
 /* Variants of the kind WORK. Their last bits tell them apart, and from the odd hashes of overrides. */
 uint64_t problem_variant_of_lost_values(const struct id *run); /* no other run covers this one */
 uint64_t problem_variant_of_hosts(struct bytes patterns);
+uint64_t problem_variant_of_defaults(struct bytes params);
 
 /* A row of problem_times_table. A range of due times without runs has one row, whose key has the first time and whose
  * part has the last. Each of its times that has had a result since has a row of its own. */
@@ -141,6 +147,7 @@ enum time_form { TIME_SINGLE, TIME_RANGE };
 struct problem_time {
     int64_t event;       /* enum job_event; NONE: done */
     int64_t is_of_range; /* 1: it has left a range */
+    int64_t keeps_round; /* level 5: 1: problem_rounds_table counts `part.round` */
     struct problem_part part;
 };
 
@@ -178,6 +185,7 @@ struct dismissal {
     struct id problem;
     struct id slow_run;  /* not zero: the problem is that this run takes much longer than usual, which no row says */
     const char *comment; /* at most PROBLEM_COMMENT_MAX bytes */
+    int64_t due_ms;      /* level 5: only this time of a problem of the kind TIMES; 0: the whole problem */
 };
 void dismissal_encode(const struct dismissal *command, struct buffer *out);
 

@@ -81,12 +81,19 @@ uint64_t problem_variant_of_hosts(struct bytes patterns)
     return hash64(0, patterns.data, patterns.size) << 3 | 4;
 }
 
+uint64_t problem_variant_of_defaults(struct bytes params)
+{
+    return hash64(0, params.data, params.size) << 4 | 8;
+}
+
 /* --- words --- */
 
 static const char *variant_words(const struct problem_key *key)
 {
     if (key->kind != PROBLEM_WORK || key->variant == 0)
         return "";
+    if (key->variant % 16 == 8)
+        return "changed default";
     return key->variant % 2 == 1 ? "changed config" : key->variant % 4 == 2 ? "unknown values" : "chosen hosts";
 }
 
@@ -122,6 +129,8 @@ void dismissal_encode(const struct dismissal *command, struct buffer *out)
     put_id(out, &command->problem);
     put_id(out, &command->slow_run);
     put_string(out, command->comment);
+    if (command->due_ms != 0)
+        put_i64(out, command->due_ms);
     fields_end(out, fields_begin(out));
 }
 
@@ -159,6 +168,7 @@ static const struct member_field problem_fields[] = {
     PART_FIELDS(80, problem, blocked),
 };
 static const struct member_field time_fields[] = {INT(1, problem_time, event), INT(2, problem_time, is_of_range),
+                                                  INT(3, problem_time, keeps_round),
                                                   PART_FIELDS(20, problem_time, part)};
 
 static bool part_is_possible(const struct problem_part *part)

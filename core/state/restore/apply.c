@@ -1,10 +1,13 @@
 /* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only runs on hosts
  * stay open, for the reports of these. */
+#include <stdio.h>
 #include <string.h>
 
 #include "state/level.h"
 #include "state/restore/kept.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/problems/system.h"
+#include "lib/base/clock.h"
 
 static enum status end_run(struct apply *a, const struct row_key *key)
 {
@@ -132,6 +135,20 @@ static enum status enter_level_3(struct apply *a, const struct restore *restore)
     return status ? status : note_restore(a, restore);
 }
 
+/* The problems that a restore causes send no messages of their own. This one stands for them. */
+static enum status announce(struct apply *a, const struct restore *restore)
+{
+    char time[TIME_TEXT_SIZE], subject[PROBLEM_VALUES_SIZE], cause[ERROR_TEXT_SIZE];
+    time_format(restore->restored_ms, time);
+    (void)snprintf(subject, sizeof subject, "the restore of %.10s %.8s UTC", time, time + 11);
+    time_format(restore->snapshot_ms, time);
+    (void)snprintf(
+        cause, sizeof cause,
+        "the snapshot is from %.10s %.8s UTC; `chronosctl problem list` shows the work that may be missing since", time,
+        time + 11);
+    return system_problem_set(a, &(struct system_problem){SYSTEM_RESTORE, subject, cause, NULL});
+}
+
 enum status apply_restore(struct apply *a)
 {
     struct restore restore = take_restore(&a->body);
@@ -153,5 +170,7 @@ enum status apply_restore(struct apply *a)
         status = forget_open_work(a);
     if (!status)
         status = idempotency_forget(a); /* a request to the old cluster may be repeated to the new one */
+    if (!status && has_times)
+        status = announce(a, &restore);
     return status ? status : note_origin(a, &restore);
 }

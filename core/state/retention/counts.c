@@ -55,11 +55,24 @@ enum status history_note_deletion(struct apply *a, const struct execution_row *r
     enum status status = apply_get_or_zeros(a, KEY(&histories_table, 0), &row);
     if (!status && note_time(&row, due_ms, is_failure))
         status = apply_put(a, KEY(&histories_table, 0), &row);
+
+    struct job_marks marks = {.deleted = true};
+    const bool is_filled = run->status == RUN_SUCCESS &&
+                           (run->trigger == TRIGGER_BACKFILL || run->trigger == TRIGGER_REPLAY) &&
+                           has_rule(a, RULE_WORK_IDENTITY);
+    if (!status && is_filled)
+        status = or_absent(load_marks(a, run->serial, &marks));
+    if (!marks.deleted)
+        newest = &marks.newest;
     if (!status)
         status = newest != NULL ? load_or_count(a, run->serial, *newest, &row) : apply_get(a, key, &row);
     if (status)
         return or_absent(status);
     (void)note_time(&row, due_ms, is_failure); /* it is written anyway */
+    if (is_filled && (row.filled_to_ms == 0 || due_ms < row.filled_from_ms))
+        row.filled_from_ms = due_ms;
+    if (is_filled && due_ms > row.filled_to_ms)
+        row.filled_to_ms = due_ms;
     row.failures -= is_failure && row.failures > 0;
     row.skips -= run->is_counted_skip && row.skips > 0;
     if (floor != NULL && run->is_counted_skip)

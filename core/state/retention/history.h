@@ -16,6 +16,7 @@ struct history_row {
     /* Level 5, the same for the class SKIP: */
     int64_t skips;
     struct id skips_floor;
+    int64_t filled_from_ms, filled_to_ms; /* level 5: the span of the deleted successes of backfills and retries */
 };
 
 /* The limit of a job counts for each class by itself, so that no class pushes another out of the history. A run that

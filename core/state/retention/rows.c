@@ -3,8 +3,9 @@
 #include "state/state_internal.h"
 
 static const struct member_field history_fields[] = {
-    INT(1, history_row, failures), INT(2, history_row, deleted_ms), INT(3, history_row, deleted_failure_ms),
-    ID(4, history_row, floor),     INT(5, history_row, skips),      ID(6, history_row, skips_floor)};
+    INT(1, history_row, failures),       INT(2, history_row, deleted_ms),  INT(3, history_row, deleted_failure_ms),
+    ID(4, history_row, floor),           INT(5, history_row, skips),       ID(6, history_row, skips_floor),
+    INT(7, history_row, filled_from_ms), INT(8, history_row, filled_to_ms)};
 
 static bool is_possible(const void *decoded)
 {

@@ -31,6 +31,7 @@ struct planner {
     bool has_left_out;         /* lost work */
     uint64_t unpaired;         /* serial of a join whose parents have different values; 0: none */
     uint64_t settled;          /* serial of a step without a success whose hosts lack nothing; 0: none */
+    uint64_t deleted;          /* serial of a step without a success whose job is deleted; 0: none */
 };
 
 static struct node *find(const struct planner *p, uint64_t serial)
@@ -261,9 +262,8 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
         if (request->repeat == REPEAT_EVERYWHERE || !is_partial(&p->nodes[i]))
             status = plan_if_broken(p, &p->nodes[i], request->repeat);
     for (struct node *node = p->nodes; node < p->nodes + p->count && !status; node++) {
-        if (node->is_deleted && p->first == NULL && p->round->row.active == 0)
-            return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
-                               "was deleted, so its step cannot be repeated; trigger a new round");
+        if (node->is_deleted && p->deleted == 0 && p->round->row.active == 0)
+            p->deleted = node->planned.serial;
         if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
             set_action(p, node, RESUME_FOLLOW); /* it ends as not planned, so that the round can succeed */
     }
@@ -313,6 +313,9 @@ static enum status plan_partial(struct planner *p, const struct resume_request *
         return status;
     if (p->has_left_out)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+    if (p->deleted != 0)
+        return fail_at_job(p, STATUS_CONFLICT, p->deleted,
+                           "was deleted, so its step cannot be repeated; trigger a new round");
     if (p->unpaired != 0)
         return fail_at_job(p, STATUS_CONFLICT, p->unpaired,
                            "has parents with different values, so it cannot run; trigger the parent that lacks the "

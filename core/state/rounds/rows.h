@@ -115,6 +115,7 @@ struct step_row {
     int64_t job_version;                                /* of that run; 0: it had overrides, or there is none */
     int64_t started_ms, completed_ms; /* the first start and the last end of the runs that have ended; 0: none */
     int64_t counted;                  /* 1 + the step_status that round_row.counts has it under */
+    char owing_nodes[NODE_LIST_SIZE]; /* level 5, while it has open runs: see apply/owing_nodes.h */
     int64_t correction, first_values; /* level 4: enum step_correction, and values_key from before it */
     struct id repeats; /* level 4: the run whose missing hosts the newest run was for; zero: it was for all */
     /* Level 4. Steps of a job that have superseded each other form a group, whose newest one gives all their result. */

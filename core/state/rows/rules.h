@@ -336,6 +336,7 @@ struct backfill_row {
     int64_t with_done;      /* level 3: 1: it repeats what a host has reported as a success */
     struct bytes params;    /* level 3: values (values.h) that each of its runs is given */
     struct bytes asked_by;  /* level 3: one text: who began it; empty: not known */
+    struct bytes schedule;  /* level 5: an encoded job_spec with its due times; empty: they are those of the job */
     int64_t set_runs;       /* level 4, of a job with sets: the runs of all its due times */
     struct bytes done_sets; /* level 4: see sets_done_have */
     struct bytes joined;    /* level 4, of a join: its `total` runs (state/rounds/joined.h); empty: it has a schedule */

@@ -6,6 +6,7 @@
 #include "state/rounds/joined.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
+#include "lib/base/time_order.h"
 
 static_assert((int)COMMAND_NODES_MAX <= (int)BACKFILL_PARALLEL_MAX, "a slot with a run on each node fits");
 
@@ -17,14 +18,46 @@ struct backfill_run {
     uint64_t serial;
     struct backfill_row row; /* left_out and joined point behind the struct */
     bool in_flight;
+    /* With `row.schedule`, of which only the size is valid: */
+    struct schedule *schedule; /* NULL: this node cannot read it, so the backfill waits */
+    int64_t start_ms, end_ms;
 };
+
+static void backfill_free(struct backfill_run *backfill)
+{
+    if (backfill != NULL)
+        schedule_free(backfill->schedule);
+    free(backfill);
+}
+
+static void compile_own_schedule(struct scheduler *s, struct backfill_run *backfill)
+{
+    struct job_spec spec;
+    struct error ignored; /* see `schedule` */
+    if (job_spec_decode(backfill->serial, backfill->row.schedule, &spec, &ignored) != STATUS_OK)
+        return;
+
+    backfill->start_ms = spec.rules.start_ms;
+    backfill->end_ms = spec.rules.end_ms;
+    if (scheduler_compile(s, &spec, &backfill->schedule, &ignored) != STATUS_OK)
+        backfill->schedule = NULL;
+}
+
+static bool next_due_time(const struct job *job, const struct backfill_run *backfill, int64_t from_ms, int64_t *ret_ms)
+{
+    if (backfill->schedule == NULL)
+        return job_next_due_time(job, from_ms, ret_ms);
+    if (!schedule_next(backfill->schedule, later(from_ms, backfill->start_ms - 1), ret_ms))
+        return false;
+    return backfill->end_ms == 0 || *ret_ms < backfill->end_ms;
+}
 
 void backfills_clear(struct scheduler *s)
 {
     uint32_t cursor = 0;
     struct backfill_run *backfill;
     while ((backfill = map_next(&s->backfills, &cursor)) != NULL)
-        free(backfill);
+        backfill_free(backfill);
     map_deinit(&s->backfills);
     map_init(&s->backfills);
 }
@@ -41,6 +74,8 @@ static enum status keep(struct scheduler *s, const struct row_key *key, const st
     if (row->job.size == sizeof backfill->job.bytes)
         memcpy(backfill->job.bytes, row->job.data, row->job.size);
     backfill->row = *row;
+    if (row->schedule.size > 0)
+        compile_own_schedule(s, backfill);
     backfill->row.left_out.data = backfill + 1;
     if (row->left_out.size > 0)
         memcpy(backfill + 1, row->left_out.data, row->left_out.size);
@@ -49,7 +84,7 @@ static enum status keep(struct scheduler *s, const struct row_key *key, const st
         memcpy((char *)(backfill + 1) + row->left_out.size, row->joined.data, row->joined.size);
     if (map_put(&s->backfills, backfill->key.bytes, backfill->key.size, backfill, NULL) == STATUS_OK)
         return STATUS_OK;
-    free(backfill);
+    backfill_free(backfill);
     return STATUS_NO_MEMORY;
 }
 
@@ -64,7 +99,7 @@ enum status backfill_changed(struct scheduler *s, struct bytes change)
         return STATUS_CORRUPT;
     struct backfill_run *old = map_remove(&s->backfills, key.data, key.size);
     bool in_flight = old != NULL && old->in_flight;
-    free(old);
+    backfill_free(old);
     if (row.size == 0)
         return STATUS_OK;
     enum status status = row_decode(&backfills_table, row, &backfill, &err);
@@ -93,8 +128,9 @@ static int64_t room_for(const struct job *job, const struct backfill_run *backfi
 {
     const struct backfill_row *row = &backfill->row;
     int64_t parallel, most;
-    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL ||
-        (job->schedule == NULL && row->joined.size == 0) || job->in_flight)
+    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->in_flight || job->is_quarantined)
+        return 0;
+    if ((row->schedule.size > 0 ? backfill->schedule : job->schedule) == NULL && row->joined.size == 0)
         return 0;
     if (job_has_sets(job)) /* one entry creates the runs of one due time */
         return row->active <= (row->parallel - 1) * job->rules->given.set_count && job->waiting == 0 ? 1 : 0;
@@ -129,13 +165,14 @@ static void add_due_time(struct scheduler *s, struct job *job, int64_t due_time_
 
 /* The next due times; cursor and position of `command` follow them. Calendars were asked when the backfill began: those
  * due times are in `left_out`. */
-static void take_due_times(struct scheduler *s, struct job *job, const struct backfill_row *row, int64_t room,
+static void take_due_times(struct scheduler *s, struct job *job, const struct backfill_run *backfill, int64_t room,
                            struct backfill_due_time *due_times, struct backfill *command, int64_t now_ms)
 {
+    const struct backfill_row *row = &backfill->row;
     struct backfill_row *at = &command->row;
     for (int i = 0; i < DUE_TIMES_AT_ONCE && (int64_t)command->due_time_count < room; i++) {
         int64_t due_time_ms;
-        if (!job_next_due_time(job, at->cursor_ms, &due_time_ms) || due_time_ms > row->to_ms) {
+        if (!next_due_time(job, backfill, at->cursor_ms, &due_time_ms) || due_time_ms > row->to_ms) {
             at->position = row->total;
             return;
         }
@@ -186,7 +223,7 @@ void backfills_propose(struct scheduler *s, int64_t now_ms)
         if (backfill->row.joined.size > 0)
             take_joined_run(s, job, &backfill->row, due_times, &command, now_ms);
         else
-            take_due_times(s, job, &backfill->row, room, due_times, &command, now_ms);
+            take_due_times(s, job, backfill, room, due_times, &command, now_ms);
         struct flight *flight = flight_begin(s, COMMAND_BACKFILL);
         if (flight == NULL || !flight_add(flight, (union flight_item){.execution = backfill->id}))
             return;

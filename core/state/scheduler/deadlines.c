@@ -15,6 +15,8 @@
 #include "state/scheduler/scheduler_internal.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
+#include "state/rounds/conditions.h"
+#include "state/policy/old_rules.h"
 
 enum {
     DAY_S = 24 * 60 * 60,
@@ -33,6 +35,7 @@ struct open_deadline {
     bool is_of_set;          /* an edit of another job may void it */
     bool is_alarmed;         /* at the last look it was at risk or missed */
     int64_t passed_ms;       /* without a round: the due times up to this one need no note */
+    uint64_t stopped;        /* without a round: the job that has disabled itself; that of `key`, or one above it */
 };
 
 struct deadline_watch {
@@ -60,7 +63,7 @@ int64_t deadline_time(int64_t deadline, const struct zone *zone, int64_t due_ms)
 
 /* --- the open deadlines --- */
 
-static void watch(struct scheduler *s, const struct deadline_key *key)
+static struct open_deadline *watch(struct scheduler *s, const struct deadline_key *key)
 {
     if (s->deadlines == NULL) {
         s->deadlines = must_have(calloc(1, sizeof *s->deadlines));
@@ -74,6 +77,7 @@ static void watch(struct scheduler *s, const struct deadline_key *key)
         must_be(map_put(&s->deadlines->open, &open->key, sizeof *key, open, NULL));
     }
     must_be(heap_set(&s->deadlines->looks, &open->look, 0));
+    return open;
 }
 
 static void set_alarmed(struct deadline_watch *w, struct open_deadline *open, bool is_alarmed)
@@ -94,7 +98,7 @@ static void forget(struct deadline_watch *w, const struct deadline_key *key)
 
 void deadlines_follow_stop(struct scheduler *s, const struct job *job)
 {
-    watch(s, &(struct deadline_key){.serial = job->serial});
+    watch(s, &(struct deadline_key){.serial = job->serial})->stopped = job->serial;
 }
 
 void deadlines_change(struct scheduler *s, const struct state_change *change)
@@ -323,61 +327,95 @@ static bool look_at_round(struct scheduler *s, struct open_deadline *open, struc
 
 /* --- a job that has disabled itself --- */
 
-/* *ret_ms: the due times up to it have their deadlines. NOT_FOUND: the job is not stopped, or has no deadline. */
-static enum status read_stop(struct scheduler *s, const struct job *job, struct look *look, int64_t *ret_ms)
+/* NOT_FOUND: the job is not stopped, or has no due times. A job that level 3 has left stopped has no problem row, and
+ * so the upgrade sends nothing for it. */
+static enum status read_stop(struct outlook_reader *r, const struct job *job, int64_t *ret_ms)
 {
-    struct outlook_reader *r = &look->reader;
-    struct problem missed;
+    if (job == NULL || job->enabled || job->schedule == NULL)
+        return STATUS_NOT_FOUND;
+
     struct job_spec spec;
     struct job_row row;
-    if (job == NULL || job->enabled || job->rules == NULL || job->rules->given.deadline == 0 || job->schedule == NULL)
-        return STATUS_NOT_FOUND;
-    enum status status = state_get_job(r->view, &job->rules->id, &row, r->err);
-    if (status || (row.disabled_reason != DISABLED_FAILURES && row.disabled_reason != DISABLED_QUARANTINED))
-        return status ? status : STATUS_NOT_FOUND;
-    if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) ||
-        (status = scheduler_zone(s, spec.timezone, &look->zone, r->err)))
-        return status;
-    const struct row_key *key = KEY(&problems_table, job->serial, 0, PROBLEM_DEADLINE, DEADLINE_PROBLEM_IS_MISSED);
-    status = row_get_or_zeros(r->view, key, &missed, r->err);
-    *ret_ms = later(missed.last_ms, row.disabled_ms);
-    return status;
+    TRY(row_find(r->view, KEY(&problems_table, job->serial, 0, PROBLEM_STOPPED, 0), r->err));
+    TRY(state_get_spec(r->view, job->serial, &spec, r->err));
+    TRY(state_get_job(r->view, &spec.id, &row, r->err));
+    *ret_ms = row.disabled_ms;
+    return STATUS_OK;
 }
 
-/* Notes the newest due time whose deadline has passed. A job that level 3 has left stopped has no problem row, and so
- * the upgrade sends nothing for it. Returns whether it has made a note. */
+static int64_t deadline_of(const struct job *job)
+{
+    const bool counts = job != NULL && job->rules != NULL && (job->enabled || job->disabled_itself);
+    return counts ? job->rules->given.deadline : 0;
+}
+
+/* The steps below a stopped job get no rounds, and still have their deadlines. */
+static enum status watch_steps(struct scheduler *s, struct outlook_reader *r, uint64_t stopped)
+{
+    if (!level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
+        return STATUS_OK;
+
+    struct link_walk below;
+    link_walk_init(&below, r->view, &children_table, stopped, r->err);
+    for (uint32_t i = 0; i < DEADLINE_STEPS_MAX && link_walk_next(&below); i++, r->work++)
+        if (below.on != LINK_ON_FAILED && deadline_of(scheduler_job(s, below.to)) != 0)
+            watch(s, &(struct deadline_key){.serial = below.to})->stopped = stopped;
+    return link_walk_end(&below, STATUS_OK);
+}
+
+/* Moves *due_ms past the due times whose missed deadlines are known. */
+static enum status read_missed(struct scheduler *s, uint64_t serial, struct look *look, int64_t *due_ms)
+{
+    struct outlook_reader *r = &look->reader;
+    struct job_spec spec;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    TRY(scheduler_zone(s, spec.timezone, &look->zone, r->err));
+
+    struct problem missed;
+    TRY(row_get_or_zeros(r->view, KEY(&problems_table, serial, 0, PROBLEM_DEADLINE, DEADLINE_PROBLEM_IS_MISSED),
+                         &missed, r->err));
+    *due_ms = later(missed.last_ms, *due_ms);
+    return STATUS_OK;
+}
+
+/* Notes the newest due time whose deadline has passed. Returns whether it has made a note. */
 static bool look_at_stopped(struct scheduler *s, struct open_deadline *open, struct look *look,
                             struct deadline_note *note)
 {
     struct outlook_reader *r = &look->reader;
-    struct job *job = scheduler_job(s, open->key.serial);
+    struct job *job = scheduler_job(s, open->stopped);
+    const uint64_t serial = open->key.serial;
+    const int64_t deadline = deadline_of(scheduler_job(s, serial));
     int64_t due_ms = 0, next_ms = r->now_ms + LOOK_MAX_MS;
-    enum status status = read_stop(s, job, look, &due_ms);
+    enum status status = read_stop(r, job, &due_ms);
+    if (!status && serial == open->stopped)
+        status = watch_steps(s, r, serial);
     if (!status)
-        status = row_find(r->view, KEY(&problems_table, job->serial, 0, PROBLEM_STOPPED, 0), r->err);
+        status = read_missed(s, serial, look, &due_ms);
     if (status == STATUS_NOT_FOUND) {
         forget(s->deadlines, &open->key);
         return false;
     }
     *note = (struct deadline_note){.state = DEADLINE_MISSED};
     due_ms = open->passed_ms = later(later(due_ms, job->last_run_ms), open->passed_ms);
-    for (int i = 0; !status && i < STOPPED_TIMES_MAX && job_next_due_time(job, due_ms, &due_ms); i++, r->work++) {
-        const struct deadline_note missed = {.key = deadline_key_of_time(job->serial, due_ms, 0),
+    for (int i = 0; !status && deadline != 0 && i < STOPPED_TIMES_MAX && job_next_due_time(job, due_ms, &due_ms);
+         i++, r->work++) {
+        const struct deadline_note missed = {.key = deadline_key_of_time(serial, due_ms, 0),
                                              .state = DEADLINE_MISSED,
-                                             .at_ms = deadline_time(job->rules->given.deadline, look->zone, due_ms),
+                                             .at_ms = deadline_time(deadline, look->zone, due_ms),
                                              .stopped_due_ms = due_ms};
         if (missed.at_ms >= r->now_ms) {
             next_ms = missed.at_ms < next_ms ? missed.at_ms + 1 : next_ms;
             break;
         }
-        if (!job_leaves_out(s, job, due_ms) && spare(s, &missed, r) == DEADLINE_MISSED)
+        if ((job->rules == NULL || !job_leaves_out(s, job, due_ms)) && spare(s, &missed, r) == DEADLINE_MISSED)
             *note = missed;
         else if (note->stopped_due_ms == 0)
             open->passed_ms = due_ms;
     }
     must_be(heap_set(&s->deadlines->looks, &open->look, next_ms));
     look->outlook = (struct outlook){
-        .kind = OUTLOOK_BROKEN, .culprit = open->key.serial, .end = {.status = RUN_SKIPPED, .reason = REASON_DISABLED}};
+        .kind = OUTLOOK_BROKEN, .culprit = open->stopped, .end = {.status = RUN_SKIPPED, .reason = REASON_DISABLED}};
     if (note->stopped_due_ms != 0)
         describe(look, note);
     return note->stopped_due_ms != 0;

@@ -312,6 +312,9 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     if (event->kind == EVENT_LAST && has_rules && !job->enabled && job->version == event->count && !event->is_refused) {
         flush(s, following);
         const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
+        const bool lacks_work = watched != NULL && (watched->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) != 0;
+        if (lacks_work && level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
+            return true;
         return job->active > 0 || job->asks || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
     }
     return follow(s, following, event);

@@ -106,7 +106,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
                notifier_chooses(s, notifier, event->serial);
     if (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index)
         return false;
-    if (event->notifier != 0)
+    /* An end that the leader has not asked for (problems_close_lost_alerts) must pass the notifier's filters. */
+    if (event->notifier != 0 && (event->closes == 0 || event->notifier != notifier->job->serial))
         return event->notifier == notifier->job->serial;
 
     const enum threshold_verdict verdict = is_ending(event) ? THRESHOLD_PASSED : withhold_judge(s, notifier, event);

@@ -4,6 +4,7 @@
 #include "state/hosts/match.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/hosts_internal.h"
+#include "state/policy/old_rules.h"
 
 bool restore_holds_runs(const struct scheduler *s, int64_t now_ms)
 {
@@ -32,12 +33,13 @@ bool restore_holds_due_times(const struct scheduler *s, const struct job *job, i
            newer_is_elsewhere(s->fleet, &job->rules->id, fleet_find_host(s->fleet, job_named_host(rules)));
 }
 
-/* The catch-up needs all runs that the hosts have reported. */
+/* The decision about the due times since the snapshot needs all runs that the hosts have reported. */
 bool restore_holds_retention(const struct scheduler *s, int64_t now_ms)
 {
     enum { DECIDED_WITHIN_MS = 30 * 1000 };
     const int64_t restored_ms = s->fleet->restored_ms;
-    return s->restored_ms < restored_ms && s->fleet->hosts.count > 0 && restored_ms <= now_ms &&
+    const bool uses_reports = s->restored_ms < restored_ms || level_has_rule(s->now.feature_level, RULE_DROPPED_WORK);
+    return uses_reports && s->fleet->hosts.count > 0 && restored_ms <= now_ms &&
            now_ms < restored_ms + RESTORE_AWAIT_MAX_MS + DECIDED_WITHIN_MS;
 }
 

@@ -118,6 +118,7 @@ struct job {
     bool in_attention : 1;     /* has waiting runs to release, or replaced ones to cancel */
     bool is_held : 1;          /* scheduler.held has the reason */
     bool disabled_itself : 1;  /* MARKS_DISABLED_ITSELF */
+    bool is_quarantined : 1;   /* MARKS_IS_QUARANTINED */
     bool has_passed : 1;       /* scheduler.passes has its old mark */
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
     bool awaits_handover : 1;  /* MARKS_AWAITS_HANDOVER */

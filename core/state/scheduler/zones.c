@@ -40,9 +40,9 @@ static void schedule_again(struct scheduler *s, const struct job *job, const str
     struct buffer row;
     buffer_init(&row, ENTRY_SIZE_MAX);
     job_spec_encode(spec, &row);
-    const uint16_t flags = (job->awaits_handover ? MARKS_AWAITS_HANDOVER : 0) |
-                           (job->disabled_itself ? MARKS_DISABLED_ITSELF : 0) |
-                           (job->has_dependents ? MARKS_HAS_DEPENDENTS : 0);
+    const uint16_t flags =
+        (job->awaits_handover ? MARKS_AWAITS_HANDOVER : 0) | (job->disabled_itself ? MARKS_DISABLED_ITSELF : 0) |
+        (job->is_quarantined ? MARKS_IS_QUARANTINED : 0) | (job->has_dependents ? MARKS_HAS_DEPENDENTS : 0);
     const struct job_marks marks = {.flags = flags,
                                     .mark_ms = job->mark_ms,
                                     .last_run_ms = job->last_run_ms,

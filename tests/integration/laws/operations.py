@@ -445,4 +445,7 @@ def restore(world):
         raise NothingToDo  # the run stays lost, but its late report counts for the job's health
     world.finish_companion()  # a restore ends all attempts
     world.restore(world.snapshot())
+    for problem in world.api("GET", "/problems?limit=1000")["problems"]:
+        if problem["kind"] == "restore":
+            world.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "reviewed"})
     world.begin_companion()

@@ -7,11 +7,12 @@ from harness import instant
 SLOW_S = 25
 SCRIPT = """
 region=${CHRONOS_PARAM_REGION:-eu}
-say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_IDEMPOTENCY_KEY" >>journal; }
+say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_IDEMPOTENCY_KEY $INPUT" >>journal; }
 read -r fault seconds <"plan-$job"
 say start
 [ "$seconds" = 0 ] || sleep "$seconds"
 case $fault in always | "$region" | "$CHRONOS_NODE_ID" | "attempt-$CHRONOS_ATTEMPT") say failed; exit 1 ;; esac
+[ -z "$CHRONOS_OUTPUTS" ] || echo "made=$CHRONOS_SCHEDULED_TIME/$region" >>"$CHRONOS_OUTPUTS"
 say success
 """
 
@@ -39,6 +40,7 @@ class Attempt:
     started: Span
     ended: Span = None
     result: str = None  # success or failed; None while it runs, and if it was killed
+    has_foreign_input: bool = False  # its parent made the input for another due time or region
 
     @property
     def latest_end(self):
@@ -63,10 +65,11 @@ class Journal:
     def read(self, now):
         span, self.read_at = Span(self.read_at, now), now
         for line in self.file.readlines():
-            word, job, time, region, machine, execution, number, key = line.split()
+            word, job, time, region, machine, execution, number, key, *given = line.split()
             if word == "start":
                 self.attempts.append(Attempt(job, self.repeated_calls.get(key) or instant(time), region, machine, execution, span))
                 self.unended[execution, number, machine] = self.attempts[-1]
+                self.attempts[-1].has_foreign_input = given not in ([], [f"{time}/{region}"])
             else:
                 attempt = self.unended.pop((execution, number, machine))
                 attempt.ended, attempt.result = span, word

@@ -82,6 +82,9 @@ def violations(story, problems):
     yield from quiet.violations(story)
     yield from after.violations(story) if after.applies(story) else ()
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
+    for one in story.journal.attempts:
+        if one.has_foreign_input:
+            yield f"a step has the input of other work: {one.job} for {rfc3339(one.time)}"
 
 
 def has_causes(story, problem, missing):

@@ -107,7 +107,7 @@ class Ledger:
             return NO
         later = [other for other in later if other.origin != "call" and other.line == work.line]
         if work.job.fields.get("every_run_counts"):
-            return MAYBE if any(self.may_repair(other) and self.is_done(other) for other in later) else NO
+            return NO
         return max(map(self.is_done, later), default=NO)
 
     def is_backfilled(self, work, times):
@@ -127,8 +127,9 @@ class Ledger:
         return self.is_backfilled(work, [work.time]) or (work.withdrawn and work.job.fields.get("autonomous"))
 
     def may_repair(self, work):
-        """A trigger in a pipeline asks for the work of the newest round again, if that has failed."""
-        return work.origin == "trigger" and any(other.job.parent for other in self.work)
+        """A trigger in a pipeline asks for the work of the newest round again, if that has failed, unless its due time counts."""
+        counts = any(other.job.fields.get("every_run_counts") for other in self.work)
+        return work.origin == "trigger" and not counts and any(other.job.parent for other in self.work)
 
     # --- what the test's own operations explain ---
 
@@ -141,8 +142,15 @@ class Ledger:
         may_be_unheard = any(self.reported_at(one) == math.inf or (work.withdrawn and self.met("absent", one.machine, work.open)) for one in self.attempts(work))
         if self.failures(work) >= work.job.attempts and not work.key and not may_be_unheard:
             return NO
-        return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_queued_already(work),
-                   self.is_replaced(work), self.follows_unwanted(work))
+        overlap = NO if self.outlasts_overlap(work) else self.has_overlapped(work)
+        return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), overlap, self.follows_unwanted(work))
+
+    def has_overlapped(self, work):
+        answer = max(self.is_dropped(work), self.is_queued_already(work), self.is_replaced(work))
+        return min(answer, MAYBE) if work.job.fields.get("every_run_counts") else answer
+
+    def outlasts_overlap(self, work):
+        return work.job.fields.get("every_run_counts") and work.origin == "schedule"
 
     def is_switched_off(self, work):
         job = work.job
@@ -265,6 +273,8 @@ class Ledger:
         others = self.others_in_line(work)
         was_closed = any(other.dismissed for other in others) or self.is_backfilled(work, [other.time for other in others if other.origin == "schedule"])
         if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_closed):  # a repair that fails skips no step again
+            return MAYBE
+        if any(self.outlasts_overlap(parent) and self.has_overlapped(parent) for parent in undone):  # the retry of the parent runs the step
             return MAYBE
         if any(map(self.ran_only_in_backfill, undone)):
             return MAYBE

@@ -185,7 +185,7 @@ def retry(story, includes_lost=None):
 @operation(1.5)
 def edit(story):
     job = a_job(story)
-    job.name = f"{job.key}-{len(story.diary)}"
+    job.name = job.key if story.keeps_names else f"{job.key}-{len(story.diary)}"
     story.api("PATCH", f"/jobs/{job.id}", {"name": job.name, "command": f"{story.journal.command(job.key)} # {job.name}"})
     return job.name
 
@@ -314,7 +314,7 @@ def settle(story):
     raise AssertionError("runs stay open")
 
 
-def play(story):
+def disturb(story):
     story.start()
     perform(story, plan)
     for _ in range(BEATS):
@@ -327,6 +327,10 @@ def play(story):
             story.note(text)
         story.check()
         story.wait_until(OPERATE_AT_S)
+
+
+def play(story):
+    disturb(story)
     mend(story)
     settle(story)
     if story.problems and perform(story, retry, True):

@@ -78,13 +78,15 @@ class Story(contextlib.ExitStack):
         if seed >= SETS_FROM_SEED and seed // len(KINDS) % 2 == 0 and "autonomous" not in self.first.fields:
             add_sets(self.numbers, self.first)
         after.draw(self)
+        self.keeps_names = False  # a step refers to its parent by name
+        self.settings = ""  # of the node
         self.announced = None  # the next run of `@after`
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
         has_hosts = any(isinstance(job.fields.get("placement"), dict) for job in self.jobs.values())
         self.inbox = self.enter_context(Inbox())
-        self.node = self.enter_context(Node(listens() if has_hosts else None, now=START + 1))
+        self.node = self.enter_context(Node((listens() if has_hosts else "") + self.settings or None, now=START + 1))
         self.journal = Journal(self.node.work, self.now)
         self.callback(self.journal.file.close)
         self.ledger = Ledger(self.journal)

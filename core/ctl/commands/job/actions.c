@@ -12,6 +12,7 @@
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
+#include "ctl/commands/problem/problems.h"
 
 /* Calls `one` for each operand, also after a failure; returns the exit code of the first failure. */
 static int for_each_job(struct invocation *invocation, int (*one)(struct invocation *invocation, const char *text))
@@ -40,6 +41,7 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
     cJSON *job = copies_peek_at_job(invocation, reference), *runs = cancels ? NULL : open_runs_read(invocation, job);
+    cJSON *problems = problems_read_of_job(invocation, job);
     const cJSON *calls = json_get(job, "call_counts");
     const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
@@ -51,6 +53,9 @@ static int delete_job(struct invocation *invocation, const char *text)
                  reference, waiting, failed);
     if (code == EXIT_CODE_OK)
         open_runs_tell_of_deletion(invocation, job, runs);
+    if (code == EXIT_CODE_OK)
+        problems_tell_of_deletion(problems);
+    cJSON_Delete(problems);
     cJSON_Delete(runs);
     cJSON_Delete(job);
     if (code != EXIT_CODE_OK)

@@ -77,10 +77,17 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
     int64_t since_ms;
     buffer_init(&facts, TEXT_MAX);
     buffer_append_string(&facts, json_get_text(problem, "id"));
-    if (json_get_time(problem, "since", &since_ms)) {
+    /* The due times of a backfill can be much older than their failure. */
+    const bool has_old_times = json_get(problem, "due_times") != NULL || json_has_string(problem, "kind", "backfill");
+    if (json_get_time(problem, has_old_times ? "opened_at" : "since", &since_ms)) {
         show_relative(since_ms, invocation->now_ms, since);
         begin_fact(&facts);
         buffer_appendf(&facts, "began %s", since);
+    }
+    if (json_get_time(problem, "edited_at", &since_ms)) {
+        show_relative(since_ms, invocation->now_ms, since);
+        begin_fact(&facts);
+        buffer_appendf(&facts, "no success since the edit %s", since);
     }
     if (json_get_string(problem, "job_state") != NULL) {
         begin_fact(&facts);
@@ -108,6 +115,11 @@ static void append_problem(const struct invocation *invocation, const cJSON *pro
     buffer_append_char(out, '\n');
     append_facts(invocation, problem, out);
     problem_append_output(invocation, problem, OUTPUT_LINES, out);
+    if (json_get_string(problem, "retry_refusal") != NULL) {
+        buffer_append_string(out, "  no retry: ");
+        append_safe(invocation, CELL_PLAIN, json_get_text(problem, "retry_refusal"), out);
+        buffer_append_char(out, '\n');
+    }
     buffer_append_string(out, "  try: ");
     append_safe(invocation, CELL_PLAIN, json_get_text(problem, "command"), out);
     buffer_append_char(out, '\n');
@@ -187,4 +199,21 @@ void problems_mark_healthy_jobs(struct invocation *invocation, cJSON *jobs)
     for (cJSON *job = first; job != NULL; job = job->next)
         mark_if_healthy(job, json_get(page, "problems"));
     cJSON_Delete(page);
+}
+
+cJSON *problems_read_of_job(struct invocation *invocation, const cJSON *job)
+{
+    return json_get(job, "health") != NULL ? read_page(invocation, json_get_text(job, "id"), "?limit=10") : NULL;
+}
+
+void problems_tell_of_deletion(const cJSON *page)
+{
+    const cJSON *problems = json_get(page, "problems"), *problem;
+    cJSON_ArrayForEach(problem, problems)
+        complain(NULL, "its problem is deleted with it: %s: %s", json_get_text(problem, "subject"),
+                 json_get_text(problem, "cause"));
+
+    const int64_t more = json_get_int(page, "total", 0) - cJSON_GetArraySize(problems);
+    if (more > 0)
+        complain(NULL, "and %" PRId64 " more", more);
 }

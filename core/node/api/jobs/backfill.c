@@ -24,6 +24,8 @@
 #include "state/level.h"
 #include "state/rounds/joined.h"
 #include "state/tables.h"
+#include "node/views/retry/forgotten.h"
+#include "lib/base/cleanup.h"
 
 #define BACKFILL_ID_PREFIX "backfill_"
 
@@ -57,6 +59,7 @@ struct filling {
     uint32_t failed_count;
     int64_t planned_reads; /* due times and sets of active backfills; beyond COUNTED_MAX none is left out */
     bool has_planned;
+    struct forgotten_times forgotten; /* zeros with `with_done` */
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -361,8 +364,8 @@ static enum status add_planned(struct filling *filling, const struct backfill_ro
     return status;
 }
 
-static enum status find_planned(struct filling *filling, const struct timetable *timetable, const struct era *era,
-                                struct done_due_times *done, struct error *err)
+static enum status find_planned(struct filling *filling, struct timetable *timetable, struct done_due_times *done,
+                                struct error *err)
 {
     struct backfill_row row;
     struct job_spec spec;
@@ -374,7 +377,10 @@ static enum status find_planned(struct filling *filling, const struct timetable 
         struct backfill_sets of_row = {.count = 0};
         if (row.stopped_ms != 0 || row.joined.size > 0 || row.to_ms < filling->from_ms)
             continue;
-        status = backfill_sets_pick(&spec.rules, row.params, &of_row, err);
+        struct era *era = timetable_era_of_backfill(timetable, &row);
+        status = era_compile(timetable, era, err);
+        if (!status)
+            status = backfill_sets_pick(&spec.rules, row.params, &of_row, err);
         if (!status &&
             (filling->sets.count > 0 ? of_row.count > 0 : of_row.count == 0 && has_wanted(filling, row.params)))
             status = add_planned(filling, &row, &of_row, era, done, err);
@@ -396,16 +402,40 @@ static enum status set_too_many_due_times(const struct filling *filling, struct 
                            BACKFILL_DUE_TIMES_MAX);
 }
 
+/* The due time is about to get runs. `done_from`: the first of `sets.done` that can have this time. */
+static enum status check_forgotten(const struct filling *filling, int64_t due_ms, uint32_t done_from, struct error *err)
+{
+    const struct backfill_sets *sets = &filling->sets;
+    if (filling->with_done)
+        return STATUS_OK;
+
+    struct work_key work = {filling->forgotten.timetable->spec.serial, values_key(buffer_bytes(&filling->given.params)),
+                            due_ms};
+    if (sets->count == 0)
+        return forgotten_times_check(&filling->forgotten, &work, err);
+
+    for (uint32_t i = 0; i < sets->count; i++) {
+        bool is_done = false;
+        work.values = sets->keys[i];
+        for (uint32_t k = done_from; k < sets->done_taken && !is_done; k++)
+            is_done = sets->done[k].due_ms == due_ms && sets->done[k].key == work.values;
+        if (!is_done)
+            TRY(forgotten_times_check(&filling->forgotten, &work, err));
+    }
+    return STATUS_OK;
+}
+
 /* `list` NULL: only counts. */
 static enum status walk_due_times(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
                                   const struct done_due_times *done, struct json_writer *list, struct error *err)
 {
-    uint8_t *bits = calloc(1, (BACKFILL_DUE_TIMES_MAX + 7) / 8);
+    auto_free uint8_t *bits = calloc(1, (BACKFILL_DUE_TIMES_MAX + 7) / 8);
     if (bits == NULL)
         return error_no_memory(err);
     int64_t at_ms = filling->from_ms - 1;
     while (filling->total <= COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms) {
         int64_t position = filling->total++;
+        const uint32_t done_from = filling->sets.done_taken;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
         if (era_calendars_refuse(calendars, at_ms) != NULL ||
@@ -414,6 +444,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
         }
+        TRY(check_forgotten(filling, at_ms, done_from, err));
         filling->left++;
         if (list != NULL)
             json_time(list, at_ms);
@@ -422,7 +453,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         buffer_append(
             &filling->left_out, bits,
             (size_t)((filling->total < BACKFILL_DUE_TIMES_MAX ? filling->total : BACKFILL_DUE_TIMES_MAX) + 7) / 8);
-    free(bits);
+
     if (filling->total > BACKFILL_DUE_TIMES_MAX)
         return set_too_many_due_times(filling, err);
     if (filling->sets.partial.failed == STATUS_TOO_LARGE)
@@ -432,7 +463,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
                                                                                               : error_no_memory(err);
 }
 
-static enum status find_own_times(struct filling *filling, const struct timetable *timetable, const struct era *era,
+static enum status find_own_times(struct filling *filling, struct timetable *timetable, const struct era *era,
                                   const struct era_calendars *calendars, struct json_writer *list, struct error *err)
 {
     struct done_due_times done = {.times = NULL};
@@ -440,9 +471,12 @@ static enum status find_own_times(struct filling *filling, const struct timetabl
     if (status == STATUS_OK && !filling->with_done)
         status = find_done(filling, timetable, &done, err);
     if (status == STATUS_OK && !filling->with_done)
-        status = find_planned(filling, timetable, era, &done, err);
+        status = find_planned(filling, timetable, &done, err);
     if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
         status = find_reported(filling, timetable, era, &done, err);
+    if (status == STATUS_OK && !filling->with_done)
+        status = forgotten_times_init(&filling->forgotten, timetable,
+                                      !filling->has_other_params || filling->sets.count > 0, err);
     sort_done(&done);
     if (status == STATUS_OK)
         status = walk_due_times(filling, era, calendars, &done, list, err);

@@ -15,6 +15,7 @@
 #include "node/views/outdated_runs.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
+#include "node/views/retry/warnings.h"
 
 /* --- the job --- */
 
@@ -119,6 +120,8 @@ static enum status write_job(struct edit *edit, struct state_view *view, struct 
     change_set_etag(change, row.version);
     if (edit->kind == EDIT_DISABLE || edit->kind == EDIT_ENABLE)
         return warn_of_switch(edit, view, row.serial, change->out, err);
+    if (view != NULL)
+        TRY(or_absent(warn_of_uncounted_steps(&edit->warnings, view, row.serial, err)));
     if (view != NULL && row.version > 1 && edit->written.document.size > 0)
         TRY(outdated_runs_warn(view, row.serial, buffer_bytes(&edit->written.document), &edit->warnings, err));
     if (!warnings_empty(&edit->warnings))

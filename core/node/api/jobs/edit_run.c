@@ -30,6 +30,7 @@
 #include "state/sets/sets.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
+#include "node/views/retry/warnings.h"
 
 /* --- what both share --- */
 
@@ -184,6 +185,8 @@ static enum status answer_run(struct change *change, struct state_view *unused, 
         status = warn_of_repair(edit, &view, err);
     if (status == STATUS_OK)
         status = warn_of_cleanup(edit, &view, err);
+    if (status == STATUS_OK && edit->kind == EDIT_TRIGGER)
+        status = warn_of_missing_times(&edit->warnings, &view, &change->caller->scope, &edit->execution, err);
     uint32_t set_count = 1;
     if (status == STATUS_OK)
         status = count_sets(edit, &view, &set_count, err);

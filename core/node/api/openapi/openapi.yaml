@@ -2805,7 +2805,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
+    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null
@@ -2829,13 +2829,22 @@ types:
     can_retry: boolean
     mute?: MuteId - that withholds its messages
     muted_until?: time
+    retry_refusal?: text - why a retry would be refused now
+    opened_at: time or null
+    edited_at?: time - the job was edited then, and has not succeeded since
+    due_times?: list 0..100 of DueTimes - of the kind times
     link: text - a path of the web page
+  DueTimes:
+    from: time
+    to: time
+    count: integer - the due times in this span that are missing
   ProblemList:
     problems: list of OpenProblem
     total: integer
     next_cursor: text or null
   Dismissal:
     comment: text 1..400 - why; for the audit log and the message
+    scheduled_time?: time - dismisses only this due time of a problem of the kind times
   Dismissed:
     problem: ProblemId
     job_name: text or null

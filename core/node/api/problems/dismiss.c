@@ -7,6 +7,8 @@
 #include "node/index/problem_list.h"
 #include "state/level.h"
 #include "state/sources/record.h"
+#include "node/views/retry/due_times.h"
+#include "lib/base/clock.h"
 
 enum { SHOWN_MAX = 64 * 1024 };
 
@@ -20,9 +22,26 @@ static const char *read_comment(struct change *change)
     return comment;
 }
 
+/* 0: the whole problem. */
+static int64_t read_due_time(struct change *change)
+{
+    const char *text = field_string(&change->body, "scheduled_time", NULL);
+    struct error ignored; /* the refusal has an example */
+    int64_t due_ms = 0;
+    if (text == NULL)
+        return 0;
+
+    const enum status status = time_parse(text, strlen(text), &due_ms, &ignored);
+    if (status || due_ms <= 0)
+        field_refuse(&change->body, "scheduled_time", "must be a time such as \"2027-01-01T00:00:00Z\"");
+    else if (cluster_feature_level(change->api->config.cluster) < LEVEL_EVERYDAY)
+        field_refuse(&change->body, "scheduled_time", "needs feature level 5; upgrade all nodes first");
+    return due_ms;
+}
+
 /* The audit log keeps what the list has said. */
 static void describe(struct change *change, struct state_view *view, const struct problem_owner *owner,
-                     const struct problem *problem, const char *comment)
+                     const struct problem *problem, const struct dismissal *command)
 {
     char id[ID_TEXT_SIZE], about[PROBLEM_ABOUT_SIZE], cause[HEALTH_REASON_SIZE];
     struct buffer subject, after;
@@ -37,7 +56,9 @@ static void describe(struct change *change, struct state_view *view, const struc
     problem_cause(view, owner, problem, cause);
     struct json_writer w = json_writer_on(&after);
     json_object_begin(&w);
-    json_member_string(&w, "comment", comment);
+    json_member_string(&w, "comment", command->comment);
+    if (command->due_ms != 0)
+        json_member_time(&w, "scheduled_time", command->due_ms);
     json_member_string(&w, "subject", subject.data);
     json_member_string(&w, "cause", cause);
     json_object_end(&w);
@@ -73,6 +94,7 @@ static enum status check_scope(const struct change *change, struct state_view *v
 static enum status build_dismissal(struct change *change, struct state_view *view, struct error *err)
 {
     struct dismissal command = {.comment = read_comment(change)};
+    command.due_ms = read_due_time(change);
     struct health_reader reader;
     struct problem_owner owner;
     struct problem problem;
@@ -85,11 +107,14 @@ static enum status build_dismissal(struct change *change, struct state_view *vie
     health_reader_deinit(&reader);
     if (status)
         return status;
+    if (command.due_ms != 0)
+        TRY(problem_check_time(view, &problem, command.due_ms, scheduler_zone_loader(change->api->config.scheduler),
+                               err));
     command.problem = problem.id;
     if (problem_is_derived(&problem))
         command.slow_run = problem.failed.execution;
     dismissal_encode(&command, change->command);
-    describe(change, view, &owner, &problem, command.comment);
+    describe(change, view, &owner, &problem, &command);
     return STATUS_OK;
 }
 
@@ -119,7 +144,7 @@ static enum status answer_dismissal(struct change *change, struct state_view *vi
 
 static const struct change_type dismissal = {
     .action = "problem.dismiss",
-    .fields = CHANGE_NAMES("comment"),
+    .fields = CHANGE_NAMES("comment", "scheduled_time"),
     .http_status = 200,
     .level = LEVEL_POLICY,
     .build = build_dismissal,

@@ -59,7 +59,10 @@ enum status problems_write_page(struct attention_scan *scan, const struct page *
                                 struct buffer *out, struct error *err)
 {
     const struct problem_list *list = &scan->problems;
-    const struct health_reader *reader = &scan->reader.health;
+    uint64_t advice_work = 0;
+    struct health_reader of_page = scan->reader.health;
+    of_page.advice_work = &advice_work;
+    const struct health_reader *reader = &of_page;
     const size_t size_max = out->size + API_PAGE_BYTES;
     struct json_writer w = json_writer_on(out);
     enum status status = STATUS_OK;

@@ -7,6 +7,7 @@
 #include "state/jobs/selection.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
+#include "state/problems/identity.h"
 
 struct checking {
     struct state_view *view;
@@ -42,7 +43,7 @@ static enum status find_repaired(struct checking *c, struct error *err)
     struct buffer params;
     struct value known;
     enum status status =
-        c->trigger->may_repair ? state_find_broken_round(c->view, serial, &c->round, err) : STATUS_NOT_FOUND;
+        c->trigger->may_repair ? state_find_round_to_repair(c->view, serial, &c->round, err) : STATUS_NOT_FOUND;
     buffer_init(&params, ENTRY_SIZE_MAX);
     if (status == STATUS_OK)
         status = state_get_passed_params(c->view, &c->round, serial, &params, err);

@@ -28,7 +28,7 @@ enum status check_open_runs(struct retry_planner *p, const struct work_key *work
 {
     struct open_run run;
     bool needs_own = true;
-    enum status status = with_later && !p->request->force ? is_timed(p, work, &needs_own) : STATUS_OK;
+    enum status status = with_later ? is_timed(p, work, &needs_own) : STATUS_OK;
     struct rows rows = rows_of(p->view, KEY(&open_by_job_table, work->serial), p->err);
     char text[ID_TEXT_SIZE];
     while (!status && rows_next_key(&rows)) {
@@ -37,12 +37,19 @@ enum status check_open_runs(struct retry_planner *p, const struct work_key *work
         if (status || values_key(run.extras.params) != work->values)
             continue;
         id_format(EXECUTION_ID_PREFIX, &id, text);
-        if (run.scheduled_ms == work->due_ms && !with_later)
+        const bool is_same = run.scheduled_ms == work->due_ms && !with_later;
+        const bool is_whole =
+            run.trigger != TRIGGER_CALL && !run_has_own_work(&run) && (run.extras.round_flags & STEP_IS_NARROWED) == 0;
+        const bool will_cover = !needs_own && is_whole && run.scheduled_ms > work->due_ms && run.cancel == REASON_NONE;
+        p->plan->needs_force |= will_cover;
+        if (!is_same && (!will_cover || p->request->force))
+            continue;
+
+        plan_suggest(p, "run get %s", text);
+        if (is_same)
             status =
                 error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
-        else if (!needs_own && run.scheduled_ms > work->due_ms && run.trigger != TRIGGER_CALL &&
-                 !run_has_own_work(&run) && (run.extras.round_flags & STEP_IS_NARROWED) == 0 &&
-                 run.cancel == REASON_NONE)
+        else
             status = error_set_field(p->err, STATUS_CONFLICT, "/force",
                                      "the run %s of %s is already doing this work for a later time; wait for its end, "
                                      "or retry with force (--force)",
@@ -52,7 +59,8 @@ enum status check_open_runs(struct retry_planner *p, const struct work_key *work
 }
 
 /* Moves p->walk to the first due time of the backfill that is not before `due_ms`. */
-static enum status walk_backfill(struct retry_planner *p, uint64_t serial, int64_t due_ms)
+static enum status walk_backfill(struct retry_planner *p, uint64_t serial, const struct backfill_row *row,
+                                 int64_t due_ms)
 {
     struct timetable timetable;
     struct job_spec spec;
@@ -60,7 +68,7 @@ static enum status walk_backfill(struct retry_planner *p, uint64_t serial, int64
     if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
                                            p->request->zones, p->err)))
         return status;
-    struct era *era = &timetable.eras[timetable.era_count - 1];
+    struct era *era = timetable_era_of_backfill(&timetable, row);
     status = era_compile(&timetable, era, p->err);
     while (!status && p->walk.at_ms < due_ms && p->walk.count < BACKFILL_DUE_TIMES_MAX &&
            era_next(era, p->walk.at_ms, &p->walk.at_ms))
@@ -90,7 +98,7 @@ static enum status check_backfill(struct retry_planner *p, uint64_t serial, cons
 {
     if (id_compare(id, &p->walk.backfill) != 0 || p->walk.at_ms > due_ms)
         p->walk = (struct backfill_walk){*id, row->cursor_ms, row->position};
-    enum status status = walk_backfill(p, serial, due_ms);
+    enum status status = walk_backfill(p, serial, row, due_ms);
     if (status || p->walk.at_ms != due_ms ||
         (status = row_get(p->view, KEY(&backfills_table, serial, id), row, p->err))) /* `left_out` is borrowed */
         return status;
@@ -134,31 +142,80 @@ static bool is_before(const struct id *id, const struct execution_row *run, int6
     return id_time_ms(id) < due_ms && run->scheduled_ms < due_ms;
 }
 
-enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret)
+static bool has_work(const struct execution_row *run, const struct work_key *work)
 {
-    struct execution_row run;
+    const bool is_whole = run->trigger != TRIGGER_CALL && !execution_has_own_work(run) && !run->is_narrowed;
+    return is_whole && values_key(run->params) == work->values;
+}
+
+enum status find_run_of_time(struct retry_planner *p, const struct work_key *work, bool needs_success, struct id *ret)
+{
     struct job_marks marks;
-    struct problem problem;
-    bool needs_own = false;
+    struct execution_row run;
     *ret = (struct id){{0}};
-    enum status status =
-        row_get(p->view, KEY(&problems_table, work->serial, work->values, PROBLEM_WORK, 0), &problem, p->err);
-    if (or_absent(status) || (!status && problem.since_ms <= work->due_ms))
-        return status;
-    if ((status = is_timed(p, work, &needs_own)) || needs_own ||
-        (status = state_get_marks(p->view, work->serial, &marks, p->err)))
-        return or_absent(status);
+    TRY(state_get_marks(p->view, work->serial, &marks, p->err));
+
     struct id at = marks.newest;
-    for (int i = 0; i < RUNS_READ_MAX && !id_is_zero(&at); i++, at = run.previous) {
-        if ((status = history_read_run(p->view, &at, &run, p->err)) || is_before(&at, &run, work->due_ms))
-            break;
-        if (run.status != RUN_SUCCESS || run.scheduled_ms < work->due_ms || run.trigger == TRIGGER_CALL ||
-            execution_has_own_work(&run) || run.is_narrowed || values_key(run.params) != work->values)
-            continue;
-        *ret = id_is_zero(&run.round) ? at : run.round;
-        break;
+    for (int i = 0; i < RUNS_READ_MAX && id_is_zero(ret); i++, at = run.previous) {
+        const enum status status = history_read_run(p->view, &at, &run, p->err);
+        if (status || is_before(&at, &run, work->due_ms))
+            return or_absent(status);
+
+        const bool has_result = needs_success ? run.status == RUN_SUCCESS : run.status != RUN_PENDING;
+        if (has_result && run.scheduled_ms == work->due_ms && has_work(&run, work))
+            *ret = at;
     }
-    return or_absent(status);
+    return STATUS_OK;
+}
+
+static enum status find_later_round(struct retry_planner *p, const struct work_key *work, struct id *ret)
+{
+    struct job_marks marks;
+    struct execution_row run;
+    TRY(state_get_marks(p->view, work->serial, &marks, p->err));
+
+    struct id at = marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX; i++, at = run.previous) {
+        TRY(history_read_run(p->view, &at, &run, p->err));
+        if (is_before(&at, &run, work->due_ms))
+            break;
+        const bool has_worked = run.status == RUN_SUCCESS && ended_reason(&run) != REASON_SKIPS_REST;
+        if (has_worked && run.scheduled_ms > work->due_ms && has_work(&run, work)) {
+            *ret = id_is_zero(&run.round) ? at : run.round;
+            return STATUS_OK;
+        }
+    }
+    return STATUS_NOT_FOUND;
+}
+
+enum status find_covering_round(struct retry_planner *p, const struct work_key *work, bool takes_later, struct id *ret)
+{
+    bool is_missing = false;
+    *ret = (struct id){{0}};
+    TRY(state_work_is_listed(p->view, work, &is_missing, p->err));
+    if (is_missing)
+        return STATUS_OK;
+
+    struct id found;
+    TRY(find_run_of_time(p, work, true, &found));
+    if (!id_is_zero(&found)) {
+        struct round round;
+        TRY(state_find_round(p->view, &found, &round, p->err));
+        *ret = round.id;
+        return STATUS_OK;
+    }
+
+    bool needs_own = false;
+    TRY(is_timed(p, work, &needs_own));
+    if (needs_own || !takes_later)
+        return STATUS_OK;
+
+    struct bytes outputs;
+    TRY(find_later_round(p, work, &found));
+    TRY(state_get_outputs(p->view, &found, work->serial, &outputs, p->err));
+    if (outputs.size == 0)
+        *ret = found;
+    return STATUS_OK;
 }
 
 /* --- the new values of a correction --- */

@@ -1,6 +1,8 @@
 /* Finds the missing work of a problem, a job or a round. */
 #include "node/views/retry/plan.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/base/array.h"
@@ -16,6 +18,7 @@
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
+#include "node/views/retry/due_times.h"
 
 enum { TIMES_READ_MAX = 100000 /* of one range */, RUNS_READ_MAX = 1000, STEPS_READ_MAX = 1000 };
 
@@ -40,6 +43,26 @@ enum status plan_leave_out(struct retry_planner *p, enum status status)
         warnings_add(&p->plan->words.warnings, code_of_refusal(p->err), "", "some work is left out: %s",
                      p->err->message);
     return STATUS_OK;
+}
+
+void plan_suggest(struct retry_planner *p, const char *format, ...)
+{
+    static const char program[] = "chronosctl ";
+    if (p->plan->remedy[0] != '\0')
+        return;
+
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(stpcpy(p->plan->remedy, program), PROBLEM_REMEDY_SIZE - strlen(program), format,
+                    args); /* names have limits */
+    va_end(args);
+}
+
+/* The advice needs only the oldest pieces of work, because a later success overtakes these first. */
+static bool has_seen_enough(struct retry_planner *p)
+{
+    p->plan->is_partial = p->request->advised != NULL && p->pieces++ >= ADVICE_PIECES_MAX;
+    return p->is_full || p->plan->is_partial;
 }
 
 /* More runs than may wait would be skipped. */
@@ -67,9 +90,23 @@ static enum status plan_newest(struct retry_planner *p, const struct problem *pr
             newest = parts[i];
     if (newest == NULL)
         return STATUS_OK;
+
+    /* The rows of hosts name no run, and level 4 may have stored an older run that ended last. */
+    struct problem_part part = *newest;
+    const int64_t due_ms = problem->last_ms <= p->request->reader->now_ms ? problem->last_ms : part.due_ms;
+    const bool lacks_run =
+        id_is_zero(&part.execution) ? problem->host_count > 0 : newest == &problem->failed && part.due_ms < due_ms;
+    struct id run = {{0}};
+    if (lacks_run)
+        TRY(find_run_of_time(p, &(struct work_key){problem->key.serial, problem->key.values, due_ms}, false, &run));
+    if (!id_is_zero(&run)) {
+        part.execution = run;
+        part.due_ms = due_ms;
+    }
+
     const struct missing_work work = {.serial = problem->key.serial,
                                       .values = problem->key.values | problem->key.variant,
-                                      .part = newest,
+                                      .part = &part,
                                       .first_execution = problem->first_execution,
                                       .nodes = id_is_zero(&newest->execution) ? "" : problem->nodes,
                                       .is_blocked = newest == &problem->blocked,
@@ -87,48 +124,83 @@ static enum status plan_time(struct retry_planner *p, const struct problem *prob
                                       .first_execution = problem->first_execution,
                                       .nodes = "",
                                       .is_blocked = time->event == EVENT_BLOCKED};
-    return time->event != EVENT_NONE ? plan_if_space(p, &work) : STATUS_OK;
+    return time->event != EVENT_NONE && !has_seen_enough(p) ? plan_if_space(p, &work) : STATUS_OK;
 }
 
-static enum status refuse_range_of_step(struct retry_planner *p, int64_t first_ms, const struct problem_part *range)
+/* The first job has done these times, or its hosts have, and no round has their results for the step. */
+static enum status refuse_range_of_step(struct retry_planner *p, const char *job, int64_t first_ms, int64_t last_ms)
 {
     char first[TIME_TEXT_SIZE], last[TIME_TEXT_SIZE];
     time_format(first_ms, first);
-    time_format(range->due_ms, last);
-    return error_set(p->err, STATUS_CONFLICT,
-                     "the pipeline has no round to resume for due times from %s to %s; backfill its first job (job "
-                     "backfill)",
-                     first, last);
+    time_format(last_ms, last);
+    plan_suggest(p, "job backfill %s --since %s --until %s --include-done", job, first, last);
+    return error_set(
+        p->err, STATUS_CONFLICT,
+        "the pipeline has no round to resume for due times from %s to %s; backfill its first job (job backfill)", first,
+        last);
+}
+
+/* A due time that has had no round gets one, which begins with the first job. */
+static enum status plan_from_first_job(struct retry_planner *p, const struct problem *problem,
+                                       const struct problem_part *part, const char *job)
+{
+    const struct work_key first = {(uint64_t)part->culprit, problem->key.values, part->due_ms};
+    if (has_seen_enough(p))
+        return STATUS_OK;
+
+    struct id success;
+    TRY(find_run_of_time(p, &first, true, &success));
+    if (id_is_zero(&success))
+        return plan_if_space(
+            p, &(struct missing_work){.serial = first.serial, .values = first.values, .part = part, .nodes = ""});
+
+    struct round round;
+    TRY(state_find_round(p->view, &success, &round, p->err));
+    if (round.row.active > 0)
+        return error_set(p->err, STATUS_CONFLICT, "an open round is already doing this work; wait for its end");
+    return refuse_range_of_step(p, job, part->due_ms, part->due_ms);
 }
 
 /* A time of the range that has had a result since has a row of its own. */
-static enum status plan_range(struct retry_planner *p, const struct problem *problem, int64_t due_ms,
-                              struct problem_time time)
+static enum status plan_each_time(struct retry_planner *p, const struct problem *problem, struct timetable *timetable,
+                                  int64_t due_ms, struct problem_time time)
 {
     const struct problem_key *key = &problem->key;
     const int64_t last_ms = time.part.due_ms;
-    struct timetable timetable;
-    struct job_spec spec;
-    if (range_needs_backfill(&time))
-        return plan_leave_out(p, refuse_range_of_step(p, due_ms, &time.part));
-    enum status status = state_get_spec(p->view, key->serial, &spec, p->err);
-    if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
-                                           p->request->zones, p->err)))
-        return status;
-    for (int i = 0; i < TIMES_READ_MAX && !status && !p->is_full; i++) {
+    if (time.part.culprit != 0 && time.event != EVENT_BLOCKED) /* below an autonomous job */
+        return refuse_range_of_step(p, timetable->spec.name, due_ms, last_ms);
+
+    for (int i = 0; i < TIMES_READ_MAX && !p->is_full && !p->plan->is_partial; i++) {
         bool has_row = false;
         time.part.due_ms = due_ms;
-        status = row_exists(p->view, KEY(&problem_times_table, key->serial, key->values, TIME_SINGLE, due_ms), &has_row,
-                            p->err);
-        if (!status && !has_row)
-            status = plan_time(p, problem, &time);
+        TRY(row_exists(p->view, KEY(&problem_times_table, key->serial, key->values, TIME_SINGLE, due_ms), &has_row,
+                       p->err));
+        if (!has_row && time.event == EVENT_BLOCKED)
+            TRY(plan_leave_out(p, plan_from_first_job(p, problem, &time.part, timetable->spec.name)));
+        else if (!has_row)
+            TRY(plan_time(p, problem, &time));
         if (due_ms == last_ms)
             break;
-        if (!timetable_after(&timetable, due_ms, &due_ms) || due_ms > last_ms)
-            due_ms = last_ms;
+        due_ms = range_next_time(timetable, due_ms, last_ms);
     }
+    return STATUS_OK;
+}
+
+static enum status plan_range(struct retry_planner *p, const struct problem *problem, int64_t due_ms,
+                              struct problem_time time)
+{
+    const uint64_t first = (uint64_t)time.part.culprit;
+    if (first != 0 && !scope_has_job(p->view, first, p->request->reader->scope))
+        return plan_leave_out(
+            p, error_set(p->err, STATUS_FORBIDDEN, "these due times begin with a job outside of your scope"));
+
+    struct timetable timetable = {.view = NULL};
+    enum status status =
+        range_timetable_open(&timetable, p->view, problem->key.serial, &time, p->request->zones, p->err);
+    if (!status)
+        status = plan_each_time(p, problem, &timetable, due_ms, time);
     timetable_close(&timetable);
-    return status;
+    return plan_leave_out(p, status);
 }
 
 static enum status plan_times(struct retry_planner *p, const struct problem *problem)
@@ -137,7 +209,7 @@ static enum status plan_times(struct retry_planner *p, const struct problem *pro
     struct rows rows = rows_of(p->view, KEY(&problem_times_table, key->serial, key->values), p->err);
     struct problem_time time;
     enum status status = STATUS_OK;
-    while (!status && !p->is_full && rows_next(&rows, &time))
+    while (!status && !p->is_full && !p->plan->is_partial && rows_next(&rows, &time))
         status = key_number(&rows.key, 2) == TIME_RANGE
                      ? plan_range(p, problem, (int64_t)key_number(&rows.key, 3), time)
                      : plan_time(p, problem, &time);
@@ -162,6 +234,7 @@ static bool add_call(void *arg, const struct call *call)
     struct call named = *call;
     if (call_is_dismissed(&calls->counts, call))
         return true;
+    plan->needs_lost |= call->losses > 0;
     if (call->losses > 0 && !calls->planner->request->includes_lost) {
         calls->lost++;
         return true;
@@ -217,10 +290,33 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
                                              calls.lost == 1 ? "" : "s", lost_work_refusal));
 }
 
+/* --- a backfill that a restore has stopped --- */
+
+static enum status plan_backfill(struct retry_planner *p, const struct problem *problem, const char *job)
+{
+    p->plan->needs_lost = true;
+    if (p->request->params != NULL)
+        return error_set(p->err, STATUS_CONFLICT, "a retry cannot correct a backfill; begin one with the right values");
+    if (!p->request->includes_lost)
+        return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+
+    struct retry_action *action = plan_add_action(p->plan);
+    if (action == NULL)
+        return error_no_memory(p->err);
+    action->kind = RETRY_BACKFILL;
+    backfill_encode(
+        &(struct backfill){.step = BACKFILL_RESUME, .job = p->plan->job, .id = problem->backfill, .row.parallel = 1},
+        &action->command);
+    warnings_add(&p->plan->words.lines, "step", "", "%s continues its backfill", job);
+    return warn_of_restore(&p->plan->words.warnings, p->view, job, problem->since_ms, p->err);
+}
+
 /* --- problems --- */
 
 static enum status plan_own_work(struct retry_planner *p, const struct problem *problem, const char *job)
 {
+    if (problem->key.kind == PROBLEM_BACKFILL)
+        return plan_leave_out(p, plan_backfill(p, problem, job));
     if (problem->key.kind == PROBLEM_CALLS && p->request->params != NULL)
         return error_set(
             p->err, STATUS_CONFLICT,
@@ -239,7 +335,7 @@ struct found_problems {
 static bool add_if_retriable(void *arg, const struct problem *problem)
 {
     struct found_problems *found = arg;
-    if (problem->key.kind > PROBLEM_CALLS)
+    if (!problem_has_retry(problem->key.kind))
         return true;
     found->lacks_memory = !ARRAY_RESERVE(&found->items, &found->capacity, found->count + 1);
     if (!found->lacks_memory)
@@ -299,11 +395,12 @@ static enum status take_job(struct retry_planner *p, uint64_t serial)
 static enum status plan_named_problem(struct retry_planner *p)
 {
     char id[ID_TEXT_SIZE];
-    struct problem_owner owner;
+    struct problem_owner owner = {.is_notifier = false};
     struct problem problem;
-    enum status status = problem_find(p->request->reader, p->view, &p->request->id, &owner, &problem, p->err);
-    if (status)
-        return status;
+    if (p->request->advised != NULL)
+        problem = *p->request->advised;
+    else
+        TRY(problem_find(p->request->reader, p->view, &p->request->id, &owner, &problem, p->err));
     id_format(PROBLEM_ID_PREFIX, &problem.id, id);
     if (problem.key.kind == PROBLEM_SLOW)
         TRY(plan_waiting_runs(p, problem.key.serial, &(struct waiting_filter){.values = NULL}));
@@ -311,13 +408,13 @@ static enum status plan_named_problem(struct retry_planner *p)
         return take_job(p, problem.key.serial);
     if (problem.key.kind <= PROBLEM_TIMES)
         TRY(plan_waiting_runs(p, problem.key.serial, &(struct waiting_filter){.values = &problem.key.values}));
-    if (owner.is_notifier || problem.key.kind > PROBLEM_CALLS)
+    if (owner.is_notifier || !problem_has_retry(problem.key.kind))
         return error_set(p->err, STATUS_CONFLICT,
                          "this problem has no work that a retry could repeat; to see what helps: chronosctl problem "
                          "get %s",
                          id);
-    status = take_job(p, problem.key.serial);
-    return status ? status : plan_problem(p, &problem);
+    TRY(take_job(p, problem.key.serial));
+    return plan_problem(p, &problem);
 }
 
 /* A host that the newest run has left out for its drain lacks that work, without a problem. NOT_FOUND: none does. */
@@ -530,8 +627,10 @@ enum status retry_plan_init(struct retry_plan *plan, struct state_view *view, co
                                                                    : plan_named_round(&p);
     if (status)
         return status;
+    plan->needs_force |= p.overtaken != 0;
+    const bool may_force = request->force || request->advised != NULL;
     if (plan->count > 0)
-        return p.overtaken != 0 && !request->force ? refuse_without_force(&p) : STATUS_OK;
+        return p.overtaken != 0 && !may_force ? refuse_without_force(&p) : STATUS_OK;
     if (p.refusal.code == STATUS_OK)
         return error_set(err, STATUS_CONFLICT, "no work is left to repeat");
     *err = p.refusal;

@@ -6,11 +6,13 @@
 #include "lib/schedule/zone.h"
 #include "node/views/problems.h"
 #include "node/views/retry/words.h"
+#include "state/problems/problems.h"
 
 enum {
     RETRY_ACTIONS_MAX = JOB_WAITING_MAX, /* rounds and runs of one retry; another retry takes the rest */
     RETRY_CALLS_MAX = 100000,
     RETRY_KEYS_SHOWN_MAX = 1000,
+    ADVICE_PIECES_MAX = 16, /* the oldest due times of a problem, which the advice plans */
 };
 
 enum retry_target { RETRY_OF_PROBLEM, RETRY_OF_JOB, RETRY_OF_ROUND };
@@ -24,11 +26,12 @@ struct retry_request {
     const char *comment;  /* with `params` */
     const struct health_reader *reader; /* with the caller's scope */
     struct zone_loader zones;
+    const struct problem *advised; /* not NULL: the plan is for the advice on this problem, and `id` is not used */
 };
 
 /* One entry of the log. The loop encodes a new run, because that needs an id and nodes. */
 struct retry_action {
-    enum { RETRY_RESUME, RETRY_CALLS, RETRY_RUN, RETRY_ATTEMPT } kind;
+    enum { RETRY_RESUME, RETRY_CALLS, RETRY_RUN, RETRY_ATTEMPT, RETRY_BACKFILL } kind;
     struct buffer command; /* of all but RUN */
     struct id round;       /* RESUME and ATTEMPT */
     struct id execution;   /* ATTEMPT */
@@ -52,6 +55,9 @@ struct retry_plan {
     struct buffer call_keys;           /* texts: the first ones */
     struct id job;                     /* of the target; of a round, its first job. Zero: it is deleted */
     char job_name[JOB_NAME_TEXT_SIZE]; /* likewise */
+    bool needs_force, needs_lost;      /* without these options, the request would be refused or leave work out */
+    bool is_partial;                   /* it has stopped at a limit */
+    char remedy[PROBLEM_REMEDY_SIZE];  /* a command that helps with the first refusal that has one; "": none */
 };
 /* The plan has at least one action, and warns of the work that it leaves out. Otherwise CONFLICT, FORBIDDEN or
  * NOT_FOUND with a message; the field of a CONFLICT names the member of the request that lifts it. Call

@@ -4,6 +4,7 @@
 
 #include "node/views/retry/plan.h"
 #include "state/rounds/correction.h"
+#include "state/problems/identity.h"
 
 struct retry_planner {
     struct retry_plan *plan;
@@ -14,6 +15,7 @@ struct retry_planner {
     uint64_t overtaken;   /* serial of a job that has succeeded since; 0: none */
     bool has_waiting;     /* a run of the target waits for its next attempt */
     bool is_full;         /* further work does not fit */
+    uint32_t pieces;      /* of work that it has looked at */
     bool is_quiet;        /* work that is left out gets no warning, because other work takes its place */
     uint64_t serial;      /* of the job that the request names, itself or by a problem; 0: it names a round */
     struct backfill_walk {
@@ -51,6 +53,9 @@ must_use enum status check_drained(struct retry_planner *p, const struct host_wo
 /* Turns a refusal of some work into a warning, because the other work goes on. Returns any other status. */
 must_use enum status plan_leave_out(struct retry_planner *p, enum status status);
 
+/* Names the words after "chronosctl" that help with the refusal that follows. */
+void plan_suggest(struct retry_planner *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* --- waiting.c --- */
 
 struct waiting_filter {
@@ -74,16 +79,17 @@ void planned_correction_deinit(struct planned_correction *correction); /* accept
 
 /* --- others.c --- */
 
-struct work_key {
-    uint64_t serial, values;
-    int64_t due_ms;
-};
+/* The newest ended run with exactly this due time and these values. *ret zero: there is none. */
+must_use enum status find_run_of_time(struct retry_planner *p, const struct work_key *work, bool needs_success,
+                                      struct id *ret);
 /* CONFLICT: an open run does this work, or `with_later`: one for a later time will cover it, and force is not given. */
 must_use enum status check_open_runs(struct retry_planner *p, const struct work_key *work, bool with_later);
 /* CONFLICT: a backfill of this job, which is that of the work or one above it, will still run the work. */
 must_use enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job);
-/* The round of the newest success that covers the work. *ret zero: none does. */
-must_use enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret);
+/* The round of the newest success that covers the work. A success for a later time counts only if it has no outputs,
+ * because the steps below would take them for their own. NOT_FOUND, or *ret zero: there is none. */
+must_use enum status find_covering_round(struct retry_planner *p, const struct work_key *work, bool takes_later,
+                                         struct id *ret);
 bool is_same_work(struct bytes params, struct bytes other); /* they agree in each value that is distinct in one */
 /* A correction gives these values to a step of the round. CONFLICT unless force is given: a run of another round has
  * them for this due time, or has succeeded with them for a later one. */

@@ -21,8 +21,15 @@ static enum status read_key(struct round_reader *r, uint64_t serial, struct step
     enum status status = state_next_step(r->view, &r->round, serial - 1, &serial, ret_step, r->err);
     if (status || (status = state_get_step_params(r->view, &r->round, serial, &params, r->err)))
         return status;
+    if (params.size == 0 && id_is_zero(&ret_step->execution)) /* it had no run */
+        TRY(state_get_work_params(r->view, &r->round, serial, &params, r->err));
     *ret = (struct work_key){serial, step_work_values(ret_step, params), ret_step->scheduled_ms};
     return STATUS_OK;
+}
+
+static bool may_run(const struct resume_step *step)
+{
+    return step->action == RESUME_RUN || step->action == RESUME_FOLLOW;
 }
 
 /* --- steps that count as done --- */
@@ -81,15 +88,22 @@ static enum status survey_steps(struct survey *s)
     return or_absent(status);
 }
 
-static enum status mark_if_covered(struct survey *s, uint64_t serial)
+/* A step that follows its parents counts as done only if another round has done this very time. */
+static enum status mark_if_covered(struct survey *s, const struct resume_step *planned)
 {
     struct step_row step;
     struct work_key key;
+    TRY(read_key(s->r, planned->serial, &step, &key));
+    const bool is_run = planned->action == RESUME_RUN;
+    const bool was_skipped = key.serial == planned->serial && step_has_result(&step) && step.end.status == RUN_SKIPPED;
+    if (s->r->round.row.trigger == TRIGGER_CALL || !(is_run || was_skipped))
+        return STATUS_OK;
+
     struct id round;
-    enum status status = read_key(s->r, serial, &step, &key);
-    if (status || (status = find_covering_round(s->p, &key, &round)) || id_is_zero(&round))
-        return status;
-    return add_mark(s, serial, &round);
+    TRY(find_covering_round(s->p, &key, is_run, &round));
+    if (id_is_zero(&round) || (!is_run && id_compare(&round, &s->r->round.id) == 0))
+        return STATUS_OK;
+    return add_mark(s, planned->serial, &round);
 }
 
 /* Keeps `plan` if a step below a covered one would lack an output, and then says so. */
@@ -101,8 +115,8 @@ static enum status leave_out_covered(struct survey *s, struct resume_request *re
     struct buffer names;
     enum status status = STATUS_OK;
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++)
-        if (step->action == RESUME_RUN && !step->is_completing && step->serial != s->p->serial)
-            status = mark_if_covered(s, step->serial);
+        if (may_run(step) && !step->is_completing && step->serial != s->p->serial)
+            status = or_absent(mark_if_covered(s, step));
     if (status || s->count == s->settled)
         return status;
     shorter.mark_count = s->count;
@@ -139,12 +153,29 @@ static enum status check_running_step(struct survey *s, uint64_t serial)
     return first != serial ? check_backfills(s->p, &key, first) : STATUS_OK;
 }
 
+/* Another round may be doing the same due time. Calls can share a time, and are still different work. */
+static enum status check_other_rounds(struct survey *s, uint64_t serial)
+{
+    struct step_row step;
+    struct work_key key;
+    TRY(read_key(s->r, serial, &step, &key));
+    if (key.serial != serial || s->r->round.row.trigger == TRIGGER_CALL)
+        return STATUS_OK;
+    return check_open_runs(s->p, &key, false);
+}
+
 static enum status check_following_target(struct retry_planner *p, struct round_reader *r)
 {
     const char *state;
     const enum status status = find_skipping_state(p->request->reader, r, p->serial, &state);
     if (status || state == NULL)
         return status;
+    struct job_spec spec;
+    TRY(state_get_spec(p->view, p->serial, &spec, p->err));
+    if (spec.enabled)
+        plan_suggest(p, "pause list");
+    else
+        plan_suggest(p, "job enable %s", spec.name);
     return error_set(p->err, STATUS_CONFLICT,
                      "the job %s is %s, so its step would be skipped; change that first, or retry the job above it",
                      p->plan->job_name, state);
@@ -156,6 +187,8 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
     uint32_t starts = 0;
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++) {
         starts += step->action == RESUME_RUN || step->action == RESUME_MARK_DONE;
+        if (may_run(step))
+            TRY(or_absent(check_other_rounds(s, step->serial)));
         if (step->action == RESUME_RUN)
             status = check_running_step(s, step->serial);
         else if (step->action == RESUME_FOLLOW && step->serial == s->p->serial)
@@ -173,6 +206,27 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
 
 /* --- the action --- */
 
+/* A due time of a backfill, or of a job with `every_run_counts`, has a result of its own, and overwrites no other. */
+static enum status judge_overwrites(struct survey *s, const struct resume_request *request, struct resume_plan *plan)
+{
+    struct resume_step *const end = plan->steps + plan->count;
+    const int64_t trigger = s->r->round.row.trigger;
+    bool is_old = request->mark_count > 0;
+    for (const struct resume_step *step = plan->steps; step < end; step++)
+        is_old |= step->action == RESUME_RUN && step->is_overtaken;
+
+    for (struct resume_step *step = plan->steps; step < end; step++) {
+        struct job_spec spec = {.serial = 0};
+        if (!step->is_overtaken || !may_run(step))
+            continue;
+        TRY(or_absent(state_get_spec(s->r->view, step->serial, &spec, s->r->err)));
+        step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !spec.rules.every_run_counts);
+        if (step->is_overtaken && is_old)
+            s->p->overtaken = step->serial;
+    }
+    return STATUS_OK;
+}
+
 /* `correction` NULL: none. */
 static enum status add_action(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
                               const struct resume_plan *plan, const struct correction *correction)
@@ -184,10 +238,7 @@ static enum status add_action(struct retry_planner *p, struct round_reader *r, c
     round_resume_encode(&r->round, request, plan, &action->command);
     if (correction != NULL)
         correction_encode(correction, &action->command);
-    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
-        if (step->is_overtaken &&
-            (step->action == RESUME_RUN || (step->action == RESUME_FOLLOW && request->mark_count > 0)))
-            p->overtaken = step->serial;
+
     return plan_words_add_resume(&p->plan->words, r, plan, correction);
 }
 
@@ -221,9 +272,15 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
         *s->r->err = s->drained;
     else if (has_no_step && s->completed != 0)
         return plan_completion(s->p, s->r, s->completed);
+    for (uint32_t i = 0; i < plan.count; i++)
+        s->p->plan->needs_lost |= plan.steps[i].is_lost;
     if (!status && s->p->request->target != RETRY_OF_ROUND && s->p->request->params == NULL)
         status = leave_out_covered(s, &request, graph, &plan);
-    if (!status && !(status = check_steps(s, &plan)))
+    if (!status)
+        status = check_steps(s, &plan);
+    if (!status)
+        status = judge_overwrites(s, &request, &plan);
+    if (!status)
         status = add_resume(s->p, s->r, &request, &plan);
     resume_plan_deinit(&plan);
     return status;

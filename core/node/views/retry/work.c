@@ -162,6 +162,8 @@ enum status check_drained(struct retry_planner *p, const struct host_work *work,
     else if (!status && name[0] != '\0')
         warnings_add_about(&p->plan->words.warnings, "work_left_out", "", SUBJECT("host", name),
                            "%s does not run on drained hosts, such as %s", spec.name, name);
+    if (status == STATUS_CONFLICT)
+        plan_suggest(p, "host drain %s --undo", name);
     buffer_deinit(&kept);
     return status;
 }
@@ -262,6 +264,33 @@ static enum status read_set(struct retry_planner *p, const struct missing_work *
     return e->params.failed ? error_no_memory(p->err) : STATUS_OK;
 }
 
+/* The run of the work is deleted. CONFLICT unless the problem alone says exactly what is missing. */
+static enum status check_without_run(struct retry_planner *p, const struct missing_work *work)
+{
+    struct job_spec spec;
+    bool has_own_values = false;
+    TRY(state_has_indistinct(p->view, work->serial, NULL, &has_own_values, p->err));
+    TRY(state_get_spec(p->view, work->serial, &spec, p->err));
+
+    const char *lost = NULL;
+    if (has_own_values)
+        lost = "values";
+    else if (spec.rules.depends_count > 0)
+        lost = "inputs";
+    else if (spec.rules.on_all_hosts && !work->is_of_hosts)
+        lost = "hosts";
+    else if (spec.placement == PLACEMENT_ALL && work->nodes[0] == '\0')
+        lost = "nodes";
+    if (lost == NULL)
+        return STATUS_OK;
+
+    plan_suggest(p, "job get %s", spec.name);
+    return error_set(
+        p->err, STATUS_CONFLICT,
+        "retention has deleted the run that had the %s of this work; trigger or backfill the job, and dismiss the problem",
+        lost);
+}
+
 static enum status read_values(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
     struct execution_row run;
@@ -272,8 +301,10 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
         const struct bytes only_hosts = run.is_narrowed && work->is_of_hosts ? texts_one("*") : run.only_hosts;
         buffer_append(&e->only_hosts, only_hosts.data, only_hosts.size);
     }
-    if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution))
+    if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution)) {
+        TRY(check_without_run(p, work));
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
+    }
     if (status == STATUS_NOT_FOUND && work->values != 0)
         return read_set(p, work, e);
     if (status || (status = stray_check_values(&run, p->err)))
@@ -387,6 +418,16 @@ static enum status compare_with_present(struct retry_planner *p, uint32_t versio
 {
     const struct older_work older = {work->serial, values_key(work->params), work->due_ms, work->execution};
     enum status status = state_find_later_success(p->view, &older, &work->is_overtaken, p->err);
+    struct counting_jobs jobs = {.has_plain = false};
+    struct problem times = {.total = 0};
+    if (!status && work->is_overtaken) {
+        TRY(state_find_counting_jobs(p->view, work->serial, &jobs, p->err));
+        TRY(row_get_or_zeros(p->view, KEY(&problems_table, older.serial, older.values, PROBLEM_TIMES, 0), &times,
+                             p->err));
+    }
+    const bool is_backfilled =
+        !id_is_zero(&times.backfill) && times.since_ms <= work->due_ms && work->due_ms <= times.last_ms;
+    work->is_overtaken = jobs.has_plain && !is_backfilled; /* as in judge_overwrites of round.c */
     if (work->is_overtaken)
         p->overtaken = work->serial;
     if (!status && version != 0)
@@ -399,6 +440,11 @@ static enum status plan_settled(struct retry_planner *p, const struct missing_wo
     const struct round_row *round = &e->reader.round.row;
     if (e->has_step && !round->lost_parts && round->active == 0 && e->reader.round.is_single)
         return plan_completion(p, &e->reader, work->serial);
+    char id[ID_TEXT_SIZE];
+    if (p->request->advised != NULL && p->request->advised->key.kind == PROBLEM_WORK) {
+        id_format(PROBLEM_ID_PREFIX, &p->request->advised->id, id);
+        plan_suggest(p, "problem dismiss %s --comment done", id);
+    }
     return error_set(p->err, STATUS_CONFLICT, "no host that the job has now lacks this work; dismiss the problem");
 }
 
@@ -431,9 +477,11 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
                                                  : work_may_be_done(work->part->status, work->part->reason)};
     if ((status = find_lost_node(p->view, work->serial, &work->part->execution, work->nodes, &shown.is_lost, p->err)))
         return status;
+    p->plan->needs_lost |= shown.is_lost;
     if (shown.is_lost && !p->request->includes_lost && hosts.lacking.count == 0)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
     take_round(e, &spec, &cause);
+    cause.no_dependents |= !e->has_step && hosts.done > 0; /* the steps below have followed the other hosts */
     if ((status = compare_with_present(p, e->version, &shown)) || (status = add_run(p, &spec, e, &cause, work->nodes)))
         return status;
     if ((status = plan_words_add_run(&p->plan->words, p->view, p->request->reader->scope, &shown, p->err)) ||
@@ -459,9 +507,24 @@ static enum status is_resumable(struct retry_planner *p, const struct missing_wo
     return status;
 }
 
+/* A host has failed in a run that still waits for other hosts. */
+static enum status check_own_run(struct retry_planner *p, const struct id *execution)
+{
+    const enum status status = row_find(p->view, KEY(&open_table, execution), p->err);
+    if (status)
+        return or_absent(status);
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, execution, id);
+    plan_suggest(p, "run get %s", id);
+    return error_set(p->err, STATUS_CONFLICT, "the run %s is still open on other hosts; wait for its end, or cancel it",
+                     id);
+}
+
 static enum status choose(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
     bool resumes = false;
+    TRY(check_own_run(p, &work->part->execution));
     enum status status = check_job(p->view, work->serial, p->err);
     if (status || (status = read_values(p, work, e)))
         return status;

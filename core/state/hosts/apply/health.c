@@ -2,6 +2,7 @@
  * these rows. Work with other values than the defaults keeps only the rows that it needs. */
 #include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
+#include "lib/base/time_order.h"
 
 enum status host_health_forget(struct apply *a, uint64_t job)
 {
@@ -87,7 +88,13 @@ static enum status note_result(struct apply *a, uint64_t job, uint32_t host, con
     if (result->status == RUN_SUCCESS && health.status == RUN_SUCCESS && health.ran_ms == result->due_ms &&
         health.is_narrowed == result->is_narrowed && health.missed_ms <= a->wall_ms)
         return STATUS_OK;
-    take_result(&health, result, is_report, a->wall_ms);
+
+    /* A run with nothing to do leaves earlier work missing. */
+    struct host_result noted = *result;
+    const bool lacks_earlier = is_owing(&health) && result->due_ms > later(health.ran_ms, health.missed_ms);
+    if (result->reason == REASON_SKIPS_REST && lacks_earlier && has_rule(a, RULE_ONLY_WORK_CLOSES))
+        noted.status = RUN_CANCELLED;
+    take_result(&health, &noted, is_report, a->wall_ms);
     return apply_put(a, key, &health);
 }
 
@@ -171,7 +178,10 @@ static enum status is_retry_of_problem(struct rollout *r, bool *ret)
 /* Any other old round, or a run of an old version, can only heal. At level 3 the second says nothing. */
 enum status host_health_follow(struct rollout *r, const struct host_run *run)
 {
-    const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason, (uint64_t)r->row.values,
+    /* A retry asks for all that the host lacks, so it has done that also if it finds nothing to do. */
+    const bool is_idle_retry = run->reason == REASON_SKIPS_REST && (r->row.round_flags & STEP_ONLY_MISSING) != 0;
+    const struct host_result result = {r->row.scheduled_ms, host_run_status(run),
+                                       is_idle_retry ? REASON_NONE : run->reason, (uint64_t)r->row.values,
                                        (r->row.round_flags & STEP_IS_NARROWED) != 0};
     struct host_row host;
     if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED || r->row.has_overrides ||

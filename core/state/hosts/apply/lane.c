@@ -148,6 +148,9 @@ static enum status check_replacement(struct rollout *r, const struct id *newer, 
     struct rollout_row row;
     const enum status status = state_get_rollout(&r->a->view, newer, &row, r->a->err);
     *replaces = status || (row.values == r->row.values && row.has_overrides == r->row.has_overrides);
+    const bool is_older = !status && row.scheduled_ms < r->row.scheduled_ms && r->row.scheduled_ms <= r->a->wall_ms;
+    if (is_older && has_rule(r->a, RULE_DUE_ORDER))
+        *replaces = false;
     return or_absent(status);
 }
 

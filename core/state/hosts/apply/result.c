@@ -230,9 +230,12 @@ static bool add_missed(void *arg, const struct host_run *run)
     }
     const enum status status = state_get_host(&m->r->a->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
-    if (!status && ((is_replay && run->reason != REASON_HOST_REMOVED) || host_run_is_missed(m->r->a, run, &host))) {
+    const bool is_dropped = m->r->plan.rules.every_run_counts && reason_is_overlap(run->reason) &&
+                            m->r->row.counts[RUN_SUCCESS] > 0 && has_rule(m->r->a, RULE_DROPPED_WORK);
+    if (!status &&
+        (is_dropped || (is_replay && run->reason != REASON_HOST_REMOVED) || host_run_is_missed(m->r->a, run, &host))) {
         m->count++;
-        m->reason = run->reason;
+        m->reason = is_dropped ? REASON_MISSED : run->reason;
         host_names_add(&m->names, host.name);
     }
     return !m->status;
@@ -402,7 +405,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         lacks_host(&r->row))
         status = rollout_keep_run(r, run);
     r->row.has_ended = 1;
-    r->row.is_held = 0;
+    r->row.is_held = r->row.correct_ms = 0;
     if (!status)
         status = find_end(r, run, &e);
     r->row.has_failed = e.end.status != RUN_SUCCESS;
@@ -530,9 +533,43 @@ static enum status find_if_over(struct rollout *r, const struct open_run *run, b
     return or_absent(status);
 }
 
+/* --- failures in a run that is still open --- */
+
+static int64_t count_final_failures(const struct rollout_row *row)
+{
+    return row->counts[RUN_FAILED] + row->counts[RUN_TIMEOUT];
+}
+
+/* Hosts mostly fail together, so the problem waits a moment for the others. A backlog counts as a whole. */
+static void plan_listing(struct rollout *r)
+{
+    enum { GATHER_MS = 5000 };
+    struct rollout_row *row = &r->row;
+    const bool applies = row->is_all && !row->is_late && !r->plan.rules.watched && has_rule(r->a, RULE_DUE_ORDER);
+    if (applies && row->correct_ms == 0 && count_final_failures(row) > row->listed_failures)
+        row->correct_ms = r->a->now_ms + GATHER_MS;
+}
+
+static enum status list_failures(struct rollout *r)
+{
+    struct ending e = {.end = plain_end(r->a, RUN_FAILED, REASON_NONE)};
+    TRY(end_with_failure(r, &e));
+
+    struct open_run run;
+    TRY(need_open(r->a, &r->id, &run));
+    const struct job_result result = result_of(&run, &e.end);
+    bool has_left = false;
+    TRY(or_absent(owing_hosts_prune(r->a, run.serial, (uint64_t)r->row.values, 0, &has_left)));
+    r->row.listed_failures = count_final_failures(&r->row);
+    return problems_count_early_failure(r->a, run.serial, &result);
+}
+
+/* --- changes of a rollout --- */
+
 static enum status update_run(struct rollout *r, struct open_run *run)
 {
     struct shown_texts texts;
+    plan_listing(r);
     enum status status = rollout_flush(r);
     if (!status)
         status = rollout_show(r, run, &texts);
@@ -564,7 +601,7 @@ enum status rollout_correct(struct rollout *r)
     if (r->row.correct_ms == 0 || r->row.correct_ms > r->a->now_ms)
         return STATUS_OK;
     r->row.correct_ms = 0;
-    return correct_run(r);
+    return !r->row.has_ended && has_rule(r->a, RULE_DUE_ORDER) ? list_failures(r) : correct_run(r);
 }
 
 bool rollout_may_stay_open(const struct rollout *r)

@@ -171,6 +171,9 @@ static enum status set_due(struct rollout *r)
         row->due_ms = (int64_t)key_number(&timer, 1);
     if (row->wants_place && is_resting(r) && (status || r->job.rest_until_ms < row->due_ms))
         row->due_ms = r->job.rest_until_ms;
+    const bool awaits_listing = !row->has_ended && row->correct_ms != 0 && has_rule(r->a, RULE_DUE_ORDER);
+    if (awaits_listing && row->correct_ms < row->due_ms)
+        row->due_ms = row->correct_ms;
     return or_absent(status);
 }
 

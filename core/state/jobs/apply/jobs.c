@@ -16,6 +16,7 @@
 #include "state/sources/sources.h"
 #include "state/trends/apply_internal.h"
 #include "state/watched/watched.h"
+#include "state/problems/identity.h"
 
 /* --- the current job --- */
 
@@ -360,7 +361,7 @@ static enum status settle_new_version(struct apply *a, struct job *job, struct j
 {
     enum status status = settle_edit(a, &job->spec, spec, &job->marks);
     if (!status && has_rule(a, RULE_JOB_RULES) && !has_same_due_times(&job->spec, spec))
-        status = forget_backfills(a, spec->serial);
+        status = backfills_follow_schedule(a, &job->spec);
     return status;
 }
 
@@ -385,6 +386,22 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
     return status ? status : save_marks(a, spec->serial, &job->marks);
 }
 
+/* No person has given up the due times at which a job had disabled itself. If they count, its mark stays when it is
+ * enabled, so that the leader treats them as those of an outage. */
+static enum status owes_stopped_times(struct apply *a, const struct job *job, bool *ret)
+{
+    const struct job_spec *spec = &job->spec;
+    const bool is_stopped =
+        job->row.disabled_reason == DISABLED_FAILURES || job->row.disabled_reason == DISABLED_QUARANTINED;
+    const bool has_fixed_times =
+        !spec->rules.is_autonomous && spec->rules.ping_grace_ms == 0 && !spec_counts_from_end(spec);
+    struct counting_jobs jobs = {.has_counting = false};
+    if (is_stopped && has_fixed_times && has_rule(a, RULE_DROPPED_WORK))
+        TRY(state_find_counting_jobs(&a->view, job->row.serial, &jobs, a->err));
+    *ret = jobs.has_counting;
+    return STATUS_OK;
+}
+
 static enum status edit_job(struct apply *a, struct job_put *put, struct decision_reader *due, struct job *job)
 {
     /* Due times while the job was disabled are not missed, whatever the proposer says. */
@@ -397,7 +414,10 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     put->spec.serial = job->row.serial;
     put->spec.version = job->row.version + 1;
     put->spec.anchor_ms = job->spec.anchor_ms;
-    if (resets_mark)
+    bool keeps_mark = false;
+    if (has_same_due_times(&job->spec, &put->spec))
+        TRY(owes_stopped_times(a, job, &keeps_mark));
+    if (resets_mark && !keeps_mark)
         reset_mark(a, &job->marks, &put->spec, put->mark_ms);
     settle_ping(a, &job->spec, &put->spec, &job->marks);
     struct job_row row = {.serial = job->row.serial,
@@ -715,7 +735,10 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
         if (!status)
             status = settle_strikes(a, job, &spec);
     }
-    if (!status && command->enabled)
+    bool keeps_mark = false;
+    if (!status)
+        status = owes_stopped_times(a, job, &keeps_mark);
+    if (!status && command->enabled && !keeps_mark)
         reset_mark(a, &job->marks, &spec, command->mark_ms);
     if (!status)
         status = copies_follow_edit(a, &spec, &spec, &job->marks, command->enabled);

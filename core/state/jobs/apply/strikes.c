@@ -139,7 +139,7 @@ static enum status quarantine(struct apply *a, const struct strike *strike, cons
     if (!status)
         status = note_quarantined(a, spec, why.size > 0 ? why.data : "");
     buffer_deinit(&why);
-    if (!status)
+    if (!status && !has_rule(a, RULE_DROPPED_WORK)) /* they wait for the end of the quarantine */
         status = forget_backfills(a, serial);
     return status ? status : stop_runs(a, serial, strike->node, marks);
 }

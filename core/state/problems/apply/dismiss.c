@@ -66,12 +66,36 @@ static enum status dismiss_in(struct job_problems *p, struct problem *problem)
     return status ? status : problem_close(p, problem);
 }
 
-static enum status dismiss(struct apply *a, const struct id *id, const char *why)
+/* NOT_FOUND: the problem lacks the time. Otherwise *cause stands for that time alone. */
+static enum status narrow_to_time(struct apply *a, int64_t due_ms, struct problem *cause)
+{
+    if (cause->key.kind != PROBLEM_TIMES)
+        return STATUS_NOT_FOUND;
+
+    struct problem_time time;
+    struct row_key key;
+    cause->since_ms = cause->last_ms = due_ms;
+    return state_find_problem_time(&a->view, &(struct work_key){cause->key.serial, cause->key.values, due_ms}, &key,
+                                   &time, a->err);
+}
+
+static enum status dismiss_time(struct job_problems *p, struct problem_key key, int64_t due_ms)
+{
+    struct problem problem;
+    TRY(problem_load(p, &key, &problem));
+    TRY(times_remove(p, &problem, due_ms));
+    return problem_settle_times(p, &problem, NULL);
+}
+
+/* `due_ms` 0: the whole problem. */
+static enum status dismiss(struct apply *a, const struct id *id, int64_t due_ms, const char *why)
 {
     const uint64_t serial = problem_id_serial(id);
     struct job_problems p;
     struct problem problem;
     enum status status = state_find_problem(&a->view, id, &problem, a->err);
+    if (!status && due_ms != 0)
+        status = narrow_to_time(a, due_ms, &problem);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (problem.key.kind <= PROBLEM_TIMES && serial != 0) /* first, or these jobs would be stranded */
@@ -81,9 +105,13 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *why
     status = job_problems_open(a, serial, &p);
     p.recovery.error = texts_one(why);
     p.recovery.closes = problem.troubles;
-    status = job_problems_close(&p, status ? status : dismiss_in(&p, &problem));
+    if (!status)
+        status = due_ms != 0 ? dismiss_time(&p, problem.key, due_ms) : dismiss_in(&p, &problem);
+    status = job_problems_close(&p, status);
     if (status)
         return status;
+    if (problem.key.kind == PROBLEM_BACKFILL)
+        return forget_backfill(a, serial, &problem.backfill);
     if (problem.key.kind == PROBLEM_HOSTS_LOST)
         return survey_by(a, a->now_ms);
     if (!problem_is_work(problem.key.kind) || serial == 0)
@@ -121,6 +149,8 @@ enum status apply_dismiss(struct apply *a)
     char comment[PROBLEM_COMMENT_MAX + 1];
     const struct id problem = take_id(&a->body), slow_run = take_id(&a->body);
     take_string(&a->body, comment, sizeof comment);
+    const bool has_time = has_rule(a, RULE_WORK_IDENTITY) && a->body.at < a->body.end;
+    const int64_t due_ms = has_time ? take_i64(&a->body) : 0;
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = problem;
@@ -131,7 +161,8 @@ enum status apply_dismiss(struct apply *a)
     why[utf8_cut(why, strlen(why), RUN_ERROR_MAX - 4)] = '\0';
 
     a->dismissal = has_rule(a, RULE_ON_CALL) ? why : NULL;
-    const enum status status = id_is_zero(&slow_run) ? dismiss(a, &problem, why) : dismiss_slow_run(a, &slow_run);
+    const enum status status =
+        id_is_zero(&slow_run) ? dismiss(a, &problem, due_ms, why) : dismiss_slow_run(a, &slow_run);
     a->dismissal = NULL;
     return status;
 }

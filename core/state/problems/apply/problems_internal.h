@@ -9,6 +9,7 @@
 #include "state/problems/problems.h"
 #include "state/results/ledger.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/problems/identity.h"
 
 /* --- store.c --- */
 
@@ -55,6 +56,9 @@ must_use enum status problem_next(struct job_problems *p, bool has_values, bool 
  */
 must_use enum status forget_failures(struct apply *a, uint64_t serial, struct job_marks *marks);
 
+/* Changes how many problems need the round, which retention then spares. */
+must_use enum status problem_count_round(struct apply *a, const struct id *round, int step);
+
 /* --- tell.c --- */
 
 enum growth { GROWTH_NONE, GROWTH_MORE /* further hosts */, GROWTH_NEW /* a new problem */ };
@@ -85,6 +89,9 @@ struct work {
     bool has_hosts;      /* each of its hosts has a row that says whether it lacks the work */
     uint64_t only_hosts; /* of a run with STEP_IS_NARROWED: a hash of its patterns; otherwise 0 */
     bool is_of_set;      /* ROUND_OF_SET */
+    struct id execution; /* zero: the time had no run */
+    bool has_params;
+    int64_t now_ms; /* 0 below RULE_DUE_ORDER */
 };
 must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret);
 /* Whether a success with these values for this time or a later one came before this result. */
@@ -108,6 +115,7 @@ struct gap {
     const char *nodes;
     bool is_triggered;
     bool is_of_hosts; /* the rows of the hosts say what is missing */
+    bool is_known;    /* the problem has had this failure since before its run ended */
 };
 must_use enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap);
 /* The same for a problem that the caller has loaded and saves, of another kind than TIMES. */
@@ -118,6 +126,7 @@ struct done {
     int64_t flags;   /* of its step */
     bool is_by_hand; /* a person has marked it as done, or refused it: it covers nothing else */
     bool is_late;    /* a late report, which starts no step */
+    bool is_idle;    /* it had nothing to do, so it covers no other time */
 };
 must_use enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done);
 /* Compares a problem of the kind WORK with the rows of its hosts, and saves or closes it. */
@@ -146,6 +155,22 @@ must_use enum status times_unblock_ranges(struct job_problems *p, struct problem
                                           int64_t until_ms);
 /* Removes the missed times after this one. */
 must_use enum status times_cut(struct job_problems *p, struct problem *problem, int64_t mark_ms);
+
+must_use enum status times_delete_all(struct apply *a, const struct problem_key *key);
+
+/* --- defaults.c --- */
+
+/* A key has only the values that differed from their defaults. After an edit of a default, equal keys can stand for
+ * different values, and the other way round. So this compares the values of the runs. */
+enum likeness { VALUES_UNKNOWN, VALUES_EQUAL, VALUES_DIFFER };
+must_use enum status defaults_compare(struct apply *a, const struct work *work, const struct problem *problem,
+                                      enum likeness *ret);
+/* Gives the key of the kind WORK a variant if its problem is about other values. */
+must_use enum status defaults_find_key(struct job_problems *p, const struct work *work, struct problem_key *key);
+/* A success with another default has left the problem open. */
+must_use enum status defaults_keep_problem(struct job_problems *p, struct problem *problem);
+/* Closes the problems that have the values of this success under another key. */
+must_use enum status defaults_cover(struct job_problems *p, const struct work *work, const struct done *done);
 
 /* --- rewind.c --- */
 

@@ -5,6 +5,7 @@
 #include "state/health/apply/old_health.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/sets/apply/sets_internal.h"
+#include "state/hosts/read.h"
 
 enum { REPLACED_IN_A_ROW_MAX = 3 };
 
@@ -34,9 +35,13 @@ struct gap gap_of_result(enum job_event event, const struct work *work, const st
 static enum status count_done(struct job_problems *p, const struct work *work, const struct job_result *result,
                               bool is_by_hand)
 {
-    const struct done done = {result->scheduled_ms, result->execution, result->flags, is_by_hand,
-                              result->is_late_success};
+    const struct done done = {
+        result->scheduled_ms,    result->execution,
+        result->flags,           is_by_hand,
+        result->is_late_success, result->end.reason == REASON_SKIPS_REST && has_rule(p->a, RULE_ONLY_WORK_CLOSES)};
     p->recovery.attempts = result->attempts;
+    if (!is_by_hand && result->end.reason == REASON_NONE)
+        TRY(defaults_cover(p, work, &done));
     return work->is_corrected && !is_by_hand ? correction_cover(p, work, &done) : problems_cover(p, work, &done);
 }
 
@@ -177,6 +182,30 @@ static enum status count_not_wanted(struct job_problems *p, const struct work *w
     return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
 }
 
+/* The run may have had a problem while some of its hosts were pending. *ret_is_over: that problem has closed, and no
+ * further host lacks the work. */
+static enum status follow_early_failure(struct job_problems *p, const struct work *work, struct gap *gap,
+                                        bool *ret_is_over)
+{
+    struct rollout_row rollout;
+    const enum status status = apply_get(p->a, KEY(&rollouts_table, &gap->part.execution), &rollout);
+    if (status || rollout.listed_failures == 0)
+        return or_absent(status);
+
+    TRY(is_listed(p, work->values, gap->part.due_ms, &gap->is_known));
+    const bool has_missed =
+        rollout.counts[RUN_SKIPPED] > 0 && reason_class((enum reason)rollout.skipped_for) == CLASS_PROBLEM;
+    if (gap->is_known || rollout_failed(&rollout) > rollout.listed_failures)
+        return STATUS_OK;
+
+    *ret_is_over = !has_missed;
+    gap->event = EVENT_MISSED; /* only that is new */
+    gap->part.status = RUN_SKIPPED;
+    gap->part.reason = rollout.skipped_for;
+    gap->part.error[0] = '\0';
+    return STATUS_OK;
+}
+
 static enum status count_work(struct job_problems *p, const struct work *work, const struct job_marks *marks,
                               const struct job_result *result, enum work_end end, bool *ret_is_added)
 {
@@ -193,6 +222,11 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, work, marks, result);
     }
     struct gap gap = gap_of_result(events[end], work, result);
+    bool is_over = false;
+    if (end == WORK_FAILED)
+        TRY(follow_early_failure(p, work, &gap, &is_over));
+    if (is_over)
+        return STATUS_OK;
     if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))
         return status;
     if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST) {
@@ -200,6 +234,13 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         return status || work->is_backfill || work->counts_each_time ? status : count_done(p, work, result, false);
     }
     return count_gap(p, work, marks, result, &gap, ret_is_added);
+}
+
+/* The response to a trigger says that it was skipped. */
+static bool is_dropped_time(const struct apply *a, const struct work *work, const struct job_result *result)
+{
+    const bool counts = work->counts_each_time && work->trigger != TRIGGER_MANUAL;
+    return counts && reason_is_overlap((enum reason)result->end.reason) && has_rule(a, RULE_DROPPED_WORK);
 }
 
 /* A step gets no run if its job was disabled before its round began. So one that has a run was still wanted. */
@@ -212,6 +253,8 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
     work.backfill = result->backfill;
     work.backfill_total = result->backfill_total;
     if (end == WORK_NOT_WANTED && result->end.reason == REASON_DISABLED && work.trigger == TRIGGER_DEPENDENCY)
+        end = WORK_MISSED;
+    if (end == WORK_NOT_WANTED && is_dropped_time(p->a, &work, result))
         end = WORK_MISSED;
     if (!status)
         status = count_work(p, &work, marks, result, end, ret_is_added);
@@ -248,6 +291,7 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     bool looks =
         end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED || result->end.reason == REASON_DISABLED;
     bool is_added = false, has_healed = false;
+    looks |= reason_is_overlap((enum reason)result->end.reason) && has_rule(a, RULE_DROPPED_WORK);
     enum status status = looks ? STATUS_OK : job_has_problems(a, serial, &looks);
     if (!status && looks) {
         struct job_problems p;
@@ -261,6 +305,19 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     const bool is_success = result->end.status == RUN_SUCCESS && (is_newest || (has_healed && marks->failures == 0));
     const bool has_failed = is_failure && is_added && (is_newest || (result->flags & ROUND_IS_OLD) == 0);
     return status || !is_current || !(is_success || has_failed) ? status : count_in_a_row(a, serial, marks, result);
+}
+
+enum status problems_count_early_failure(struct apply *a, uint64_t serial, const struct job_result *result)
+{
+    struct job_marks marks;
+    TRY(need_marks(a, serial, &marks));
+    if (marks.deleted)
+        return STATUS_OK;
+
+    struct job_problems p;
+    bool is_added = false;
+    TRY(job_problems_open(a, serial, &p));
+    return job_problems_close(&p, count_end(&p, &marks, result, WORK_FAILED, &is_added));
 }
 
 enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)

@@ -1,5 +1,6 @@
 /* Writes problems with their indexes, and the summary of a job's problems in its row of `health`. */
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/apply/dropped.h"
 
 #define PROBLEM_KEY(key) KEY(&problems_table, (key)->serial, (key)->values, (key)->kind, (key)->variant)
 
@@ -16,6 +17,11 @@ static enum status count_in(struct apply *a, const struct row_key *key, int step
     return apply_put_number(a, key, count + (uint32_t)step);
 }
 
+enum status problem_count_round(struct apply *a, const struct id *round, int step)
+{
+    return count_in(a, KEY(&problem_rounds_table, round), step);
+}
+
 static enum status index_problem(struct job_problems *p, const struct problem *problem, int step)
 {
     struct apply *a = p->a;
@@ -25,7 +31,7 @@ static enum status index_problem(struct job_problems *p, const struct problem *p
     enum status status = STATUS_OK;
     for (size_t i = 0; i < COUNT(rounds) && !status; i++)
         if (!id_is_zero(rounds[i]))
-            status = count_in(a, KEY(&problem_rounds_table, rounds[i]), step);
+            status = problem_count_round(a, rounds[i], step);
     if (!status && problem->blocked.count > 0)
         status = count_in(a, KEY(&blocked_jobs_table, problem->blocked.culprit, key->values, key->serial), step);
     if (!status && problem->is_of_takeover) {
@@ -84,7 +90,7 @@ enum status problem_delete(struct job_problems *p, const struct problem_key *key
     p->is_changed = true;
     p->health.summary.problems--;
     if (key->kind == PROBLEM_TIMES)
-        status = apply_delete_all(p->a, KEY(&problem_times_table, key->serial, key->values));
+        status = times_delete_all(p->a, key);
     else if (problem_is_difference(key->kind))
         status = apply_delete_all(p->a, KEY(&differing_hosts_table, key->serial, key->variant));
     return status ? status : apply_delete(p->a, PROBLEM_KEY(key));
@@ -241,6 +247,9 @@ enum status job_problems_close(struct job_problems *p, enum status status)
         status = save_health(p->a, p->serial, &health);
     if (!status)
         status = tell_recovery(p, &health);
+    const bool was_of_restore = p->announced == 0 && (p->health.summary.untold & TROUBLE_MISSED) != 0;
+    if (!status && was_of_restore && health.troubles == 0 && has_rule(p->a, RULE_DROPPED_WORK))
+        status = problems_close_lost_alerts(p->a, p->serial);
     if (!status)
         status = failing_lines_follow(p->a, p->failing_lines, (enum reason)p->recovery.reason);
     return status || !p->has_closed_work ? status : problems_follow_close(p);

@@ -1,23 +1,33 @@
 /* The due times of a problem of the kind TIMES. Its parts count them, and show the newest of each sort. */
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/read.h"
 
 #define TIME_KEY(problem, form, due_ms)                                                                                \
     KEY(&problem_times_table, (problem)->key.serial, (problem)->key.values, form, due_ms)
 
-/* The row that has the time: its own, or else its range. NOT_FOUND: the problem lacks it, or it is done. */
+/* The round of a time has its values, its inputs and the results of its hosts. It stays until the time leaves. */
+static enum status release_round(struct apply *a, const struct problem_time *time)
+{
+    return time->keeps_round ? problem_count_round(a, &time->part.round, -1) : STATUS_OK;
+}
+
+enum status times_delete_all(struct apply *a, const struct problem_key *key)
+{
+    struct rows rows = apply_rows(a, KEY(&problem_times_table, key->serial, key->values, TIME_SINGLE));
+    struct problem_time time;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &time))
+        status = release_round(a, &time);
+    TRY(rows_end(&rows, status));
+
+    return apply_delete_all(a, KEY(&problem_times_table, key->serial, key->values));
+}
+
 static enum status find_time(struct job_problems *p, uint64_t values, int64_t due_ms, struct row_key *ret_key,
                              struct problem_time *ret)
 {
-    *ret_key = *KEY(&problem_times_table, p->serial, values, TIME_SINGLE, due_ms);
-    enum status status = apply_get(p->a, ret_key, ret);
-    if (status != STATUS_NOT_FOUND)
-        return status || ret->event != EVENT_NONE ? status : STATUS_NOT_FOUND;
-    struct rows ranges = rows_backward(&p->a->view, KEY(&problem_times_table, p->serial, values, TIME_RANGE),
-                                       KEY(&problem_times_table, p->serial, values, TIME_RANGE, due_ms), p->a->err);
-    status = rows_first(&ranges, ret);
-    *ret_key = ranges.key;
-    return status || ret->part.due_ms >= due_ms ? status : STATUS_NOT_FOUND;
+    return state_find_problem_time(&p->a->view, &(struct work_key){p->serial, values, due_ms}, ret_key, ret, p->a->err);
 }
 
 enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret)
@@ -72,6 +82,7 @@ enum status times_remove(struct job_problems *p, struct problem *problem, int64_
     enum status status = find_time(p, problem->key.values, due_ms, &key, &time);
     if (status)
         return or_absent(status);
+    TRY(release_round(p->a, &time));
     if (key_number(&key, 2) == TIME_RANGE) {
         status = leave_range(p, problem, &key, &time, due_ms);
     } else if (time.is_of_range) {
@@ -101,8 +112,21 @@ enum status times_remove_round(struct job_problems *p, struct problem *problem, 
     return status || !is_found ? status : times_remove(p, problem, time.part.due_ms);
 }
 
+static enum status unblock_in_range(struct job_problems *p, struct problem *problem, int64_t due_ms)
+{
+    struct problem_time time;
+    struct row_key key;
+    const enum status status = find_time(p, problem->key.values, due_ms, &key, &time);
+    if (status || time.event != EVENT_BLOCKED)
+        return or_absent(status);
+    return times_remove(p, problem, due_ms);
+}
+
 enum status times_unblock_ranges(struct job_problems *p, struct problem *problem, int64_t from_ms, int64_t until_ms)
 {
+    if (from_ms == until_ms && has_rule(p->a, RULE_WORK_IDENTITY))
+        return unblock_in_range(p, problem, from_ms);
+
     struct rows rows = rows_from(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values, TIME_RANGE),
                                  TIME_KEY(problem, TIME_RANGE, from_ms), p->a->err);
     const int64_t blocked = problem->blocked.count;
@@ -120,6 +144,27 @@ enum status times_unblock_ranges(struct job_problems *p, struct problem *problem
     return status || problem->blocked.count == blocked ? status : show_newest(p, problem, EVENT_BLOCKED);
 }
 
+/* After a restore, hosts may have reported some times of a new range. These have their own rows, and count once. */
+static enum status absorb_reported(struct job_problems *p, const struct problem *problem, int64_t first_ms,
+                                   struct problem_part *range)
+{
+    struct rows rows = rows_from(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values, TIME_SINGLE),
+                                 TIME_KEY(problem, TIME_SINGLE, first_ms), p->a->err);
+    struct problem_time time;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &time) && time.part.due_ms <= range->due_ms) {
+        struct round round;
+        status = state_find_round(&p->a->view, &time.part.round, &round, p->a->err);
+        if (!status && round.row.trigger == TRIGGER_SCHEDULE) {
+            range->count--;
+            time.is_of_range = 1;
+            status = apply_put(p->a, &rows.key, &time);
+        }
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap)
 {
     const enum time_form form = gap->first_ms < gap->part.due_ms ? TIME_RANGE : TIME_SINGLE;
@@ -135,10 +180,20 @@ enum status times_add(struct job_problems *p, struct problem *problem, const str
     if (!status && old.event != EVENT_NONE) /* the same times, after the clock was set back */
         return STATUS_OK;
     time.is_of_range = status == STATUS_OK;
+
+    const bool has_identity = has_rule(p->a, RULE_WORK_IDENTITY);
+    if (has_identity && form == TIME_RANGE)
+        TRY(absorb_reported(p, problem, gap->first_ms, &time.part));
+    if (has_identity && time.part.count <= 0)
+        return STATUS_OK;
+    time.keeps_round = has_identity && !id_is_zero(&time.part.round);
+    if (time.keeps_round)
+        TRY(problem_count_round(p->a, &time.part.round, 1));
+
     problem->rows += !time.is_of_range;
-    problem->count += gap->part.count;
+    problem->count += time.part.count;
     struct problem_part *part = problem_part_of(problem, gap->event);
-    const int64_t count = part->count + gap->part.count;
+    const int64_t count = part->count + time.part.count;
     if (gap->part.due_ms >= part->due_ms)
         *part = gap->part;
     part->count = count;
@@ -157,6 +212,8 @@ static enum status cut_time(struct job_problems *p, struct problem *problem, con
     problem->rows -= kept == 0;
     time->part.count = kept;
     time->part.due_ms = mark_ms;
+    if (kept == 0)
+        TRY(release_round(p->a, time));
     return kept > 0 ? apply_put(p->a, key, time) : apply_delete(p->a, key);
 }
 
@@ -231,7 +288,9 @@ enum status times_keep_for_drained(struct job_problems *p, struct problem *probl
     *ret = left.is_found;
     if (or_absent(status) || had_run || !left.is_found)
         return or_absent(status) ? status : left.status;
-    const struct gap gap = {.event = EVENT_MISSED, .first_ms = done->due_ms, .part = part_of_drained(done)};
+    struct gap gap = {.event = EVENT_MISSED, .first_ms = done->due_ms, .part = part_of_drained(done)};
+    if (has_rule(p->a, RULE_WORK_IDENTITY))
+        gap.part.round = p->round;
     status = times_add(p, problem, &gap);
     return status && status != STATUS_TOO_MANY ? status : problem_settle(p, problem);
 }

@@ -4,6 +4,7 @@
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/sets/sets.h"
+#include "lib/base/time_order.h"
 
 /* --- work is missing --- */
 
@@ -29,10 +30,10 @@ static void take_subject(struct problem *problem, const struct work *work, const
 void problem_take_gap(struct problem *problem, const struct work *work, const struct gap *gap)
 {
     struct problem_part *part = problem_part_of(problem, gap->event);
-    const int64_t count = part->count + gap->part.count;
-    const bool is_repeat = gap->first_ms == problem->last_ms && problem->key.kind == PROBLEM_WORK;
+    const int64_t count = part->count + (gap->is_known && part->count > 0 ? 0 : gap->part.count);
+    const bool is_repeat = (gap->is_known || gap->first_ms == problem->last_ms) && problem->key.kind == PROBLEM_WORK;
     const bool is_of_old_clock = part->due_ms > gap->part.due_ms && !id_is_zero(&gap->part.execution) &&
-                                 part->due_ms > id_time_ms(&gap->part.execution);
+                                 part->due_ms > later(id_time_ms(&gap->part.execution), work->now_ms);
     if (gap->part.due_ms >= part->due_ms || problem->key.kind != PROBLEM_WORK || is_of_old_clock)
         *part = gap->part;
     part->count = count > gap->in_a_row ? count : gap->in_a_row;
@@ -76,8 +77,14 @@ static enum status add_time(struct job_problems *p, struct problem *problem, con
 {
     const int64_t count = problem->count;
     enum status status = work->is_of_call ? add_time_of_call(p, problem, work, *gap) : times_add(p, problem, gap);
+    const int64_t total = problem->total;
     if (!status && work->is_backfill && problem->count > count)
         status = count_backfill(p, problem, work);
+
+    /* Backfills can overlap, so a total is right only for the times of one. */
+    const bool has_other_source = work->is_backfill ? problem->total != total : problem->count > count;
+    if (count > 0 && has_other_source && has_rule(p->a, RULE_WORK_IDENTITY))
+        problem->total = 0;
     take_subject(problem, work, gap);
     return status;
 }
@@ -91,7 +98,7 @@ static enum status find_key(struct job_problems *p, const struct work *work, con
                                 .values = work->values,
                                 .kind = is_timed ? PROBLEM_TIMES : PROBLEM_WORK,
                                 .variant = is_timed ? 0 : work->overrides};
-    return status;
+    return status || is_timed ? status : defaults_find_key(p, work, ret);
 }
 
 static enum status take_hosts(struct job_problems *p, struct problem *problem, struct owing_hosts *ret)
@@ -107,7 +114,7 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
 {
     const int64_t hosts_before = problem->host_count;
     struct owing_hosts hosts = {.failed = 0};
-    enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
+    enum status status = work->has_hosts && problem->key.variant == 0 ? take_hosts(p, problem, &hosts) : STATUS_OK;
     if (!status && hosts.failed > 0 && gap->event == EVENT_FAILED)
         status = failing_lines_judge(p->a, problem);
     const bool rows_have_miss = hosts.missed > 0 && hosts.missed_ms >= gap->part.due_ms;
@@ -117,6 +124,11 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
     if (*growth == GROWTH_NONE && problem->host_count > hosts_before)
         *growth = GROWTH_MORE;
     problem_take_gap(problem, work, gap);
+
+    /* The step names each node that still lacks work (state/rounds/apply/owing_nodes.h). */
+    const bool names_nodes = gap->nodes[0] != '\0' && gap->part.due_ms == problem->last_ms;
+    if (names_nodes && has_rule(p->a, RULE_ONLY_WORK_CLOSES))
+        (void)snprintf(problem->nodes, sizeof problem->nodes, "%s", gap->nodes);
     return status;
 }
 
@@ -145,6 +157,8 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
     }
     if (!status)
         status = problem_settle(p, &problem);
+    if (gap->is_known && growth == GROWTH_NONE)
+        return status;
     if (status || gap->event == EVENT_BLOCKED) /* the leader finds that event, unless a resume is quicker */
         return status;
     return problem_tell(p, &problem, gap->event, growth);
@@ -302,6 +316,13 @@ static enum status cover_failure(struct job_problems *p, struct problem *problem
 static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
                               const struct done *done)
 {
+    if (done->is_idle && done->due_ms != problem->last_ms)
+        return STATUS_OK;
+    enum likeness likeness;
+    TRY(defaults_compare(p->a, work, problem, &likeness));
+    if (likeness == VALUES_DIFFER)
+        return defaults_keep_problem(p, problem);
+
     const uint64_t variant = work->overrides != 0 ? work->overrides : work->only_hosts;
     if (work->only_hosts != 0 && work->overrides == 0 && problem->key.variant == 0) /* it covers only its hosts */
         return problem->host_count > 0 ? problem_follow_hosts(p, problem, false) : STATUS_OK;
@@ -361,7 +382,8 @@ static enum status cover_inherited(struct job_problems *p, const struct work *wo
 enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done)
 {
     struct problem problem = {.key = {.serial = p->serial, .values = work->values}};
-    enum status status = work->values != 0 && !work->is_of_call ? cover_inherited(p, work, done) : STATUS_OK;
+    enum status status =
+        work->values != 0 && !work->is_of_call && !done->is_idle ? cover_inherited(p, work, done) : STATUS_OK;
     p->recovered_by = done->is_by_hand ? (struct id){{0}} : done->execution;
     p->recovery.scheduled_ms = done->due_ms;
     p->round = work->round;

@@ -22,11 +22,28 @@ static enum status read_correction(struct apply *a, struct work *work)
     return status;
 }
 
+/* A run on all hosts can have a problem before it ends. */
+static enum status read_open_run(struct apply *a, const struct id *execution, struct execution_row *ret)
+{
+    struct open_run run;
+    TRY(apply_get(a, KEY(&open_table, execution), &run));
+    *ret = (struct execution_row){.trigger = run.trigger,
+                                  .overrides = run.overrides,
+                                  .round = run.extras.round,
+                                  .params = run.extras.params,
+                                  .only_hosts = run.extras.only_hosts,
+                                  .is_narrowed = (run.extras.round_flags & STEP_IS_NARROWED) != 0,
+                                  .lacks_values = run.extras.lacks_values};
+    return STATUS_OK;
+}
+
 static enum status read_run(struct apply *a, const struct id *execution, struct work *work)
 {
     struct execution_row run;
     struct round_row round;
     enum status status = apply_get(a, KEY(&executions_table, execution), &run);
+    if (status == STATUS_NOT_FOUND && has_rule(a, RULE_DUE_ORDER))
+        status = read_open_run(a, execution, &run);
     if (status)
         return status;
     work->values = work->run_values = values_key(run.params);
@@ -36,6 +53,7 @@ static enum status read_run(struct apply *a, const struct id *execution, struct 
         work->overrides = hash64(work->overrides, run.only_hosts.data, run.only_hosts.size) | 1;
     work->round = id_is_zero(&run.round) ? *execution : run.round;
     work->trigger = run.trigger;
+    work->has_params = run.params.size > 0;
     values_describe(run.params, true, work->text, sizeof work->text);
     status = load_round(a, &work->round, &round);
     work->is_backfill = work->trigger == TRIGGER_BACKFILL || (!status && round.trigger == TRIGGER_BACKFILL);
@@ -53,7 +71,8 @@ static enum status is_of_call(struct apply *a, const struct id *round, bool *ret
 enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret)
 {
     struct job_spec spec;
-    *ret = (struct work){.serial = serial, .trigger = TRIGGER_SCHEDULE};
+    *ret = (struct work){.serial = serial, .trigger = TRIGGER_SCHEDULE, .execution = *execution};
+    ret->now_ms = has_rule(a, RULE_DUE_ORDER) ? a->wall_ms : 0;
     enum status status = id_is_zero(execution) ? STATUS_OK : or_absent(read_run(a, execution, ret));
     if (!status)
         status = is_of_call(a, &ret->round, &ret->is_of_call);
@@ -128,7 +147,9 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
         struct execution_row run;
         bool has_ended = false;
         status = read_and_go_back(a, &at, &run, &has_ended);
-        if (!status && has_ended && covers(work, result, &id, &run))
+        if (status || !has_ended || !covers(work, result, &id, &run))
+            continue;
+        if (ended_reason(&run) != REASON_SKIPS_REST || !has_rule(a, RULE_ONLY_WORK_CLOSES))
             status = has_whole_work(a, work, &id, &run, ret);
     }
     return or_absent(status);

@@ -7,6 +7,7 @@
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/rows/members.h"
+#include "state/problems/apply/dropped.h"
 
 /* --- decisions --- */
 
@@ -67,6 +68,8 @@ enum status step_skip(struct apply *a, struct step *step, enum step_verdict verd
     if (verdict == VERDICT_NOT_PLANNED) {
         step->row.end = (struct step_end){.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
         bool is_needless = end->status == RUN_SUCCESS && (step->row.flags & ROUND_IS_OLD) == 0; /* by `on: failed` */
+        if (has_rule(a, RULE_ONLY_WORK_CLOSES) && (!is_needless || end->reason == REASON_SKIPS_REST))
+            return problems_release_step(a, step);
         return is_needless ? health_unblock(a, step->serial, step->row.scheduled_ms) : STATUS_OK;
     }
     enum status status = describe_parent(a, parent, end, why);

@@ -43,6 +43,19 @@ int64_t step_flags_of_repeat(enum repeat repeat)
     return repeat == REPEAT_EVERYWHERE ? 0 : STEP_ONLY_MISSING | (repeat == REPEAT_MISSING ? 0 : STEP_WITH_LOST);
 }
 
+/* A trigger that has repaired the first step has given the round its own time. */
+static enum status take_time_of_origin(struct apply *a, struct step *step)
+{
+    struct step origin;
+    if (!has_rule(a, RULE_WORK_IDENTITY) || step->row.origin == 0)
+        return STATUS_OK;
+
+    const enum status status = load_step(a, &step->round, (uint64_t)step->row.origin, &origin);
+    if (!status)
+        step->row.scheduled_ms = origin.row.scheduled_ms;
+    return or_absent(status);
+}
+
 /* `is_alone`: the plan has only this step. */
 static enum status void_step(struct apply *a, const struct id *round, const struct resume_step *planned, bool is_alone)
 {
@@ -52,6 +65,8 @@ static enum status void_step(struct apply *a, const struct id *round, const stru
     struct step step;
     struct step_row *row = &step.row;
     enum status status = load_or_make(a, round, serial, &step);
+    if (!status && action == RESUME_FOLLOW)
+        status = take_time_of_origin(a, &step);
     if (!status && planned->repeat != REPEAT_EVERYWHERE)
         status = state_find_run_with_hosts(&a->view, row, &repeats, a->err);
     if (!status && action != RESUME_MARK_DONE)

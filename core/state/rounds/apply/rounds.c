@@ -11,6 +11,8 @@
 #include "state/rounds/apply/waits.h"
 #include "state/runs/apply/unstarted.h"
 #include "state/sets/apply/sets_internal.h"
+#include "state/problems/identity.h"
+#include "state/rounds/apply/owing_nodes.h"
 
 /* --- the first runs of a round --- */
 
@@ -80,19 +82,6 @@ static enum status begin_with_step(struct apply *a, struct open_run *first, uint
     return status;
 }
 
-/* False: the list lacks it. */
-static bool remove_node(char nodes[NODE_LIST_SIZE], const char *node)
-{
-    const size_t size = strlen(node);
-    for (char *at = nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
-        if ((size_t)(end - at) == size && memcmp(at, node, size) == 0) {
-            memmove(at, end + 1, strlen(end + 1) + 1);
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A replay under `placement: all` repeats the run of one node; the failures of the others stay. */
 static enum status repair(struct apply *a, struct step *step, struct open_run *first, uint32_t count,
                           const struct trigger_cause *cause)
@@ -106,7 +95,7 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     row->flags &= ~(int64_t)STEP_ONLY_MISSING;
     row->repeats = only_missing ? cause->failed_hosts_of : (struct id){{0}};
     if (is_partial)
-        remove_node(row->nodes, first->node);
+        node_list_remove(row->nodes, first->node);
     if (!is_partial || row->nodes[0] == '\0')
         step_reopen(row);
     if (first->trigger == TRIGGER_MANUAL && row->origin == (int64_t)step->serial)
@@ -203,6 +192,12 @@ static enum status find_broken(struct apply *a, const struct job_spec *spec, con
     if (run->extras.no_dependents || run->overrides.size > 0)
         return STATUS_OK;
     enum status status = state_find_broken_round(&a->view, spec->serial, &round, a->err);
+    struct counting_jobs jobs = {.has_counting = false};
+    if (!status && has_rule(a, RULE_WORK_IDENTITY)) /* see state_find_round_to_repair */
+        TRY(state_find_counting_jobs(&a->view, spec->serial, &jobs, a->err));
+    if (jobs.has_counting)
+        return STATUS_OK;
+
     if (!status)
         status = need_step(a, &round, spec->serial, ret);
     if (!status)
@@ -386,7 +381,7 @@ enum status round_continue(struct apply *a, const struct event_row *start, uint3
     return status || count == 1 ? status : round_count(a, &step.round, count - 1);
 }
 
-/* A node that is down owes nothing. If all are, the first one gets a run, which says so. */
+/* A node that is down gets no run, and still owes the work. If all are, the first one gets a run, which says so. */
 enum status round_choose_homes(struct apply *a, const struct event_row *start, struct trigger_run *command)
 {
     struct step step;
@@ -396,11 +391,13 @@ enum status round_choose_homes(struct apply *a, const struct event_row *start, s
     if (status || (step.row.flags & STEP_ONLY_MISSING) == 0 || nodes[0] == '\0')
         return status;
     for (uint32_t i = 0; i < command->home_count; i++)
-        if (remove_node(nodes, command->homes[i].node))
+        if (node_list_remove(nodes, command->homes[i].node))
             command->homes[count++] = command->homes[i];
     if (count == 0)
         (void)snprintf(command->homes[count++].node, NODE_TEXT_SIZE, "%.*s", (int)strcspn(nodes, " "), nodes);
     command->home_count = count;
+    if (has_rule(a, RULE_ONLY_WORK_CLOSES))
+        memcpy(step.row.owing_nodes, nodes, NODE_LIST_SIZE);
     nodes[0] = '\0';
     return save_step(a, &step);
 }
@@ -431,20 +428,12 @@ static bool is_done_or_superseded(const struct step_end *end)
     return end->reason == REASON_SUPERSEDED || work_end_of(end, false) == WORK_DONE;
 }
 
-static void add_node(char nodes[NODE_LIST_SIZE], const char *node)
-{
-    remove_node(nodes, node); /* an `any` job can fail there twice */
-    const size_t size = strlen(nodes);
-    if (size + strlen(node) + sizeof " " <= NODE_LIST_SIZE)
-        (void)snprintf(nodes + size, NODE_LIST_SIZE - size, "%s ", node);
-}
-
 /* A success keeps the reason for which a node or host has missed the work. `before`: the result of the other runs. */
 static void note_missed_part(struct step_row *step, const struct open_run *run, const struct step_end *before,
                              const struct step_end *end)
 {
     if (run->pinned && run->node[0] != '\0' && is_missed(end))
-        add_node(step->nodes, run->node);
+        node_list_add(step->nodes, run->node);
     if (step->end.status == RUN_SUCCESS && (is_missed(end) || is_missed(before)))
         step->end.reason = is_missed(end) ? end->reason : before->reason;
     else if (step->end.status == RUN_SKIPPED && is_missed(end))
@@ -458,7 +447,7 @@ static void take_end(struct step_row *step, const struct open_run *run, const st
 {
     enum run_status so_far = (enum run_status)step->end.status, status = (enum run_status)result->end.status;
     if (run->pinned && run->node[0] != '\0' && run_status_is_failure(status))
-        add_node(step->nodes, run->node);
+        node_list_add(step->nodes, run->node);
     if (run->started_ms != 0 && (step->started_ms == 0 || run->started_ms < step->started_ms))
         step->started_ms = run->started_ms;
     if (result->completed_ms > step->completed_ms)
@@ -529,6 +518,8 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
         status = note_run(a, &step, run);
     if (!status)
         status = note_in_round(a, &step, run, marks, end);
+    if (!status && run->pinned)
+        status = owing_nodes_take_end(a, &step, run, end);
     if (!status)
         status = release_run(a, run, end);
     if (status)
@@ -538,6 +529,8 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     take_end(&step.row, run, result);
     if (has_rule(a, RULE_PROBLEMS))
         note_missed_part(&step.row, run, &before, &result->end);
+    if (step.row.open == 1)
+        TRY(owing_nodes_settle(a, &step));
     if (!id_is_zero(&step.row.group) && !is_done_or_superseded(&result->end) && (status = step_leave_group(a, &step)))
         return status;
     bool may_disable =

@@ -218,6 +218,8 @@ must_use enum status forget_health(struct apply *a, uint64_t serial);
 /* These need feature level 4. `is_newest`: the result is the job's last status. */
 must_use enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
                                            const struct job_result *result, bool is_newest);
+/* Level 5: hosts have failed for good in a run that is still open. */
+must_use enum status problems_count_early_failure(struct apply *a, uint64_t serial, const struct job_result *result);
 /* Due times of an autonomous job that get no round. */
 must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const struct decided_range *range);
 /* Of a call, which covers no work. */

@@ -187,6 +187,20 @@ static enum status add_defaults_above(struct apply *a, uint64_t serial, struct b
     return status;
 }
 
+/* A step whose job was edited during its round may use a parameter that the round lacks. */
+static enum status add_new_defaults(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                    struct buffer *list)
+{
+    if (spec->rules.depends_count == 0 || !has_rule(a, RULE_WORK_IDENTITY))
+        return STATUS_OK;
+
+    struct job_row job;
+    TRY(apply_need(a, KEY(&jobs_table, &spec->id), &job));
+    const int64_t begun_ms = id_time_ms(&step->round);
+    const bool is_newer = job.version > 1 ? job.updated_ms >= begun_ms : job.updated_ms > begun_ms;
+    return is_newer ? add_defaults_above(a, step->serial, list) : STATUS_OK;
+}
+
 /* Leaves in `list` what the job gets. Its step keeps the rest for the jobs below. */
 static enum status withhold(struct apply *a, uint64_t serial, const struct open_run *run, struct buffer *list)
 {
@@ -227,6 +241,8 @@ enum status run_fill_params(struct apply *a, const struct job_spec *spec, const 
         status = add_params(a, list, spec->rules.params);
     if (!status)
         status = add_params(a, list, inherited);
+    if (!status && step != NULL)
+        status = add_new_defaults(a, spec, step, list);
     if (!status && has_rule(a, RULE_INPUTS) && list->size > 0)
         status = withhold(a, spec->serial, run, list);
     run->extras.params = buffer_bytes(list);

@@ -5,6 +5,8 @@
 #include "state/problems/classes.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/sets/apply/sets_internal.h"
+#include "lib/base/cleanup.h"
+#include "state/problems/apply/dropped.h"
 
 static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
 {
@@ -18,6 +20,8 @@ static enum status save(struct apply *a, const struct row_key *key, const struct
 
 static enum status drop(struct apply *a, const struct row_key *key)
 {
+    const struct id id = key_id(key, 1);
+    TRY(problems_follow_backfill(a, key_number(key, 0), &id, NULL));
     return apply_delete_published(a, CHANGE_BACKFILL, key);
 }
 
@@ -65,6 +69,8 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
     if (is_joined && !joined_run_at(backfill->joined, backfill->position - 1, &joined))
         return apply_refuse(a, STATUS_STALE);
     enum status status = need_marks(a, spec->serial, &marks);
+    if (!status && (marks.flags & MARKS_IS_QUARANTINED) != 0)
+        return apply_refuse(a, STATUS_STALE);
     begin_runs_of_job(a);
     for (uint32_t i = 0; i < command->due_time_count && !status; i++) {
         struct backfill_due_time due_time = take_backfill_due_time(due_times, command->node_count);
@@ -161,6 +167,23 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     return save(a, key, &row);
 }
 
+/* Continues a backfill that a restore has stopped. Its runs that the restore has ended are problems of their own. */
+static enum status resume(struct apply *a, const struct row_key *key, const struct id *id)
+{
+    if (!has_rule(a, RULE_DROPPED_WORK))
+        return apply_malformed(a);
+
+    struct backfill_row backfill;
+    const enum status status = load(a, key, &backfill);
+    TRY(or_absent(status));
+    if (status || backfill.stopped_ms == 0)
+        return apply_refuse(a, STATUS_STALE);
+
+    backfill.stopped_ms = backfill.resume_ms = 0;
+    TRY(save(a, key, &backfill));
+    return problems_follow_backfill(a, key_number(key, 0), id, NULL);
+}
+
 enum status apply_backfill(struct apply *a)
 {
     struct placement_node nodes[COMMAND_NODES_MAX];
@@ -179,6 +202,8 @@ enum status apply_backfill(struct apply *a)
     status = need_spec(a, job.serial, &spec);
     if (status)
         return status;
+    if (command.step == BACKFILL_RESUME)
+        return resume(a, key, &command.id);
     if (command.step == BACKFILL_GO_ON)
         return go_on(a, &command, &due_times, &spec, key);
     status = apply_find(a, key);
@@ -241,6 +266,41 @@ enum status forget_backfills(struct apply *a, uint64_t serial)
     return rows_end(&rows, status);
 }
 
+enum status forget_backfill(struct apply *a, uint64_t serial, const struct id *id)
+{
+    return drop(a, KEY(&backfills_table, serial, id));
+}
+
+static enum status keep_schedule(struct apply *a, const struct row_key *key, const struct job_spec *before)
+{
+    struct backfill_row backfill;
+    TRY(load(a, key, &backfill));
+    if (backfill.schedule.size + backfill.joined.size > 0)
+        return STATUS_OK;
+
+    struct job_spec times = *before;
+    times.rules = (struct job_rules){.start_ms = before->rules.start_ms, .end_ms = before->rules.end_ms};
+    auto_buffer struct buffer encoded = {.limit = ENTRY_SIZE_MAX};
+    job_spec_encode(&times, &encoded);
+    if (encoded.failed)
+        return apply_buffer_failed(a, &encoded, "the schedule of a backfill");
+
+    backfill.schedule = buffer_bytes(&encoded);
+    return save(a, key, &backfill);
+}
+
+enum status backfills_follow_schedule(struct apply *a, const struct job_spec *before)
+{
+    if (!has_rule(a, RULE_DROPPED_WORK))
+        return forget_backfills(a, before->serial);
+
+    struct rows rows = apply_rows(a, KEY(&backfills_table, before->serial));
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows))
+        status = keep_schedule(a, &rows.key, before);
+    return rows_end(&rows, status);
+}
+
 static enum status stop(struct apply *a, const struct row_key *key)
 {
     struct backfill_row backfill;
@@ -249,7 +309,10 @@ static enum status stop(struct apply *a, const struct row_key *key)
         return status;
     backfill.stopped_ms = a->wall_ms;
     backfill.resume_ms = backfill.cursor_ms + 1;
-    return save(a, key, &backfill);
+    TRY(save(a, key, &backfill));
+
+    const struct id id = key_id(key, 1);
+    return problems_follow_backfill(a, key_number(key, 0), &id, &backfill);
 }
 
 enum status stop_backfills(struct apply *a)

@@ -17,6 +17,7 @@
 #include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
+#include "state/problems/apply/dropped.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -164,6 +165,8 @@ static enum status follow_dropped(struct apply *a, const struct job_spec *spec, 
     enum status status = spec->rules.set_count > 0
                              ? problems_miss_sets(a, spec, dropped)
                              : health_miss(a, spec->serial, dropped, decision->due_time_count > 0);
+    if (!status && spec->rules.every_run_counts)
+        status = problems_take_recalled(a, spec->serial, &marks->newest, dropped);
     if (!status)
         status = deadlines_miss(a, spec, dropped);
     return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, spec, marks, dropped);
@@ -400,7 +403,8 @@ struct triggering {
     struct event_row start; /* without its texts */
     enum reason skipped_as; /* NONE: it runs */
     int64_t asked_ms;       /* round_asked_ms */
-    bool waits_for_pause;   /* that has begun since; any pause, if no later run covers the step */
+    int64_t round_trigger;
+    bool waits_for_pause; /* that has begun since; any pause, if no later run covers the step */
     char error[ERROR_TEXT_SIZE];
 };
 
@@ -499,6 +503,7 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
     enum status status = load_round(a, &start->round, &round);
     t->asked_ms = round_asked_ms(&start->round, &round);
+    t->round_trigger = round.trigger;
     const bool needs_own_run = step_needs_own_run(round.trigger, &t->spec->rules);
     t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > (needs_own_run ? 0 : t->asked_ms);
     if (round.is_restored && t->skipped_as == REASON_NONE)
@@ -583,6 +588,17 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     return status;
 }
 
+/* A person who disables a step gives up its scheduled times. No later run makes up for a call. */
+static bool is_owed_while_disabled(const struct apply *a, const struct triggering *t, enum disabled_reason reason)
+{
+    if (!has_rule(a, RULE_DROPPED_WORK))
+        return false;
+    if (reason == DISABLED_FAILURES || reason == DISABLED_QUARANTINED)
+        return step_needs_own_run(t->round_trigger, &t->spec->rules);
+    return t->round_trigger == TRIGGER_CALL ||
+           (t->round_trigger == TRIGGER_BACKFILL && t->spec->rules.every_run_counts);
+}
+
 /* If a person has disabled the job since its round began, a skipped run stands for the work that the round lacks. */
 static enum status answer_for_disabled(struct apply *a, struct triggering *t)
 {
@@ -590,8 +606,11 @@ static enum status answer_for_disabled(struct apply *a, struct triggering *t)
     enum status status = apply_need(a, KEY(&jobs_table, &t->spec->id), &job);
     if (status)
         return status;
-    if (!has_rule(a, RULE_STEPS_WAIT) || t->skipped_as != REASON_NONE || job.disabled_reason != DISABLED_USER ||
-        job.disabled_ms <= t->asked_ms || (t->command->reason == REASON_PAUSED && !t->waits_for_pause))
+
+    const bool is_by_person = job.disabled_reason == DISABLED_USER;
+    const bool is_paused = t->command->reason == REASON_PAUSED && !t->waits_for_pause;
+    const bool was_wanted = is_by_person && job.disabled_ms > t->asked_ms && !is_paused && has_rule(a, RULE_STEPS_WAIT);
+    if (t->skipped_as != REASON_NONE || !(was_wanted || is_owed_while_disabled(a, t, job.disabled_reason)))
         return round_pass_over(a, &t->start, REASON_DISABLED);
     t->skipped_as = REASON_DISABLED;
     status = trigger_on_any(a, t);

@@ -15,6 +15,7 @@
 #include "state/runs/apply/gate.h"
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
+#include "state/runs/apply/due_order.h"
 
 /* --- the other runs to consider --- */
 
@@ -703,6 +704,8 @@ static bool is_skipped(const struct new_run *n)
 /* Decides whether the run starts, waits or is skipped. */
 static enum status judge(struct apply *a, struct new_run *n)
 {
+    if (!n->is_forced)
+        TRY(due_order_judge(a, n->spec, n->run, &n->admission.skipped_as));
     TRY(protect_own_work(a, n));
     if (!is_skipped(n))
         TRY(judge_concurrency(a, n));

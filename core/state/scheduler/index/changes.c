@@ -66,6 +66,11 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_HEALTH:
         must_be(health_changed(s, change->serial, change->row));
+        job = scheduler_job(s, change->serial);
+        if (job != NULL && job->disabled_itself)
+            s->events_ms = INT64_MIN; /* `after_last` may have waited for the end of its problems */
+        if (s->deadlines != NULL)
+            deadlines_follow_success(s); /* or for a dismissal */
         break;
     case CHANGE_ALERT:
         must_be(alert_changed(s, change->row));

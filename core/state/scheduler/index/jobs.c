@@ -145,6 +145,7 @@ void index_set_marks(struct scheduler *s, struct job *job, const struct job_mark
     job->mark_ms = marks->mark_ms;
     job->last_run_ms = marks->last_run_ms;
     job->disabled_itself = (marks->flags & MARKS_DISABLED_ITSELF) != 0;
+    job->is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
     job->has_dependents = (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
     if ((marks->active - marks->asking < job->active || (job->asks && marks->asking == 0)) && job->rules != NULL &&
         s->events.count > 0)
@@ -203,7 +204,7 @@ enum status index_put_job(struct scheduler *s, uint64_t serial, struct bytes row
     hold_watch(s, job);
     if (s->deadlines != NULL && is_edited)
         deadlines_follow_edits(s);
-    if (job->disabled_itself && spec.rules.deadline != 0)
+    if (job->disabled_itself && (spec.rules.deadline != 0 || job->has_dependents))
         deadlines_follow_stop(s, job);
     if (is_edited)
         pass_forget(s, job); /* the new schedule has other due times */

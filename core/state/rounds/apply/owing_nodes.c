@@ -1,0 +1,92 @@
+#include "state/rounds/apply/owing_nodes.h"
+
+#include "state/problems/problems.h"
+#include "state/rounds/values.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool node_list_remove(char nodes[NODE_LIST_SIZE], const char *node)
+{
+    const size_t size = strlen(node);
+    for (char *at = nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
+        if ((size_t)(end - at) == size && memcmp(at, node, size) == 0) {
+            memmove(at, end + 1, strlen(end + 1) + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+void node_list_add(char nodes[NODE_LIST_SIZE], const char *node)
+{
+    node_list_remove(nodes, node); /* an `any` job can fail there twice */
+    const size_t size = strlen(nodes);
+    if (size + strlen(node) + sizeof " " <= NODE_LIST_SIZE)
+        (void)snprintf(nodes + size, NODE_LIST_SIZE - size, "%s ", node);
+}
+
+/* Takes the nodes of the problem that the step would cover. */
+static enum status inherit(struct apply *a, struct step *step, const struct open_run *run)
+{
+    struct problem problem;
+    const uint64_t values = values_key(run->extras.params);
+    const enum status status = apply_get(a, KEY(&problems_table, step->serial, values, PROBLEM_WORK, 0), &problem);
+    if (!status && problem.last_ms < run->scheduled_ms)
+        memcpy(step->row.owing_nodes, problem.nodes, NODE_LIST_SIZE);
+    return or_absent(status);
+}
+
+enum status owing_nodes_take_end(struct apply *a, struct step *step, const struct open_run *run,
+                                 const struct run_end *end)
+{
+    struct step_row *row = &step->row;
+    if (!has_rule(a, RULE_ONLY_WORK_CLOSES) || run->node[0] == '\0')
+        return STATUS_OK;
+
+    const bool is_whole = run->trigger != TRIGGER_REPLAY && !run_has_own_work(run);
+    if (is_whole && row->end.status == RUN_PENDING)
+        TRY(inherit(a, step, run));
+    node_list_remove(row->owing_nodes, run->node);
+    if (!reason_is_overlap(end->reason))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    const enum status status = glance_spec(a, step->serial, &spec);
+    if (!status && spec.rules.every_run_counts)
+        node_list_add(row->owing_nodes, run->node);
+    return or_absent(status);
+}
+
+enum status owing_nodes_settle(struct apply *a, struct step *step)
+{
+    struct step_row *row = &step->row;
+    bool is_owed = false;
+    for (const char *at = row->owing_nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
+        char node[NODE_TEXT_SIZE];
+        bool is_member = false;
+        (void)snprintf(node, sizeof node, "%.*s", (int)(end - at), at);
+        TRY(apply_exists(a, KEY(&nodes_table, node), &is_member));
+        if (is_member)
+            node_list_add(row->nodes, node);
+        is_owed |= is_member;
+    }
+    row->owing_nodes[0] = '\0';
+
+    /* A list of nodes would limit the retry to these, although a person has stopped the others. */
+    const bool is_stopped = row->end.status == RUN_CANCELLED && !reason_is_overlap((enum reason)row->end.reason);
+    if (is_owed && is_stopped)
+        row->nodes[0] = '\0';
+    const bool looks_done = row->end.status == RUN_SUCCESS && row->end.reason == REASON_NONE;
+    if (!is_owed || !looks_done)
+        return STATUS_OK;
+
+    row->end.reason = REASON_NO_NODE;
+    row->flags |= STEP_IS_PARTIAL;
+    (void)snprintf(row->error, sizeof row->error, "the node was down or busy, and still lacks the work");
+
+    struct round_row round;
+    TRY(need_round(a, &step->round, &round));
+    round.is_kept = 1;
+    return save_round(a, &step->round, &round);
+}

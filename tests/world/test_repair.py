@@ -1,0 +1,141 @@
+"""The five rules of docs/reference/problems.md, where work_law/repairs.py does not reach."""
+import unittest
+
+from world import START, Fleet, Node, listens
+
+from harness import rfc3339
+from laws.inbox import Inbox
+from test_retry import ALL_HOSTS, REGION, RetryCase
+from work_law.repairs import RETENTION
+
+EACH_MINUTE = "* * * * *"
+DAYS = ["2034-01-01", "2034-01-02", "2034-01-03", "2034-01-04"]
+RANGE = {"from": "2034-01-01T00:00:00Z", "to": "2034-01-05T00:00:00Z"}
+
+
+class Repair(RetryCase):
+    def new_node(self):
+        return Node(listens() + RETENTION)
+
+    def until(self, seconds):
+        self.node.clock.step(START + seconds - self.node.clock.now())
+
+    def follow_advice(self):
+        for problem in self.problems():
+            self.say(*problem["command"].split()[1:])
+            self.node.clock.step(1)
+
+    def restore(self, file, at_s):
+        self.node.stop()
+        self.until(at_s)
+        self.node.arguments = ["--restore-snapshot", str(file)]
+        self.node.start()
+
+    def snapshot(self):
+        self.say("cluster", "snapshot", "-f", str(self.folder / "snapshot"))
+        return self.folder / "snapshot"
+
+    def test_a_changed_default_covers_only_equal_values(self):
+        self.node.create(name="job", schedule="@manually", params=REGION, command=self.command("$CHRONOS_PARAM_REGION"))
+        self.fail_for("eu", "us")
+        self.trigger("job")
+        self.trigger("job", params={"region": "us"})
+        self.node.patch("/api/v1/jobs/job", {"params": {"region": {"default": "us"}}})
+        self.trigger("job")
+        self.fail_for()
+        self.trigger("job")
+        [problem] = self.problems()
+        self.assertIn("region=eu", problem["subject"])
+        self.did()
+        self.follow_advice()
+        self.assertEqual((self.did(), self.problems()), (["eu"], []))
+
+    def test_nothing_to_do_closes_only_its_own_time(self):
+        self.enterContext(Fleet(self.node)).add("web-1")
+        for name, fields in (("node", {}), ("hosts", {"placement": ALL_HOSTS})):
+            self.node.create(name=name, schedule="@manually", skip_exit_codes=[9], command=self.command("x") + " && exit 9", **fields)
+            self.fail_for("x")
+            self.trigger(name)
+            self.fail_for()
+            self.trigger(name)
+            self.assertEqual(len(self.problems()), 1)
+            self.follow_advice()
+            self.assertEqual(self.problems(), [])
+
+    def test_a_failed_host_does_not_wait_for_a_slow_one(self):
+        self.enterContext(Fleet(self.node)).add("web-1", "web-2")
+        self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command='[ "$CHRONOS_NODE_ID" = web-2 ] && sleep 20')
+        self.node.trigger("job")
+        for seconds in (6, 20):
+            self.node.clock.step(seconds)
+            self.assertEqual([(one["hosts"], one["cause"].partition(":")[0]) for one in self.problems()], [(["web-1"], "failed")])
+
+    def test_an_older_round_does_not_replace_the_newer(self):
+        self.node.create(name="build", schedule="@manually", concurrency="allow", command=self.command("build") + " || sleep 5")
+        self.node.create(name="deploy", depends_on=["build"], concurrency="replace", command="sleep 10")
+        self.fail_for("build")
+        self.node.trigger("build")
+        self.node.clock.step(1)
+        self.fail_for()
+        self.trigger("build")
+        runs = sorted(self.node.executions("deploy"), key=lambda run: run["scheduled_time"])
+        self.assertEqual([run["status"] for run in runs], ["skipped", "success"])
+
+    def test_a_backfill_outlives_an_edit_and_a_restore_and_is_not_repeated(self):
+        self.node.create(name="job", schedule="0 2 * * *", command="sleep 5; " + self.command("$CHRONOS_SCHEDULED_DATE"))
+        self.node.post("/api/v1/jobs/job/backfill", RANGE)
+        self.node.patch("/api/v1/jobs/job", {"schedule": "@manually"})
+        self.until(2)
+        self.restore(self.snapshot(), 40)
+        self.did()
+        self.assertCountEqual([one["kind"] for one in self.problems()], ["times", "backfill"])
+        self.follow_advice()
+        self.node.clock.step(100)
+        self.assertEqual((self.did(), self.problems()), (DAYS, []))
+        self.node.patch("/api/v1/jobs/job", {"schedule": "0 2 * * *"})
+        self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", RANGE).status, 409)
+
+    def test_one_due_time_is_dismissed_alone(self):
+        self.node.create(name="job", schedule=EACH_MINUTE, every_run_counts=True, disable_on_failure=1, command=self.command("x"))
+        self.fail_for("x")
+        self.until(370)
+        self.fail_for()
+        self.node.post("/api/v1/jobs/job/enable")
+        self.node.clock.step(1)
+        [problem] = self.problems()
+        self.assertEqual([one["count"] for one in problem["due_times"]], [1, 4])
+        self.assertIn(f"chronosctl retry {problem['id']}", self.say("job", "trigger", "job"))
+        answers = [self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "no orders", "scheduled_time": rfc3339(START + at_s)})
+                   for at_s in (60, 180, 180, 181)]
+        self.assertEqual([answer.status for answer in answers], [200, 200, 404, 404])
+        self.did()
+        self.follow_advice()
+        self.assertEqual((len(self.did()), self.problems()), (3, []))
+
+    def test_a_job_deletes_itself_only_after_its_work(self):
+        self.node.create(name="job", schedule=f"@at {rfc3339(START + 5)}", after_last="delete", command=self.command("x"))
+        self.fail_for("x")
+        self.until(10)
+        self.fail_for()
+        self.follow_advice()
+        self.assertEqual((self.did(), self.node.get("/api/v1/jobs/job").status), (["x", "x"], 404))
+
+    def test_a_restore_is_told_once_and_uses_the_results_of_hosts(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/chat", inbox.notifier("chat"))
+        self.enterContext(Fleet(self.node)).add("web-1")
+        self.node.create(name="job", schedule=EACH_MINUTE, every_run_counts=True, placement={"hosts": ["web-1"]},
+                         command=self.command("$CHRONOS_SCHEDULED_TIME"))
+        file = self.snapshot()
+        self.until(125)
+        self.restore(file, 185)
+        self.until(230)
+        self.assertEqual([notice.event for notice in inbox.accepted], ["held"])
+        self.follow_advice()
+        self.until(238)
+        self.assertEqual(([time[14:16] for time in self.did()], self.problems()), (["36", "37", "38"], []))
+        self.assertIn(("job", "recovered"), inbox.events("chat"))
+
+
+if __name__ == "__main__":
+    unittest.main()
