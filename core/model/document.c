@@ -664,7 +664,8 @@ static void parse(struct parsing *p)
         !job_short_expand(p->input, p->defaults->registry, job_field_names(JOB_NAMES_ALL), p->fields.errors,
                           &p->form) ||
         !sets_prepare(p->input, p->stored, &p->job->warnings) ||
-        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) || !hook_prepare(p->input)) {
+        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) ||
+        !hook_prepare(p->input, p->defaults->feature_level)) {
         p->no_memory = true;
         return;
     }

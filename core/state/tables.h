@@ -66,6 +66,7 @@
     /* calls/rows.c */ \
     X(call_counts_table) X(calls_by_key_table) X(call_groups_table) X(waiting_calls_table) X(call_turns_table) \
     X(failed_calls_table) X(failed_call_runs_table) X(repeated_calls_table) X(started_calls_table) \
+    X(refused_events_table) \
     /* differences/rows.c */ \
     X(differences_table) X(differing_hosts_table) \
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) \

@@ -46,6 +46,7 @@ type problem struct {
 	Code, Title, Detail string
 	Errors              []struct{ Field, Message string }
 	Plan                *plan
+	isOfDocument        bool // a plan has refused one document, and not the request
 }
 
 func (p *problem) Error() string {

@@ -1,5 +1,5 @@
 // The provider of Chronos for Terraform and OpenTofu. A resource passes its document to the node, and the node's plan
-// says whether anything differs. So the provider knows no field, default or spelling of a document.
+// says whether anything differs. So the provider knows no default or spelling of a field.
 package main
 
 import (

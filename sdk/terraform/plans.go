@@ -22,6 +22,35 @@ type cluster struct {
 	// which it does not have yet. A nil document is unknown until the apply.
 	lock    sync.Mutex
 	pending map[key]document
+	intents intents
+
+	// Within one apply, names pass between resources in any order. So one resource writes at a time.
+	writing   sync.RWMutex
+	claimed   map[key]bool // a resource has written the document
+	released  map[key]bool // a resource has given up the name
+	postponed map[key]key  // released but still in use; the value has the id of a job
+}
+
+func newCluster(api *client, source string) *cluster {
+	return &cluster{client: api, source: source, pending: map[key]document{},
+		intents: intents{kept: map[key]key{}, users: map[key]key{}, removed: map[key]bool{}},
+		claimed: map[key]bool{}, released: map[key]bool{}, postponed: map[key]key{}}
+}
+
+func (c *cluster) owns(stored document) bool { return stored.managed("source") == c.source }
+
+// get reads a document by its id or name. It returns nil if there is none.
+func (c *cluster) get(ctx context.Context, id key) (document, error) {
+	var stored document
+	err := c.call(ctx, http.MethodGet, id.route()+"?consistent=true", nil, &stored)
+	if hasStatus(err, http.StatusNotFound) || (err == nil && stored.version() == "0") { // 0: a lock that only jobs name
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	} else if !stored.has("name") {
+		return nil, errors.New("the answer has no name; is the server Chronos?")
+	}
+	return stored, nil
 }
 
 type plan struct{ Refused, Changes, Unchanged []entry }
@@ -40,6 +69,8 @@ type entry struct {
 	SecretsNotCompared bool     `json:"secrets_not_compared"`
 	Problem            *problem
 }
+
+func (e *entry) differs() bool { return len(e.Changes) > 0 || e.SecretsDiffer }
 
 var errUnknownReference = errors.New("it names a document that is unknown until the apply")
 
@@ -95,6 +126,7 @@ func (c *cluster) post(ctx context.Context, route, onConflict string, id key, do
 			continue
 		}
 		if found.Problem != nil {
+			found.Problem.isOfDocument = true
 			return nil, found.Problem
 		}
 		if found.Action != "refuse" {
@@ -126,24 +158,23 @@ func (c *cluster) apply(ctx context.Context, onConflict string, id key, wanted d
 }
 
 // hidesValues is true for the fields that can hold what only Terraform knows to be sensitive.
-// Terraform's own diff lacks the edit of a job by hand, so that shows all values but the usual places of secrets.
-func hidesValues(field string, isDrift bool) bool {
-	first, rest, _ := strings.Cut(field, "/")
-	if isDrift {
-		option, _, _ := strings.Cut(rest, "/")
-		return first == "config" && slices.Contains([]string{"", "env", "headers", "auth", "url", "body"}, option)
-	}
-	return slices.Contains([]string{"config", "value", "params", "each", "hook"}, first)
+func hidesValues(field string) bool {
+	first, _, _ := strings.Cut(field, "/")
+	return slices.Contains([]string{"config", "value", "params", "each", "hook", "description", "tags", "expect"}, first)
 }
 
 // report shows the entry as a warning, the only text that a provider can add to a plan. The marks are those of chronosctl.
-func (e *entry) report(isDrift bool, diags *diag.Diagnostics) {
+func (e *entry) report(diags *diag.Diagnostics) {
 	var lines []string
 	for _, change := range e.Changes {
 		field := strings.TrimPrefix(change.Field, "/")
 		switch {
-		case e.Action != "update": // Terraform shows a new document
-		case hidesValues(field, isDrift):
+		case e.Action != "update" && e.Kind != "job": // Terraform shows the new document, or it is a secret
+		case e.Action != "update" && hidesValues(field):
+			lines = append(lines, "+ "+field)
+		case e.Action != "update":
+			lines = append(lines, fmt.Sprintf("+ %s: %s", field, change.To))
+		case hidesValues(field):
 			lines = append(lines, "~ "+field)
 		default:
 			lines = append(lines, fmt.Sprintf("~ %s: %s -> %s", field, change.From, change.To))

@@ -58,7 +58,7 @@ func (chronosProvider) Configure(ctx context.Context, req provider.ConfigureRequ
 		resp.Diagnostics.AddError("Wrong settings for Chronos", err.Error())
 		return
 	}
-	resp.ResourceData = &cluster{client: api, source: cmp.Or(given.Source.ValueString(), "terraform"), pending: map[key]document{}}
+	resp.ResourceData = newCluster(api, cmp.Or(given.Source.ValueString(), "terraform"))
 }
 
 func (chronosProvider) Resources(context.Context) []func() resource.Resource {

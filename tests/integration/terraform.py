@@ -19,8 +19,8 @@ PASSWORDS = ["first-s3cret-password", "second-s3cret-password"]
 EMPTY, FAILED, DIFFERENT = range(3)
 
 
-def resource(kind, name, document, label=None):
-    return f'resource "chronos_{kind}" "{label or name}" {{\n  name = "{name}"\n  document = jsonencode({{ {document} }})\n}}\n'
+def resource(kind, name, document, label=None, more=""):
+    return f'resource "chronos_{kind}" "{label or name}" {{\n  name = "{name}"\n  document = jsonencode({{ {document} }})\n{more}\n}}\n'
 
 
 def job(name, more="", label=None):
@@ -80,6 +80,93 @@ class Provider(TestCase):
     def stored(self, name, kind="job"):
         return self.node.get(f"/api/v1/{kind}s/{name}").json
 
+    def state(self):
+        return (self.folder / "terraform.tfstate").read_text()
+
+    def ids(self):
+        return {one["name"]: one["id"] for one in self.node.get("/api/v1/jobs").json["jobs"]}
+
+    def begin(self, text):
+        node = self.start()
+        self.write(HEAD + text)
+        self.shell("tofu init && tofu apply")
+        return node
+
+    def test_drift_reaches_the_state_without_secrets(self):
+        ignoring = "lifecycle { ignore_changes = [document] }"
+        text = (resource("variable", "KEY", 'value = "placeholder", secret = true', more=ignoring) + 'variable "password" { sensitive = true }\n'
+                + resource("job", "kept", 'schedule = "@daily", command = "test $P = placeholder", env = { P = "placeholder" }', more=ignoring)
+                + resource("job", "undone", 'schedule = "@daily", command = "echo ${var.password}"'))
+        node = self.begin(text)
+        node.put("/api/v1/variables/KEY", {"value": "the-real-one"})
+        node.patch("/api/v1/jobs/kept", {"timeout": "7m"})
+        node.patch("/api/v1/jobs/undone", {"command": f"echo {PASSWORDS[0]} by hand"})
+        self.write(HEAD + text.replace('name = "kept"', 'name = "renamed"'))
+        self.assertIn("0 added, 2 changed", self.apply())
+        self.assertEqual((self.stored("KEY", "variable")["version"], self.stored("renamed")["timeout"]), (2, "7m"))
+        self.assertEqual(node.ended(node.trigger("renamed")["id"])["status"], "success")
+        self.assertEqual([text in self.state() for text in ("7m", "********", "by hand")], [True, False, False])
+
+    def test_documents_in_use_are_replaced_and_removed(self):
+        def step(name, parent):
+            return resource("job", name, f'command = "true", depends_on = [{parent}]')
+        used = resource("calendar", "off", 'days = ["12-25"]') + resource("variable", "V", 'value = "x"', more="lifecycle { create_before_destroy = true }")
+        first = job("first", 'exclude = [chronos_calendar.off.name], env = { V = "$${var:${chronos_variable.V.name}}" }')
+        node = self.begin(used + first + step("middle", "chronos_job.first.name") + step("last", "chronos_job.middle.name"))
+        ids = self.ids()
+        self.assertIn("2 added, 0 changed, 2 destroyed", self.shell("tofu apply -replace chronos_job.first -replace chronos_variable.V"))
+        self.plan(EMPTY)
+        self.write(HEAD + job("first") + step("last", '"middle"'))
+        self.assertIn("still names", self.plan(FAILED))
+        self.write(HEAD + job("first") + step("last", "chronos_job.first.name"))
+        self.apply()
+        self.assertEqual(node.get("/api/v1/drift").json["count"], 0)
+        del ids["middle"]
+        self.assertEqual([self.ids(), *(node.get(f"/api/v1/{kind}").json[kind] for kind in ("calendars", "variables"))], [ids, [], []])
+
+        node.create(name="theirs", command="true", depends_on=["last"])
+        self.assertIn("theirs", self.shell("tofu destroy", FAILED))
+        node.delete("/api/v1/jobs/theirs")
+        node.post("/api/v1/plans:apply", {"source": "warehouse", "jobs": [{"name": "first", "schedule": "@daily", "command": "true"}]})
+        self.assertIn("warehouse", self.shell("tofu destroy"))
+        self.assertEqual(list(self.ids()), ["first"])
+
+    def test_names_move_within_a_count(self):
+        def counted(names):
+            fields = {"job": 'schedule = "${count.index} 3 * * *", command = "true"', "lock": "capacity = count.index + 1"}
+            return "".join(resource(kind, f"${{{json.dumps(list(names))}[count.index]}}", text, "all", f"count = {len(names)}") for kind, text in fields.items())
+        node = self.begin(counted("abcd"))
+        for names, parallelism in ("bcd", 10), ("cd", 1):
+            former = {job_id: name for name, job_id in self.ids().items()}
+            self.write(HEAD + counted(names))
+            self.shell(f"tofu apply -parallelism {parallelism}")
+            self.plan(EMPTY)
+            self.assertEqual([former.get(job_id, name) for name, job_id in self.ids().items()], list(names))
+            self.assertEqual([lock["name"] for lock in node.get("/api/v1/locks").json["locks"]], list(names))
+        self.write(HEAD + counted("dd"))
+        self.assertIn("two resources have this name", self.plan(FAILED))
+
+    def test_a_saved_plan_applies_after_the_same_edit_by_hand(self):
+        node = self.begin(job("a"))
+        self.write(HEAD + job("a", 'timeout = "3h"'))
+        self.shell("tofu plan -out saved")
+        node.patch("/api/v1/jobs/a", {"timeout": "3h"})
+        self.shell("tofu apply saved")
+        self.plan(EMPTY)
+
+    def test_a_state_of_0_4_0(self):
+        node = self.start()
+        self.write(HEAD + job("a") + job("b") + resource("variable", "V", 'value = "placeholder", secret = true'))
+        released = node.work / "released"
+        released.mkdir()
+        script = f"git -C {ROOT} archive 9f311b7 sdk/terraform | tar x\n" + BUILD_IT.replace("~", str(released)).replace("0.5.0", "0.4.0")
+        subprocess.run(["sh", "-ec", script], cwd=released, env=self.tools, check=True)
+        self.shell("tofu init && tofu apply", HOME=str(released))
+        node.patch("/api/v1/jobs/b", {"timeout": "7m"})
+        self.shell("tofu apply -refresh-only", HOME=str(released))
+        self.shell("tofu init -upgrade")
+        self.assertIn("0 added, 1 changed, 0 destroyed", self.apply())
+
     def test_linters(self):
         self.assertEqual(subprocess.run(["gofmt", "-l", "."], cwd=ROOT / "sdk/terraform", env=self.tools, capture_output=True).stdout, b"")
         for line in ["go", "vet", "."], ["staticcheck", "."], ["go", "mod", "tidy", "-diff"]:
@@ -104,7 +191,7 @@ class Provider(TestCase):
 
         node.patch("/api/v1/jobs/backup", {"timeout": "1m", "command": "echo hand"})
         said = self.apply()
-        for text in '~ timeout: "1m" -> "1h30m"', '~ config/command: "echo hand" -> "pg_dump', "undoes an edit":
+        for text in '~ timeout: "1m" -> "1h30m"', "~ config/command", "undoes an edit":
             self.assertIn(text, said)
         for timeout in "1m", "90m":  # undone by hand, but still drift
             node.patch("/api/v1/jobs/backup", {"timeout": timeout})
@@ -113,14 +200,17 @@ class Provider(TestCase):
         node.post("/api/v1/jobs/backup/disable")
         self.assertIn("stays disabled", self.plan(EMPTY))
 
-        node.create(name="uses", schedule="@manually", env={"P": "${var:DB_PASSWORD}"}, command='test "$P" = "sec"ond-s3cret-password')
+        node.create(name="uses", schedule="@manually", tags={"team": "shop"}, env={"P": "${var:DB_PASSWORD}"}, command='test "$P" = "sec"ond-s3cret-password')
         self.environment["TF_VAR_password"] = PASSWORDS[1]
+        self.plan(EMPTY)
+        self.write(MAIN.replace("version = 1", "version = 2"))
         self.plan(DIFFERENT, CHRONOS_TOKEN=node.tokens["viewer"])
         self.apply()
         node.put("/api/v1/variables/DB_PASSWORD", {"value": "by-hand"})
         self.assertIn("0 added, 1 changed", self.apply())
         self.assertEqual(node.ended(node.trigger("uses")["id"])["status"], "success")
         node.delete("/api/v1/jobs/uses")
+        self.assertNotIn("s3cret", self.state())
 
         report = node.create(name="report", schedule="0 3 * * *", command="true")
         self.write(MAIN + job("report"))
@@ -144,7 +234,7 @@ class Provider(TestCase):
 
     def test_all_kinds_in_one_apply(self):
         node = self.start()
-        self.environment["CHRONOS_TOKEN"] = node.tokens["administrator"]
+        self.environment |= {"CHRONOS_TOKEN": node.tokens["administrator"], "TF_CHRONOS_SHOW_JOBS": "1"}
         receiver = self.enterContext(Receiver())
         others = (resource("team", "db", "max_jobs = 5") + resource("lock", "disk", "capacity = 2")
                   + resource("calendar", "holidays", 'days = ["12-25"]')

@@ -8,10 +8,11 @@ import re
 import subprocess
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import BUILD, DEADLINE_S, ROOT, TestCase, wait_for
-from members import Cluster
+from members import Cluster, QuickCluster
 
 MIB = 1 << 20
 
@@ -61,6 +62,36 @@ class Journey(TestCase):
         self.assertEqual(deliver(first, "two").status, 404)
         self.assertEqual((len(leader.executions("release")), leader.get("/api/v1/jobs/release/calls").json["calls"]), (1, []))
         self.assertFalse([node.name for node in cluster.nodes if url in node.log()])
+
+    def test_an_event_waits_for_a_leader_or_becomes_a_problem(self):
+        cluster = self.enterContext(QuickCluster())
+        leader, (node, other) = cluster.leader(), cluster.followers()
+        wait_for(lambda: node.status()["feature_level"] >= 5, "feature level 5")
+        url = node.create(name="j", command="true", hook=True, concurrency="forbid", enabled=False)["hook_url"]
+
+        def deliver(delivery):
+            return node.post(url, headers={"X-GitHub-Delivery": delivery}).status
+
+        def problems():
+            return node.get("/api/v1/problems?job=j").json["problems"]
+
+        def is_answered():
+            cluster.clock.step(1)
+            return sent.done()
+
+        leader.process.kill()
+        leader.process.wait()
+        self.assertEqual(deliver("one"), 202)
+        other.process.kill()
+        other.process.wait()
+        sent = self.enterContext(ThreadPoolExecutor()).submit(deliver, "two")
+        wait_for(is_answered, "the node to give up")
+        self.assertEqual(sent.result(), 503)
+        other.start()
+        self.assertIn("delivery two", wait_for(problems, "the problem")[0]["cause"])
+        self.assertEqual(deliver("two"), 202)
+        wait_for(lambda: not problems(), "the problem to end")
+        self.assertEqual([call["key"] for call in node.get("/api/v1/jobs/j/calls").json["calls"]], ["one", "two"])
 
 
 if __name__ == "__main__":

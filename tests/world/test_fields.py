@@ -113,6 +113,11 @@ def deliver(job):
     return answer.status, [(run["call"]["key"] == "fixed", run["params"]["p"]) for run in job.runs() if answer.status == 202 and run.get("call", {}).get("key") in answer.json["keys"]]
 
 
+def group_of_event(job):
+    deliver(job)
+    return tuple(run["call"]["group"] for run in job.runs() if run.get("call", {}).get("group"))
+
+
 # --- the table ---
 
 def of_schedule(effect):
@@ -143,8 +148,8 @@ def of_calls(effect):
     return row(effect.but(by="calls", due=(60, 60)), all_nodes=refused, all_hosts=refused, autonomous=refused)
 
 
-def of_hook(value, *sees):
-    effect = Effect(value, deliver, sees, {"hook": {}, "params": {"p": "default"}})
+def of_hook(value, *sees, look=deliver):
+    effect = Effect(value, look, sees, {"hook": {}, "params": {"p": "default"}})
     refused = Told("refused", value, effect.beside, "hook")
     return row(effect, all_nodes=refused, all_hosts=refused, autonomous=refused)
 
@@ -272,6 +277,7 @@ TABLE = {
     "hook/secret": of_hook("${var:HOOK}", 401, []),
     "hook/filter": of_hook({"/p": "other"}, 200, []),
     "hook/params": of_hook({"p": "/p"}, 202, [(False, "sent")]),
+    "hook/in_order": of_hook(True, "@hook", look=group_of_event),
     "hook/key": of_hook("fixed", 202, [(True, "default")]),
 
     "expect/min_duration": row(Effect("10s", results, ["failed"])),

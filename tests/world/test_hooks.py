@@ -16,6 +16,7 @@ ROOT_TOKEN = f"chr_{1:064x}"
 SECRET, HOUR_S = "a long pass phrase", 3600
 HOOK_FILTER_MAX, HOOK_TEXT_MAX, HOOK_DELIVERY_KEPT_HOURS, HOOK_CLOCK_SKEW_S = 16, 256, 72, 300
 HOOK_BODY_MAX = 3 << 20
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 SIGNED = {"secret": "${var:HOOK}"}
 
 
@@ -56,14 +57,18 @@ class Case(CtlCase):
         self.node.clock.step(1)
         return self.node.executions(name)
 
+    def problems(self, after_s=2):
+        self.node.clock.step(after_s)
+        return self.api("GET", "problems").json["problems"]
+
     def refused(self, field, contains, **fields):
         self.problem(self.api("POST", "jobs", {"name": "j", "command": "true", **fields}), 422, "INVALID", contains, field)
 
 
 class Events(Case):
     def test_an_error_suggests_no_name_to_a_sender_without_a_token(self):
-        url = self.hooked({"key": "/id"}, name="backup")
-        quoted = json.dumps('there is no job "bakup"')
+        text = 'there is no job "bakup"'
+        url, quoted = self.hooked({"key": f"/{text}"}, name="backup"), json.dumps(text)
         for path, body in ((url, f"{{{quoted}: 1, {quoted}: 2}}"), ("/api/v1/session", f"{{{quoted}: 1}}")):
             answer = self.node.post(path, body.encode(), headers={"Authorization": "", "Content-Type": "application/json"})
             self.assertIn("bakup", answer.json["detail"])
@@ -228,7 +233,142 @@ class Signatures(Case):
         self.assertEqual(self.api("DELETE", "variables/HOOK").status, 409)
         self.assertEqual(self.api("PATCH", "jobs/j", {"hook": True}).json["hook"], SIGNED)
         self.secret("", tags={"team": "a"})
-        self.problem(self.send(url, headers={"X-Gitea-Signature": digest(b"{}", "")}, status=503), 503, "NOT_READY", "is empty")
+        self.assertNotIn(b"HOOK", self.send(url, headers={"X-Gitea-Signature": digest(b"{}", "")}, status=503).body)
+        self.assertIn('"HOOK" is empty', self.problems()[0]["cause"])
+
+
+class Senders(Case):
+    def test_each_sender_proves_the_secret_and_names_its_delivery(self):
+        key, body = "whsec_AAECAwQFBgcICQoLDA0ODw==", b'{"id":"e1","event_id":"e1"}'
+        senders = {"gitlab": {"X-Gitlab-Token": key, "Idempotency-Key": "e1"},
+                   "bearer": {"Authorization": f"bearer {key}", "X-Hub-Signature-256": "sha256=", "X-Gitea-Delivery": "e1"},
+                   "bitbucket": {"X-Hub-Signature": "sha256=" + digest(body, key), "X-Request-UUID": "e1", "X-Request-Id": "of-a-proxy"}}
+        # The Python libraries of Stripe, Slack and Svix have made these signatures.
+        signed_at = 2051226000
+        timed = {"stripe": {"Stripe-Signature": f"t={signed_at},v1={'0' * 64},v1=4909737a271d3ac38f2e7bf3e8d49ba8f95604d368671e04cbdbdbe12c5ff685", "X-GitHub-Delivery": "unsigned"},
+                 "slack": {"X-Slack-Request-Timestamp": str(signed_at), "X-Slack-Signature": "v0=638793ba784a1a9330ed7a6a9344ae61a9dce83625c7e25478b27ab0ad2b31d5"},
+                 "svix": {"svix-id": "e1", "svix-timestamp": str(signed_at), "svix-signature": "v1,4LnCCXT0HQSTaqVQFySt168c8ciXx01pjWg0GjiQW4s="}}
+        self.node.clock.set(signed_at)
+        for name, headers in (senders | timed).items():
+            self.secret(key.replace("AAEC", "BBEC"))
+            url = self.hooked(SIGNED, name)
+            self.send(url, body, headers, 401)
+            self.secret(key)
+            for _ in range(2):
+                self.send(url, body, headers)
+            self.assertEqual([run["call"]["key"] for run in self.runs(name)], ["e1"], name)
+        self.node.clock.step(HOOK_CLOCK_SKEW_S)
+        for name, headers in timed.items():
+            self.send(self.job(name)["hook_url"], body, headers, 401)
+
+    def test_test_events_make_no_call(self):
+        url, slack = self.hooked(), {"X-Slack-Signature": "v0="}
+        self.send(url, headers={"X-Event-Key": "diagnostics:ping"}, status=200)
+        self.send(url, {"type": "v2.core.event_destination.ping"}, {"Stripe-Signature": "t=1"}, 200)
+        self.send(url, "ssl_check=1", slack | FORM, 200)
+        self.assertEqual(self.send(url, {"type": "url_verification", "challenge": 'a"b'}, slack, 200).json["challenge"], 'a"b')
+        self.assertEqual(self.runs(), [])
+
+    def test_random_forms_and_damaged_fields_that_the_hook_does_not_read(self):
+        url, numbers = self.hooked({"params": {"p": "/p", "whole": "body"}, "key": "X-Key"}, params=["p", "whole"], enabled=False), random.Random(1)
+        for number in range(20):
+            value, junk = "".join(numbers.choices(["\\", "u0000", *'=&"+%é😀'], k=8)), "".join(numbers.choices("\0\ud83d\ude00\\u", k=6))
+            for body in urllib.parse.urlencode({"a": 1, "p": value}), '{"a": 1, ' + json.dumps({"a": junk, "p": value})[1:]:
+                self.send(url, body, {**FORM, "X-Key": str(number)})
+                self.assertEqual(self.api("GET", f"jobs/j/calls/{number}").json["params"], {"p": value, "whole": body})
+        for body in r'{"p": "\u0000"}', '{"p": 1, "p": 2}', "p=%ff", "p=1&p=2":
+            self.send(url, body, FORM, 400)
+
+    def test_a_filter_negates(self):
+        self.ctl("job", "create", "--name", "j", "--command", "true", "--hook-filter", "/deleted!=true")
+        url = self.api("PATCH", "jobs/j", {"hook": {"filter": {"/ref": {"not": ["wip/*", 1]}}}}).json["hook_url"]
+        for body, status in ({}, 202), ({"deleted": False, "ref": "main"}, 202), ({"deleted": True}, 200), ({"ref": "wip/a"}, 200), ({"ref": 1}, 200):
+            self.send(url, body, status=status)
+        self.refused("/hook/filter/~1a", "{not: TEXTS}", name="k", hook={"filter": {"/a": {"no": "x"}}})
+
+
+class Order(Case):
+    def running(self, name="j"):
+        return sorted(run["call"]["key"] for run in self.runs(name) if run["status"] == "running")
+
+    def test_an_explicit_policy_runs_one_event_at_a_time(self):
+        for policy in "forbid", "queue", "replace":
+            url = self.hooked({"key": "/id"}, policy, concurrency=policy, command="sleep 10")
+            for key in "zbab":
+                self.assertNotIn("warnings", self.send(url, {"id": key}).json)
+                self.assertEqual(self.running(policy), ["z"])
+            for keys in ["a"], ["b"], []:
+                self.node.clock.step(9)
+                self.assertEqual(self.running(policy), keys)
+            self.assertEqual([run["status"] for run in self.runs(policy)], ["success"] * 3)
+
+    def test_calls_of_the_api_do_not_wait_and_an_edit_frees_events(self):
+        url = self.hooked({"key": "/id"}, concurrency="forbid", command="sleep 60")
+        for key in "ab":
+            self.send(url, {"id": key})
+        self.api("POST", "jobs/j/calls", {"calls": [{"key": "x"}, {"key": "y"}]})
+        self.assertEqual(self.running(), list("axy"))
+        self.ctl("job", "update", "j", "--concurrency", "allow")
+        self.assertEqual(self.running(), list("abxy"))
+
+    def test_a_default_never_becomes_explicit(self):
+        self.assertIn("events run in parallel", self.node.create(name="j", command="true", hook=True)["warnings"][0])
+        for flags, hook in ((("--description", "a"), {}), (("--concurrency", "forbid"), {"in_order": True}), (("--description", "b"), {"in_order": True}),
+                            (("--max-concurrent", "3"), {})):
+            self.ctl("job", "update", "j", *flags)
+            self.ctl("job", "apply", "-f", self.file("j.yaml", self.ctl("job", "export")[0]))
+            self.assertEqual(self.job("j")["hook"], hook, flags)
+
+
+class Refusals(Case):
+    def setUp(self):
+        super().setUp()
+        self.secret()
+        self.url = self.hooked({**SIGNED, "filter": {"X-Kind": {"not": "star"}}, "params": {"n": "/n"}}, params={"n": {"type": "number"}})
+
+    def deliver(self, name, value, status, secret=SECRET, kind="push"):
+        return self.send(self.url, {"n": value}, {"X-Gitlab-Token": secret, "Idempotency-Key": name, "X-Kind": kind}, status)
+
+    def test_bad_signatures_count_until_a_valid_event(self):
+        self.deliver("a", "x", 200, kind="star")
+        self.assertEqual(self.problems(), [])
+        self.deliver("a", 1, 401, "wrong")
+        self.assertEqual([(one["kind"], one["job_name"], one["health"]) for one in self.problems()], [("hook", "j", "failing")])
+        self.deliver("b", 1, 202)
+        self.assertEqual(self.problems(), [])
+
+    def test_a_lost_event_counts_until_it_is_redelivered_or_dismissed(self):
+        self.deliver("a", "x", 422)
+        self.deliver("b", 1, 202)
+        self.assertIn("delivery a: /params/n", self.problems()[0]["cause"])
+        self.node.stop()
+        self.node.start()
+        self.deliver("a", 1, 202)
+        self.assertEqual(self.problems(), [])
+        for name in "cd":
+            self.deliver(name, "x", 422)
+            (problem,) = self.problems()
+            self.assertEqual(problem["count"], 1)
+            self.assertLess(self.api("POST", f"problems/{problem['id']}/dismiss", {"comment": "seen"}).status, 300)
+            self.assertEqual(self.problems(), [])
+
+    def test_a_body_that_the_server_refuses_counts_unless_it_is_filtered(self):
+        for kind, count in ("star", 0), ("push", 1):
+            self.send(self.url, None, {"X-Gitlab-Token": SECRET, "X-Kind": kind, "Content-Length": str(HOOK_BODY_MAX)}, 413)
+            self.assertEqual(len(self.problems()), count)
+        self.send(self.url, b"no chunk\r\n", {"X-Gitlab-Token": SECRET, "Transfer-Encoding": "chunked"}, 400)
+        self.assertEqual(self.problems()[0]["count"], 2)
+        self.api("DELETE", "jobs/j")
+        self.assertEqual(self.problems(), [])
+
+    def test_a_flood_causes_few_writes(self):
+        indexes = []
+        for number in range(100):
+            self.deliver("", 1, 401, "wrong")
+            indexes.append(int(self.deliver(str(number), "x", 422).headers["X-Chronos-Applied-Index"]))
+            self.node.clock.step(0.5)
+        self.assertLess(indexes[-1] - indexes[0], 15)
+        self.assertEqual([problem["count"] for problem in self.problems(300)], [100])
 
 
 class Field(Case):

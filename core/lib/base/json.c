@@ -403,7 +403,8 @@ static enum status refuse_duplicate(const char *text, size_t size, const struct 
     return refused_at(err, STATUS_MALFORMED, text, s.found, problem);
 }
 
-static enum status parse(const char *text, size_t size, bool is_limited, cJSON **ret, struct error *err)
+static enum status parse(const char *text, size_t size, bool is_limited, bool checks_keys, cJSON **ret,
+                         struct error *err)
 {
     if (text_is_utf16(text, size))
         return error_set(err, STATUS_MALFORMED, "line 1, column 1: this is UTF-16; save or send it as UTF-8");
@@ -419,7 +420,7 @@ static enum status parse(const char *text, size_t size, bool is_limited, cJSON *
     if (!tree)
         return error_set(err, STATUS_NO_MEMORY, "read JSON of %zu bytes: out of memory", size);
     struct key_check check = {0};
-    enum status status = check_tree(tree, &check);
+    enum status status = checks_keys ? check_tree(tree, &check) : STATUS_OK;
     if (status == STATUS_OK && s.keeps_numbers && !scalar_keep_numbers(tree, text, size))
         status = STATUS_NO_MEMORY;
     if (status != STATUS_OK) {
@@ -440,12 +441,53 @@ delete_tree:
 
 enum status json_parse(const char *text, size_t size, cJSON **ret, struct error *err)
 {
-    return parse(text, size, false, ret, err);
+    return parse(text, size, false, true, ret, err);
 }
 
 enum status json_parse_request(const char *text, size_t size, cJSON **ret, struct error *err)
 {
-    return parse(text, size, true, ret, err);
+    return parse(text, size, true, true, ret, err);
+}
+
+/* The replacement is as long as the escape, so errors keep their columns. True: the text has changed. */
+static bool repair_escapes(char *text, size_t size)
+{
+    static const char digits[] = {'f', 'f', 'f', 'd'};
+    bool is_repaired = false;
+    for (size_t at = 0; at + 1 < size; at++) {
+        if (text[at] != '\\')
+            continue;
+        at++;
+        struct scanner s = {.begin = text, .at = text + at + 1, .end = text + size}, ahead = s;
+        if (text[at] != 'u' || hex_quad(&ahead) < 0)
+            continue;
+
+        if (scan_unicode_escape(&s)) {
+            at = (size_t)(s.at - text) - 1;
+        } else {
+            memcpy(text + at + 1, digits, sizeof digits);
+            is_repaired = true;
+        }
+    }
+    return is_repaired;
+}
+
+enum status json_parse_foreign(const char *text, size_t size, cJSON **ret, bool *ret_is_repaired, struct error *err)
+{
+    *ret_is_repaired = false;
+    enum status status = parse(text, size, true, false, ret, err);
+    if (status != STATUS_MALFORMED || size == 0)
+        return status;
+
+    char *copy = malloc(size);
+    if (copy == NULL)
+        return error_no_memory(err);
+    memcpy(copy, text, size);
+    *ret_is_repaired = repair_escapes(copy, size);
+    if (*ret_is_repaired)
+        status = parse(copy, size, true, false, ret, err);
+    free(copy);
+    return status;
 }
 
 const char *nearest_word(const char *word, const char *const *known)

@@ -19,6 +19,11 @@ must_use enum status json_parse(const char *text, size_t size, cJSON **ret, stru
 /* As json_parse, for requests of clients, which the event loop handles. Refuses an object of more than JSON_MEMBERS_MAX
  * members, and more than JSON_VALUES_MAX values, with STATUS_TOO_LARGE, before it builds a tree. */
 must_use enum status json_parse_request(const char *text, size_t size, cJSON **ret, struct error *err);
+/* As json_parse_request, for a document of another service, of which the caller reads only a part. The tree keeps
+ * duplicate keys. An escaped NUL or an unpaired surrogate becomes JSON_REPLACEMENT, and *ret_is_repaired says so. */
+#define JSON_REPLACEMENT "\xef\xbf\xbd"
+must_use enum status json_parse_foreign(const char *text, size_t size, cJSON **ret, bool *ret_is_repaired,
+                                        struct error *err);
 
 /* The entry of `known` (NULL-terminated) with the smallest edit distance to `word`. NULL if that is above 1 + length/3
  * or `word` is longer than NEAREST_WORD_MAX. */

@@ -192,8 +192,26 @@ void connection_streaming(struct connection *connection)
         connection_settle(connection);
 }
 
+/* The request is the one that the server has parsed last. */
+static void tell_body_refused(struct http_server *server, const struct request_reject *why)
+{
+    if (server->config.body_refused != NULL)
+        server->config.body_refused(server->config.handler_arg, &server->parsed.request, why->detail);
+}
+
+/* For a request whose body needs several reads. It does nothing after free_body. */
+static void tell_kept_body_refused(struct connection *connection, const struct request_reject *why)
+{
+    struct request_reject ignored;
+    if (connection->state != CONNECTION_BODY || connection->head.size == 0)
+        return;
+    if (request_head_parse(&connection->server->parsed, NULL, connection->head.data, connection->head.size, &ignored))
+        tell_body_refused(connection->server, why);
+}
+
 void connection_refuse(struct connection *connection, const struct request_reject *why)
 {
+    tell_kept_body_refused(connection, why);
     if (connection->request_id[0] == '\0')
         make_request_id(connection);
     connection->keep_alive = false;
@@ -325,6 +343,7 @@ static bool take_head(struct connection *connection, struct bytes block, size_t 
     connection->body_factor =
         has_body && server->config.body_factor != NULL ? server->config.body_factor(&head->request) : 1;
     if (head->content_length > body_limit(connection)) {
+        tell_body_refused(server, &body_too_large);
         connection_refuse(connection, &body_too_large);
         return false;
     }
@@ -401,6 +420,7 @@ static size_t step_body(struct connection *connection, const char *data, size_t 
         is_good = false;
     }
     if (!is_good) {
+        tell_kept_body_refused(connection, &why);
         free_body(connection);
         connection_refuse(connection, &why);
         return 0;

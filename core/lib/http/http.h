@@ -129,6 +129,9 @@ struct http_server_config {
     size_t (*kept_part)(const struct http_request *request);
     /* Called like `admit`: the body may have so many times max_body_bytes. NULL: 1. */
     uint32_t (*body_factor)(const struct http_request *request);
+    /* Called like `admit`, with `handler_arg`, if the server itself refuses a request because of its body: it is too
+     * large, damaged or late. May be NULL. */
+    void (*body_refused)(void *arg, const struct http_request *request, const char *detail);
     /* Appends headers for every response, such as "X-Chronos-Node: a\r\nX-Chronos-Applied-Index: 7\r\n"; may be
      * NULL. */
     void (*common_headers)(void *arg, struct buffer *out);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
@@ -14,10 +15,72 @@
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define SOURCE_FORMS "a JSON pointer such as /repository/name, or a header such as X-GitHub-Event"
+#define NEEDS_LEVEL_5 "needs feature level 5; upgrade all nodes"
 
-bool hook_prepare(cJSON *input)
+/* --- the order of events --- */
+
+/* A stored or exported job has both fields, even if its author gave neither. So it keeps its behaviour. */
+static bool imply_order(cJSON *input)
 {
-    cJSON *hook = json_get_given(input, "hook"), *values, *value;
+    const char *policy = json_get_string(input, "concurrency");
+    const bool forbids_overlap = policy != NULL && strcasecmp(policy, "allow") != 0;
+    if (!forbids_overlap || json_get_given(input, "max_concurrent") != NULL)
+        return true;
+
+    cJSON *hook = json_get(input, "hook");
+    if (cJSON_IsTrue(hook)) {
+        cJSON_DeleteItemFromObjectCaseSensitive(input, "hook");
+        hook = cJSON_AddObjectToObject(input, "hook");
+    }
+    if (!cJSON_IsObject(hook) || json_get_given(hook, "in_order") != NULL)
+        return hook != NULL;
+    cJSON_DeleteItemFromObjectCaseSensitive(hook, "in_order");
+    return cJSON_AddTrueToObject(hook, "in_order") != NULL;
+}
+
+void hook_drop_implied(cJSON *base, const cJSON *patch)
+{
+    cJSON *hook = json_get(base, "hook");
+    const bool gives_policy = json_get(patch, "concurrency") != NULL;
+    const bool gives_limit = json_get_int(patch, "max_concurrent", JOB_CONCURRENT_MAX) != JOB_CONCURRENT_MAX;
+    if (json_has_string(patch, "concurrency", "allow") || gives_limit)
+        cJSON_DeleteItemFromObjectCaseSensitive(hook, "in_order");
+
+    /* A stored `forbid` may be the default, but somebody has chosen any other policy. */
+    const bool adds_hook = hook == NULL && json_get_given(patch, "hook") != NULL;
+    const bool is_chosen = gives_policy || (adds_hook && !json_has_string(base, "concurrency", "forbid"));
+    const bool has_default_limit =
+        json_get_int(base, "max_concurrent", 0) == JOB_CONCURRENT_MAX && json_get(base, "each") == NULL;
+    if (hook == NULL && !adds_hook)
+        return;
+    if (is_chosen && has_default_limit)
+        cJSON_DeleteItemFromObjectCaseSensitive(base, "max_concurrent");
+}
+
+static void warn_of_overlap(const struct fields *hook, uint32_t level, struct job_document *job)
+{
+    const struct job_spec *spec = &job->spec;
+    const bool is_limited = spec->max_concurrent != JOB_CONCURRENT_MAX || spec->rules.calls_group_max_concurrent > 0 ||
+                            spec->rules.locks.size > 0;
+    const bool is_chosen = spec->concurrency == CONCURRENCY_ALLOW || field_get(hook, "in_order") != NULL;
+    if (is_limited || is_chosen)
+        return;
+
+    warnings_add(&job->warnings, "events_overlap", "/hook",
+                 "events run in parallel; set %s to run one at a time, or \"concurrency: allow\" if they may overlap",
+                 level >= LEVEL_EVERYDAY ? "hook.in_order" : "\"max_concurrent: 1\"");
+}
+
+/* --- the input --- */
+
+cJSON *hook_filter_excluded(const cJSON *entry)
+{
+    return cJSON_IsObject(entry) && cJSON_GetArraySize(entry) == 1 ? json_get(entry, "not") : NULL;
+}
+
+bool hook_prepare(cJSON *input, uint32_t level)
+{
+    cJSON *hook = json_get_given(input, "hook"), *entry, *value;
     if (hook == NULL)
         return true;
     scalar_make_bool(hook);
@@ -26,11 +89,14 @@ bool hook_prepare(cJSON *input)
         return true;
     }
     bool done = json_get(hook, "key") == NULL || scalar_make_text(json_get(hook, "key"));
-    cJSON_ArrayForEach(values, json_get(hook, "filter")) {
+    cJSON_ArrayForEach(entry, json_get(hook, "filter")) {
+        cJSON *values = hook_filter_excluded(entry) != NULL ? hook_filter_excluded(entry) : entry;
         done = done && scalar_make_text(values);
         cJSON_ArrayForEach(value, values)
             done = done && scalar_make_text(value);
     }
+    if (done && level >= LEVEL_EVERYDAY)
+        done = imply_order(input);
     if (json_get_given(input, "schedule") != NULL || json_get_given(input, "depends_on") != NULL)
         return done;
     cJSON_DeleteItemFromObjectCaseSensitive(input, "schedule");
@@ -101,30 +167,37 @@ static struct fields entries_of(const struct fields *hook, const char *key, cons
     return (struct fields){cJSON_IsObject(given) ? given : NULL, prefix, hook->errors};
 }
 
-static void check_filter(const struct fields *hook)
+static void check_filter(const struct fields *hook, uint32_t level)
 {
     const struct fields filter = entries_of(hook, "filter", "/hook/filter");
     const cJSON *values;
     cJSON_ArrayForEach(values, filter.object) {
+        const cJSON *excluded = hook_filter_excluded(values);
         if (!is_source(values->string))
             field_refuse(&filter, values->string, "is not " SOURCE_FORMS);
-        else if (!are_filter_values(values))
+        else if (excluded != NULL && level < LEVEL_EVERYDAY)
+            field_refuse(&filter, values->string, "\"not\" " NEEDS_LEVEL_5);
+        else if (!are_filter_values(excluded != NULL ? excluded : values))
             field_refuse(&filter, values->string,
-                         "must be 1 to %d texts of at most %d bytes, with no reference, and \"*\" only at the end",
+                         "must be 1 to %d texts of at most %d bytes, with no reference, and \"*\" only at the end; "
+                         "{not: TEXTS} excludes them",
                          HOOK_FILTER_MAX, HOOK_TEXT_MAX);
     }
 }
 
-static void check_params(const struct fields *hook, const struct job_rules *rules)
+static void check_params(const struct fields *hook, uint32_t level, const struct job_rules *rules)
 {
     const struct fields params = entries_of(hook, "params", "/hook/params");
     const cJSON *source;
     struct value ignored;
     cJSON_ArrayForEach(source, params.object) {
+        const bool is_whole = json_has_string(params.object, source->string, HOOK_WHOLE_BODY);
         if (!value_names_have(rules->param_names, source->string))
             field_refuse(&params, source->string, "the job has no such parameter; declare it in \"params\"");
-        else if (!is_source(cJSON_GetStringValue(source)))
-            field_refuse(&params, source->string, "must be " SOURCE_FORMS);
+        else if (is_whole && level < LEVEL_EVERYDAY)
+            field_refuse(&params, source->string, NEEDS_LEVEL_5);
+        else if (!is_whole && !is_source(cJSON_GetStringValue(source)))
+            field_refuse(&params, source->string, "must be \"" HOOK_WHOLE_BODY "\", " SOURCE_FORMS);
     }
     for (const char *name = NULL; (name = texts_next(rules->param_names, name)) != NULL;)
         if (cJSON_GetObjectItem(params.object, name) == NULL && !values_find(rules->params, name, &ignored))
@@ -169,9 +242,10 @@ void hook_read(const struct fields *document, uint32_t level, struct job_documen
     json_object_begin(out);
     read_secret(&hook, out);
     (void)job_group_copy(&hook, &(struct job_target){level, &job->spec, out});
-    check_filter(&hook);
-    check_params(&hook, rules);
+    check_filter(&hook, level);
+    check_params(&hook, level, rules);
     read_key(&hook, out);
+    warn_of_overlap(&hook, level, job);
     json_object_end(out);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/api/access/access.h"
+#include "node/api/calls/hook_queue.h"
 #include "node/api/jobs/imports.h"
 #include "node/api/jobs/ping.h"
 #include "node/api/monitoring/monitoring.h"
@@ -266,6 +267,9 @@ static void handle(struct api *api, const struct http_request *request)
     enum status status = router_match(api->router, request, &match, &allow);
     bool is_probe = status == STATUS_OK && (match.route->flags & ROUTE_PUBLIC) != 0;
     bool is_admitted = is_probe || (is_within_rate(api, request) && is_in_time(api, request));
+    if (!is_admitted)
+        hook_queue_note_refused(api->hooks, request, request->body.size <= HOOK_BODY_MAX,
+                                "the node is overloaded, or server.http.rate_limit is reached");
     if (is_admitted && status != STATUS_OK)
         answer_no_route(api, request, status, &allow);
     buffer_deinit(&allow);
@@ -320,6 +324,12 @@ void api_problem(void *arg, enum status code, int http_status, const char *detai
     problem_write(out, code, http_status, detail, request_id, NULL);
 }
 
+void api_body_refused(void *arg, const struct http_request *request, const char *detail)
+{
+    struct api *api = arg;
+    hook_queue_note_refused(api->hooks, request, false, detail);
+}
+
 void api_common_headers(void *arg, struct buffer *out)
 {
     struct api *api = arg;
@@ -372,6 +382,9 @@ static bool open_parts(struct api *api)
     api->shares = shares_new(api);
     if (api->shares == NULL || !pending_open(api) || !indexes_open(&api->indexes) || !access_open(api) ||
         !monitoring_open(api))
+        return false;
+    api->hooks = hook_queue_new(api);
+    if (api->hooks == NULL)
         return false;
     api->followers = followers_new(api);
     api->run_waits = run_waits_new(api);
@@ -450,11 +463,13 @@ void api_drain(struct api *api)
 {
     api->draining = true;
     operations_flush(api);
+    hook_queue_drain(api->hooks);
     run_waits_drain(api->run_waits);
 }
 
 void api_close(struct api *api)
 {
+    hook_queue_close(api->hooks);
     api_drain(api);
     api->server = NULL;
     monitoring_close(api);
@@ -477,6 +492,7 @@ void api_free(struct api *api)
     followers_free(api->followers);
     run_waits_free(api->run_waits);
     searches_free(api->searches);
+    hook_queue_free(api->hooks);
     imports_free(api->imports);
     indexes_free(&api->indexes);
     pending_free(api);

@@ -50,6 +50,7 @@ void api_set_tokens(struct api *api, struct tokens *tokens);
 void api_set_users(struct api *api, const struct config *config);
 void api_problem(void *api, enum status code, int http_status, const char *detail, const char *request_id,
                  struct buffer *out);
+void api_body_refused(void *api, const struct http_request *request, const char *detail);
 void api_common_headers(void *api, struct buffer *out);
 /* Updates the counters and calls the operations that waited for a change. Call it on the event loop for every batch
  * that was applied. */

@@ -297,6 +297,7 @@ static enum status open_server(struct node *node, struct error *err)
         .admit_arg = node->api,
         .kept_part = api_kept_part,
         .body_factor = api_body_factor,
+        .body_refused = api_body_refused,
         .problem = api_problem,
         .problem_arg = node->api,
         .common_headers = api_common_headers,

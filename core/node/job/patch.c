@@ -8,6 +8,7 @@
 #include "model/document.h"
 #include "model/fields.h"
 #include "node/job/masks.h"
+#include "model/hook/fields.h"
 #include "model/ping.h"
 #include "exec/attempt/params.h"
 
@@ -162,6 +163,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     raise_max_interval(base, patch);
     keep_rules(base, patch, "approval");
     keep_rules(base, patch, "hook");
+    hook_drop_implied(base, patch);
     cJSON *input = config_merge(base, patch);
     cJSON_Delete(base);
     return input;

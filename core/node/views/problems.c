@@ -221,9 +221,9 @@ static bool is_between_slow_runs(const struct problem *problem)
 enum health_state problem_health(const struct problem *problem)
 {
     static const enum health_state of_kind[PROBLEM_KIND_COUNT] = {
-        [PROBLEM_HELD] = HEALTH_HELD,       [PROBLEM_SLOW] = HEALTH_SLOW,   [PROBLEM_SILENT] = HEALTH_SILENT,
-        [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
-        [PROBLEM_BACKFILL] = HEALTH_MISSED,
+        [PROBLEM_HELD] = HEALTH_HELD,       [PROBLEM_SLOW] = HEALTH_SLOW,    [PROBLEM_SILENT] = HEALTH_SILENT,
+        [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK,  [PROBLEM_HOSTS_LOST] = HEALTH_OK,
+        [PROBLEM_BACKFILL] = HEALTH_MISSED, [PROBLEM_HOOK] = HEALTH_FAILING,
     };
     enum job_event event;
     if (problem->key.kind == PROBLEM_SYSTEM)

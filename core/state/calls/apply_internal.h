@@ -43,6 +43,7 @@ struct call_queue {
     uint64_t serial;
     struct call_counts counts;
     int64_t group_max; /* of the job; 0: it gives none */
+    bool has_ordered_hook;
     bool has_new_turns;
     struct buffer row;       /* the newest loaded call borrows from it */
     struct buffer withdrawn; /* ids of the runs that withdrawn_end must stop */

@@ -11,6 +11,7 @@
 #include "state/state.h"
 
 #define CALL_ID_PREFIX "call_"
+#define HOOK_GROUP "@hook" /* has the events of a hook with `in_order` */
 
 enum call_status { CALL_WAITING, CALL_RUNNING, CALL_FAILED, CALL_STATUS_COUNT };
 

@@ -109,6 +109,7 @@ enum rule {
     RULE_SOURCE_RECORDS = 5, /* a source is only a label on each document */
     RULE_ONE_ROUND = 5,      /* no job has `one_round_at_a_time` */
     RULE_ON_CALL = 5, /* there are no thresholds, mutes, reports or events of successes; a dismissal has no reason */
+    RULE_HOOK_EVENTS = 5,     /* no hook has `in_order`, and refused events are no problem */
     RULE_DECLARED_RIGHTS = 5, /* the options for administrators are OLD_RESTRICTED_OPTIONS, whatever plugins declare */
     RULE_SYSTEM_PROBLEMS = 5, /* each problem belongs to a job or to hosts */
     RULE_NODE_DRAIN = 5,      /* no node is drained */

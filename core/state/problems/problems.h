@@ -66,7 +66,8 @@ enum {
     X(CRON_DAEMON, "cron_daemon")                                                                                      \
     X(FAILING_LINES, "failing_lines") /* of HOSTS_SERIAL: it stands for all problems with `is_of_takeover` */          \
     X(BACKFILL, "backfill")           /* a restore has stopped `backfill`; `variant` is a hash of that id */           \
-    X(SYSTEM, "system")               /* users see its enum system_kind */
+    X(SYSTEM, "system")               /* users see its enum system_kind */                                             \
+    X(HOOK, "hook")                   /* state/calls/refused_events.h */
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X

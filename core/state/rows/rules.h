@@ -60,6 +60,7 @@ struct job_rules {
     int64_t calls_group_max_concurrent;
     int64_t calls_dependents; /* level 4: 1: the run of a call starts the jobs below */
     int64_t has_hook;         /* level 4: 1: requests to its hook_url make calls */
+    int64_t hook_in_order;    /* level 5: 1: HOOK_GROUP runs one call at a time */
     struct bytes hook_scope;  /* of the token that wrote the hook: name_prefix, NUL, tags; empty: all jobs */
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     int64_t every_run_counts;    /* level 4: 1: no due time is covered by another */

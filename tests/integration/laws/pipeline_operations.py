@@ -11,7 +11,7 @@ from laws.pipelines import runs_of_call
 SHARED = {"rename": 3, "export_and_import": 1, "failover": 0.5, "restart": 0.5, "restore": 0.7}  # other operations, with their weights
 MEANWHILE = {"rename": 2, "failover": 2, "restart": 1, "cancel_round": 4, "overtake": 3, "change_default": 1}
 STEPS = 16
-HOOK = {"key": "/key", "params": {"region": "/region"}}
+HOOK = {"key": "/key", "params": {"region": "/region"}, "in_order": True}
 
 
 def region(default, is_distinct=True):

@@ -141,6 +141,26 @@ static enum status put_approval(const struct arguments *arguments, cJSON *job, s
     return STATUS_OK;
 }
 
+/* KEY!=VALUE has left its "!" at the end of the key. */
+static enum status negate_filters(cJSON *filter, struct error *err)
+{
+    cJSON *entry = filter != NULL ? filter->child : NULL;
+    for (cJSON *next; entry != NULL; entry = next) {
+        next = entry->next;
+        char *mark = strrchr(entry->string, '!');
+        const bool is_negated = mark != NULL && mark[1] == '\0';
+        if (!is_negated || !cJSON_IsString(entry))
+            continue;
+
+        *mark = '\0';
+        cJSON *negation = cJSON_AddObjectToObject(filter, entry->string);
+        if (cJSON_AddStringToObject(negation, "not", entry->valuestring) == NULL)
+            return error_no_memory(err);
+        cJSON_Delete(cJSON_DetachItemViaPointer(filter, entry));
+    }
+    return STATUS_OK;
+}
+
 /* job_flags_values has written secret and key. */
 static enum status put_hook(const struct arguments *arguments, cJSON *job, struct error *err)
 {
@@ -155,8 +175,9 @@ static enum status put_hook(const struct arguments *arguments, cJSON *job, struc
         hook = is_wanted ? cJSON_AddObjectToObject(job, "hook") : cJSON_AddNullToObject(job, "hook");
     if (hook == NULL)
         return error_no_memory(err);
-    const enum status status = job_flags_pairs(arguments, "hook-filter", hook, "filter", err);
-    return status ? status : job_flags_pairs(arguments, "hook-param", hook, "params", err);
+    TRY(job_flags_pairs(arguments, "hook-filter", hook, "filter", err));
+    TRY(negate_filters(json_get(hook, "filter"), err));
+    return job_flags_pairs(arguments, "hook-param", hook, "params", err);
 }
 
 enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err)

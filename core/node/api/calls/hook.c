@@ -1,30 +1,19 @@
-/* POST /hook/{key}: an event of another service. The key in the path is the secret, so the request needs no token. It
- * becomes a request to POST /jobs/:job/calls, with the delivery id as its Idempotency-Key. */
+#include "node/api/calls/hook.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include <openssl/sha.h>
-
-#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/secrets/variable.h"
-#include "node/api/calls/hook_event.h"
 #include "node/api/calls/hook_signature.h"
-#include "node/api/request/answer.h"
-#include "node/api/request/consistent_read.h"
-#include "node/api/request/operation.h"
-#include "node/api/request/refusals.h"
-#include "node/api/request/route.h"
 #include "model/hook/fields.h"
 #include "state/jobs/selection.h"
-
-enum { CALL_TEXT_MAX = 8 * CALL_PARAMS_MAX }; /* JSON writes a control character as 6 bytes */
 
 struct hook {
     uint64_t serial;
     char job[ID_TEXT_SIZE];
     cJSON *field;
-    bool has_secret;
+    bool has_secret, is_in_order;
     struct buffer secret;
     struct caller caller;
 };
@@ -92,6 +81,7 @@ static enum status read_hook(const struct api *api, struct state_view *view, str
     if (status)
         return status;
     const struct scope writer = hook_scope_decode(spec.rules.hook_scope);
+    hook->is_in_order = spec.rules.hook_in_order || spec.max_concurrent == 1;
     id_format(JOB_ID_PREFIX, &spec.id, hook->job);
     status = state_get_job(view, &spec.id, &job, err);
     if (status)
@@ -116,86 +106,59 @@ static enum status find_hook(const struct api *api, struct bytes key, struct hoo
 
 /* --- the request --- */
 
-/* A success, because senders disable a hook that fails often. */
-static void answer_ignored(struct api *api, const struct http_request *request, const char *reason)
+static struct bytes key_of(const struct http_request *request)
 {
-    struct buffer body;
-    hook_events_add(api, HOOK_IGNORED);
-    buffer_init(&body, SCRATCH_KEPT_MAX);
-    struct json_writer w = json_writer_on(&body);
-    json_object_begin(&w);
-    json_member_string(&w, "ignored", reason);
-    json_object_end(&w);
-    answer_json(api, request->token, 200, &body, NULL);
+    const char *key = (const char *)request->path.data + strlen("/hook/");
+    const size_t size = request->path.size - strlen("/hook/");
+    return (struct bytes){key, key[size - 1] == '/' ? size - 1 : size};
 }
 
-/* A delivery id may have any length and any bytes, and a key may not. */
-static void add_call(struct api *api, const struct http_request *request, const struct hook *hook, struct bytes call)
+/* Nobody can tell whether this event is authentic. It is not lost if the hook would not have taken it anyway. */
+static enum status judge_unverified(const struct hook *hook, const struct http_request *request, bool has_body,
+                                    struct hook_call *call, struct error *err)
 {
-    static const char name[] = "Idempotency-Key";
-    const struct bytes id = hook_delivery_id(request);
-    char path[sizeof "/api/v1/jobs//calls" + ID_TEXT_SIZE], key[2 * SHA256_DIGEST_LENGTH + 1];
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    const struct http_header header = {{name, sizeof name - 1}, {key, sizeof key - 1}};
-    struct http_request asked = *request;
-    if (id.size > 0 && SHA256(id.data, id.size, digest) == NULL) {
-        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
-        return;
+    if (hook->has_secret)
+        TRY(hook_signature_find(request, err));
+    if (!has_body)
+        return hook_read_headers(hook->field, request, call, err);
+    return hook_write_call(hook->field, request, call, err);
+}
+
+static enum status judge(const struct api *api, const struct http_request *request, bool has_body, struct hook *hook,
+                         struct hook_verdict *ret, struct error *err)
+{
+    const enum status status = find_hook(api, key_of(request), hook, err);
+    if (hook->field == NULL)
+        return status;
+    ret->serial = hook->serial;
+    ret->caller = hook->caller;
+    ret->is_in_order = hook->is_in_order;
+    memcpy(ret->job, hook->job, sizeof ret->job);
+
+    if (status != STATUS_OK) {
+        struct error hidden; /* The sender has proved nothing, so it must not learn the filter. */
+        const enum status guess = judge_unverified(hook, request, has_body, &ret->call, &hidden);
+        ret->is_unwanted = guess == STATUS_CANCELLED || guess == STATUS_UNAUTHENTICATED;
+        return status;
     }
-    if (id.size > 0)
-        hex_format(digest, sizeof digest, key);
-    asked.path = (struct bytes){path, (size_t)snprintf(path, sizeof path, "/api/v1/jobs/%s/calls", hook->job)};
-    asked.query = (struct bytes){NULL, 0};
-    asked.headers = &header;
-    asked.header_count = id.size > 0;
-    asked.body = call;
-    api_ask(api, &hook->caller, &asked);
+    if (!has_body)
+        return judge_unverified(hook, request, false, &ret->call, err);
+
+    if (hook->has_secret)
+        TRY(hook_signature_check(request, buffer_bytes(&hook->secret), cluster_wall_ms(api->config.cluster), err));
+    ret->is_authentic = true;
+    return hook_write_call(hook->field, request, &ret->call, err);
 }
 
-static enum status read_event(struct api *api, const struct http_request *request, struct bytes key, struct hook *hook,
-                              struct buffer *call, struct error *err)
+enum status hook_judge(const struct api *api, const struct http_request *request, bool has_body,
+                       struct hook_verdict *ret, struct error *err)
 {
-    enum status status = find_hook(api, key, hook, err);
-    api->caller = hook->caller; /* for the log of refusals */
-    if (status == STATUS_OK && hook->has_secret)
-        status = hook_signature_check(request, buffer_bytes(&hook->secret), cluster_wall_ms(api->config.cluster), err);
-    return status ? status : hook_write_call(hook->field, request, call, err);
-}
+    struct hook hook = {.secret.limit = PLUGIN_PARAMS_BYTES_MAX};
+    const enum status status = judge(api, request, has_body, &hook, ret, err);
 
-/* It waits for the present state, so that a renewed URL and a changed secret count on each node at once. A node that is
- * shutting down still takes events, because senders know no other node. */
-static void handle_hook(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    struct api *api = arg;
-    struct hook hook = {.field = NULL};
-    struct buffer call;
-    struct error err;
-    if (request->body.size > HOOK_BODY_MAX) {
-        (void)error_set(&err, STATUS_TOO_LARGE, "a hook takes at most %d bytes", HOOK_BODY_MAX); /* sent below */
-        answer_error(api, request->token, request->request_id, &err);
-        return;
-    }
-    if (api_confirm(api, request))
-        return;
-    buffer_init(&hook.secret, PLUGIN_PARAMS_BYTES_MAX);
-    buffer_init(&call, CALL_TEXT_MAX);
-    const enum status status = read_event(api, request, match->params[0], &hook, &call, &err);
-    if (status && hook.job[0] != '\0')
-        hook_events_log(api, status == STATUS_CANCELLED ? HOOK_IGNORED : HOOK_REFUSED, hook.job, err.message);
-    if (status == STATUS_OK)
-        add_call(api, request, &hook, buffer_bytes(&call));
-    else if (status == STATUS_CANCELLED)
-        answer_ignored(api, request, err.message);
-    else
-        answer_error(api, request->token, request->request_id, &err);
     if (hook.secret.size > 0)
         explicit_bzero(hook.secret.data, hook.secret.size);
     buffer_deinit(&hook.secret);
-    buffer_deinit(&call);
     cJSON_Delete(hook.field);
+    return status;
 }
-
-const struct route hook_routes[] = {
-    {METHOD_POST, "/hook/:key", handle_hook, ROUTE_SECRET_PATH, NULL},
-    {.pattern = NULL},
-};

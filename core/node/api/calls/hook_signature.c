@@ -2,13 +2,16 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
 #include "lib/base/limits.h"
 #include "node/api/calls/hook_event.h"
+#include "node/api/calls/hook_senders.h"
 
 enum { MAC_SIZE = 32, TIMESTAMP_DIGITS_MAX = 12 };
 
@@ -30,19 +33,38 @@ static enum status sign(struct bytes key, struct bytes text, uint8_t out[MAC_SIZ
 
 static enum status refuse(const char *header, struct error *err)
 {
-    return error_set(err, STATUS_UNAUTHENTICATED, "%s does not match the body; give the sender the secret of this hook",
-                     header);
+    return error_set(err, STATUS_UNAUTHENTICATED, "%s does not match; give the sender the secret of this hook", header);
 }
 
-/* --- GitHub and Gitea: the body, in hexadecimal digits --- */
+/* --- the secret itself --- */
 
-static enum status check_hex(const struct http_request *request, const char *header, struct bytes secret,
+/* It compares digests, so that the time does not depend on the length of the secret either. */
+static enum status check_token(const struct http_request *request, const struct hook_sender *sender,
+                               struct bytes secret, struct error *err)
+{
+    const struct bytes header = http_header_get(request, sender->signature);
+    const size_t skipped = strlen(sender->prefix);
+    if (header.size <= skipped || strncasecmp(header.data, sender->prefix, skipped) != 0)
+        return refuse(sender->signature, err);
+
+    uint8_t given[MAC_SIZE], mac[MAC_SIZE];
+    TRY(sign(secret, (struct bytes){(const char *)header.data + skipped, header.size - skipped}, given, err));
+    TRY(sign(secret, secret, mac, err));
+    if (CRYPTO_memcmp(given, mac, sizeof mac) != 0)
+        return refuse(sender->signature, err);
+    return STATUS_OK;
+}
+
+/* --- a signature of the body --- */
+
+static enum status check_hex(const struct http_request *request, const struct hook_sender *sender, struct bytes secret,
                              struct error *err)
 {
+    const char *header = sender->signature;
     struct bytes text = http_header_get(request, header);
     uint8_t given[MAC_SIZE], mac[MAC_SIZE];
     char *payload = NULL;
-    (void)take_prefix(&text, "sha256="); /* Gitea's own header has none */
+    (void)take_prefix(&text, sender->prefix); /* Gitea's own header has none */
     if (!hex_parse(text, given, sizeof given))
         return refuse(header, err);
     enum status status = sign(secret, request->body, mac, err);
@@ -56,7 +78,7 @@ static enum status check_hex(const struct http_request *request, const char *hea
     return status || CRYPTO_memcmp(given, mac, sizeof mac) == 0 ? status : refuse(header, err);
 }
 
-/* --- Standard Webhooks: "id.timestamp.body", in base64 --- */
+/* --- a signature of the body and a timestamp --- */
 
 static bool is_recent(struct bytes timestamp, int64_t now_ms)
 {
@@ -70,18 +92,37 @@ static bool is_recent(struct bytes timestamp, int64_t now_ms)
     return llabs(now_ms / 1000 - seconds) <= HOOK_CLOCK_SKEW_S;
 }
 
-/* A sender that changes its secret sends several signatures, with spaces between them. */
-static bool lists(struct bytes header, const uint8_t mac[MAC_SIZE])
+/* Finds the next item of `list` that has the prefix, and moves `list` behind that item. */
+static bool take_item(struct bytes *list, char separator, const char *prefix, struct bytes *ret)
 {
-    const char *text = header.data;
-    uint8_t given[MAC_SIZE];
-    for (size_t at = 0, size; at < header.size; at += size + 1) {
-        const char *space = memchr(text + at, ' ', header.size - at);
-        size = space != NULL ? (size_t)(space - text) - at : header.size - at;
-        struct bytes item = {text + at, size};
-        size_t given_size = 0;
-        if (take_prefix(&item, "v1,") && base64_parse(BASE64_STANDARD, item, given, sizeof given, &given_size) &&
-            given_size == MAC_SIZE && CRYPTO_memcmp(given, mac, MAC_SIZE) == 0)
+    while (list->size > 0) {
+        const char *text = list->data, *end = memchr(text, separator, list->size);
+        struct bytes item = {text, end != NULL ? (size_t)(end - text) : list->size};
+        const size_t taken = item.size + (end != NULL);
+        *list = (struct bytes){text + taken, list->size - taken};
+        if (take_prefix(&item, prefix)) {
+            *ret = item;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A sender that changes its secret sends several signatures. */
+static bool lists(const struct hook_sender *sender, struct bytes header, const uint8_t mac[MAC_SIZE])
+{
+    const bool is_standard = sender->proof == PROOF_STANDARD;
+    for (struct bytes item; take_item(&header, is_standard ? ' ' : ',', sender->prefix, &item);) {
+        uint8_t given[MAC_SIZE];
+        size_t size = MAC_SIZE;
+        bool is_read;
+        if (is_standard)
+            is_read = base64_parse(BASE64_STANDARD, item, given, sizeof given, &size);
+        else
+            is_read = hex_parse(item, given, sizeof given);
+        if (!is_read || size != MAC_SIZE)
+            continue;
+        if (CRYPTO_memcmp(given, mac, MAC_SIZE) == 0)
             return true;
     }
     return false;
@@ -104,39 +145,75 @@ static enum status sign_standard(struct bytes secret, struct bytes text, uint8_t
     return status;
 }
 
-static enum status check_standard(const struct http_request *request, struct bytes secret, int64_t now_ms,
-                                  struct error *err)
+static enum status write_signed_text(const struct http_request *request, const struct hook_sender *sender,
+                                     int64_t now_ms, struct buffer *out, struct error *err)
 {
-    const struct bytes id = http_header_get(request, "webhook-id");
-    const struct bytes timestamp = http_header_get(request, "webhook-timestamp");
-    struct buffer text;
+    struct bytes header = http_header_get(request, sender->signature), timestamp = {NULL, 0};
+    if (sender->proof == PROOF_STRIPE)
+        (void)take_item(&header, ',', "t=", &timestamp); /* checked below */
+    else
+        timestamp = http_header_get(request, sender->timestamp);
+    if (timestamp.size == 0 || !is_recent(timestamp, now_ms))
+        return error_set(err, STATUS_UNAUTHENTICATED, "%s needs a timestamp within %d s of the node's time",
+                         sender->signature, HOOK_CLOCK_SKEW_S);
+
+    if (sender->proof == PROOF_STANDARD) {
+        const struct bytes id = http_header_get(request, sender->ids[0]);
+        if (id.size == 0)
+            return error_set(err, STATUS_UNAUTHENTICATED, "%s needs %s", sender->signature, sender->ids[0]);
+        buffer_append(out, id.data, id.size);
+        buffer_append_char(out, '.');
+    } else if (sender->proof == PROOF_SLACK) {
+        buffer_append_string(out, "v0:");
+    }
+    buffer_append(out, timestamp.data, timestamp.size);
+    buffer_append_char(out, sender->proof == PROOF_SLACK ? ':' : '.');
+    buffer_append(out, request->body.data, request->body.size);
+    return out->failed ? error_no_memory(err) : STATUS_OK;
+}
+
+static enum status check_timed(const struct http_request *request, const struct hook_sender *sender,
+                               struct bytes secret, int64_t now_ms, struct error *err)
+{
+    auto_buffer struct buffer text = {.limit = HTTP_HEADER_BYTES_MAX + request->body.size};
+    TRY(write_signed_text(request, sender, now_ms, &text, err));
+
     uint8_t mac[MAC_SIZE];
-    if (id.size == 0 || !is_recent(timestamp, now_ms))
-        return error_set(err, STATUS_UNAUTHENTICATED,
-                         "webhook-signature needs webhook-id, and a webhook-timestamp within %d s of the node's time",
-                         HOOK_CLOCK_SKEW_S);
-    buffer_init(&text, HTTP_HEADER_BYTES_MAX + request->body.size);
-    buffer_appendf(&text, "%.*s.%.*s.", (int)id.size, (const char *)id.data, (int)timestamp.size,
-                   (const char *)timestamp.data);
-    buffer_append(&text, request->body.data, request->body.size);
-    const enum status status =
-        text.failed ? error_no_memory(err) : sign_standard(secret, buffer_bytes(&text), mac, err);
-    buffer_deinit(&text);
-    if (status || lists(http_header_get(request, "webhook-signature"), mac))
-        return status;
-    return refuse("webhook-signature", err);
+    if (sender->proof == PROOF_STANDARD)
+        TRY(sign_standard(secret, buffer_bytes(&text), mac, err));
+    else /* A secret of Stripe also begins with whsec_, but the whole text is the key. */
+        TRY(sign(secret, buffer_bytes(&text), mac, err));
+    if (!lists(sender, http_header_get(request, sender->signature), mac))
+        return refuse(sender->signature, err);
+    return STATUS_OK;
+}
+
+/* --- any sender --- */
+
+enum status hook_signature_find(const struct http_request *request, struct error *err)
+{
+    const struct hook_sender *sender = hook_sender_of(request);
+    if (http_header_get(request, sender->signature).size > 0 ||
+        http_header_get(request, hook_sender_bearer->signature).size > 0)
+        return STATUS_OK;
+    return error_set(err, STATUS_UNAUTHENTICATED, "this hook has a secret, so a request needs %s or a bearer token",
+                     sender != hook_sender_bearer ? sender->signature : "a signature");
 }
 
 enum status hook_signature_check(const struct http_request *request, struct bytes secret, int64_t now_ms,
                                  struct error *err)
 {
-    static const char *const headers[] = {"X-Hub-Signature-256", "X-Gitea-Signature"};
-    if (http_header_get(request, "webhook-signature").size > 0)
-        return check_standard(request, secret, now_ms, err);
-    for (size_t i = 0; i < sizeof headers / sizeof *headers; i++)
-        if (http_header_get(request, headers[i]).size > 0)
-            return check_hex(request, headers[i], secret, err);
-    return error_set(err, STATUS_UNAUTHENTICATED,
-                     "this hook has a secret, so a request needs X-Hub-Signature-256, X-Gitea-Signature or "
-                     "webhook-signature");
+    TRY(hook_signature_find(request, err));
+
+    /* Any sender may use a bearer token in place of its own signature. */
+    const struct hook_sender *sender = hook_sender_of(request);
+    const enum status status = check_token(request, hook_sender_bearer, secret, err);
+    if (status == STATUS_OK || http_header_get(request, sender->signature).size == 0)
+        return status;
+
+    if (sender->proof == PROOF_TOKEN)
+        return check_token(request, sender, secret, err);
+    if (sender->proof == PROOF_BODY)
+        return check_hex(request, sender, secret, err);
+    return check_timed(request, sender, secret, now_ms, err);
 }

@@ -141,7 +141,7 @@ routes:
   POST /hook/{key}:
     id: deliverEvent
     summary: Make a call of the job with this hook_url; 200 if the hook ignores the event
-    body?: application/octet-stream - JSON if the hook has a pointer; also as the field `payload` of a form
+    body?: application/octet-stream - JSON or a form if the hook has a pointer; JSON also as the field `payload` of a form
     "202": AddedCalls
     "200": IgnoredEvent
     sends: Idempotency-Replayed
@@ -1496,9 +1496,10 @@ types:
     ...: none
   Hook:
     secret?: text matching ^\$\{var:[A-Za-z_][A-Za-z0-9_]*\}$ - the variable with the secret of the HMAC
-    filter?: map 0..HOOK_FILTER_MAX of any - headers and JSON pointers, each with its allowed value or a list of them
-    params?: map 0..JOB_PARAMS_MAX of text 1..HOOK_TEXT_MAX - the JSON pointer or header of each parameter
-    key?: text 1..HOOK_TEXT_MAX - of the call, or a JSON pointer to it; default the delivery id
+    filter?: map 0..HOOK_FILTER_MAX of any - headers and JSON pointers, each with its allowed value or a list of them; under `not`, the excluded ones
+    params?: map 0..JOB_PARAMS_MAX of text 1..HOOK_TEXT_MAX - the JSON pointer or header of each parameter, or `body`
+    key?: text 1..HOOK_TEXT_MAX - of the call, or the JSON pointer or header that has it; default the delivery id
+    in_order?: boolean - events run one at a time
     ...: none
   JobDraft:
     ...: any
@@ -1797,6 +1798,7 @@ types:
     calls: list 1..CALLS_PER_REQUEST_MAX of NewCall
   IgnoredEvent:
     ignored: text - why the event makes no call
+    challenge?: text - repeats that of a url_verification from Slack
   AddedCalls:
     keys: list of text
     repeated?: text - only from a hook, if the delivery id came before
@@ -2805,7 +2807,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
+    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null
@@ -3187,8 +3189,8 @@ rules:
           properties:
             filter:
               propertyNames: &hook_source {pattern: '^((/([^~/]|~[01])*)+|[A-Za-z0-9_]*-[A-Za-z0-9_-]*)$'}
-              additionalProperties: {pattern: &star_at_end '^[^*]*\*?$', minItems: 1, maxItems: 16, items: {pattern: *star_at_end}}
-            params: {additionalProperties: *hook_source}
+              additionalProperties: {pattern: &star_at_end '^[^*]*\*?$', minItems: 1, maxItems: 16, items: {pattern: *star_at_end}, required: [not], maxProperties: 1}
+            params: {additionalProperties: {anyOf: [*hook_source, {const: body}]}}
     - properties: {schedule: {items: *schedule_text}}
     - if: {required: [schedule], properties: {schedule: &has_after {anyOf: [&after {type: string, pattern: '^\s*@after\s'}, {type: array, contains: *after}]}}}
       then: {not: {required: [ping]}, properties: {autonomous: {not: {const: true}}, missed_run_policy: {not: {const: execute_all}}}}

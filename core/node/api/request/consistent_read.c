@@ -84,6 +84,19 @@ static struct kept_request *keep_request(const struct http_request *request)
     return kept;
 }
 
+struct kept_request *kept_request_new(const struct http_request *request, const struct http_request **ret_copy)
+{
+    struct kept_request *kept = keep_request(request);
+    if (kept != NULL)
+        *ret_copy = &kept->request;
+    return kept;
+}
+
+void kept_request_free(struct kept_request *kept)
+{
+    discard_kept(kept);
+}
+
 static void dispatch(struct api *api, const struct http_request *request)
 {
     struct route_match match;

@@ -32,4 +32,8 @@ void api_ask(struct api *api, const struct caller *caller, const struct http_req
 /* Calls the handler if the caller's scope has the job in the path. */
 void api_dispatch(struct api *api, const struct http_request *request, const struct route_match *match);
 
+/* A copy of a request that outlives its handler. *ret_copy is borrowed from the result. NULL: out of memory. */
+struct kept_request *kept_request_new(const struct http_request *request, const struct http_request **ret_copy);
+void kept_request_free(struct kept_request *kept);
+
 #endif

@@ -54,6 +54,7 @@ struct api {
     struct run_waits *run_waits;   /* runs/ */
     struct searches *searches;     /* search/ */
     struct imports *imports;       /* jobs/ */
+    struct hook_queue *hooks;      /* calls/ */
     struct access *access;         /* access/ */
     struct monitoring *monitoring; /* monitoring/ */
 };

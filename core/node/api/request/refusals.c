@@ -50,8 +50,6 @@ static bool may_show(struct api *api)
 void refusals_log(struct api *api, const struct command_origin *origin, const char *request_id, const char *asked,
                   enum status code)
 {
-    if (principal_is_hook(origin->principal) || strcmp(asked, "POST /hook/") == 0)
-        hook_events_add(api, HOOK_REFUSED);
     if (status_http(code) >= 500 || !may_show(api))
         return;
     LOG_INFO("a request was refused", LOG_STRING("code", status_name(code)), LOG_STRING("request", asked),
@@ -89,8 +87,9 @@ void hook_events_log(struct api *api, enum hook_result result, const char *job, 
 {
     if (!may_show(api))
         return;
-    LOG_INFO("an event of a hook has made no call", LOG_STRING("result", hook_result_names[result]),
-             LOG_STRING("job_id", job), LOG_STRING("reason", reason),
-             LOG_U64("left_out", api->pending->refusals.left_out));
+    const enum log_level level = result == HOOK_REFUSED ? LOG_LEVEL_WARN : LOG_LEVEL_INFO;
+    LOG_EVENT(level, "an event of a hook has made no call", LOG_STRING("result", hook_result_names[result]),
+              LOG_STRING("job_id", job), LOG_STRING("reason", reason),
+              LOG_U64("left_out", api->pending->refusals.left_out));
     api->pending->refusals.left_out = 0;
 }

@@ -11,7 +11,7 @@ void refusals_log(struct api *api, const struct command_origin *origin, const ch
 /* The same for api->asked, if it is set. */
 void refusals_log_request(struct api *api, enum status code);
 
-/* The results of requests to hooks. The functions above count the refused ones. */
+/* The results of requests to hooks. */
 enum hook_result { HOOK_ACCEPTED, HOOK_REPEATED, HOOK_IGNORED, HOOK_REFUSED, HOOK_RESULT_COUNT };
 extern const char *const hook_result_names[HOOK_RESULT_COUNT];
 void hook_events_add(struct api *api, enum hook_result result);

@@ -30,7 +30,7 @@ enum status calls_follow_edit(struct apply *a, const struct job_spec *before, co
 {
     struct call_queue q;
     if (!has_rule(a, RULE_CALLS) ||
-        (before->max_concurrent == after->max_concurrent &&
+        (before->max_concurrent == after->max_concurrent && before->rules.hook_in_order == after->rules.hook_in_order &&
          before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
          calls_interval_us(&before->rules) == calls_interval_us(&after->rules)))
         return STATUS_OK;

@@ -9,6 +9,7 @@ enum { GROUP_PLACES_DEFAULT = 100 };
 enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret)
 {
     *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
+    ret->has_ordered_hook = spec->rules.hook_in_order && has_rule(a, RULE_HOOK_EVENTS);
     buffer_init(&ret->row, ENTRY_SIZE_MAX);
     buffer_init(&ret->withdrawn, ENTRY_SIZE_MAX); /* holds the ids of all open runs of a job */
     enum status status = apply_get(a, KEY(&call_counts_table, spec->serial), &ret->counts);
@@ -75,6 +76,8 @@ enum status group_first(struct call_queue *q, const char *name, struct call *ret
  * the places: the other groups go on while its receiver is down. */
 bool group_is_full(const struct call_queue *q, const char *name, const struct call_group *group)
 {
+    if (q->has_ordered_hook && strcmp(name, HOOK_GROUP) == 0)
+        return group->running > 0;
     if (q->group_max > 0)
         return group->running >= q->group_max;
     return name[0] != '\0' && (2 * group->running >= q->counts.most || group->running >= GROUP_PLACES_DEFAULT);

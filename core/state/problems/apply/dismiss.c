@@ -53,6 +53,10 @@ static enum status dismiss_in(struct job_problems *p, struct problem *problem)
         return system_problem_dismiss(p, problem);
     if (problem_is_difference(key->kind)) /* the lists of its hosts remember it */
         return problem_close(p, problem);
+    if (key->kind == PROBLEM_HOOK) { /* the next refused event is a new problem */
+        p->recovery.problem = problem->id;
+        return problem_delete(p, key);
+    }
     if (!problem_is_work(key->kind)) {
         p->recovery.problem = problem->id;
         problem->is_dismissed = 1;

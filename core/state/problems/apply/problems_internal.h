@@ -243,6 +243,11 @@ must_use enum status failing_lines_judge(struct apply *a, struct problem *proble
  * without a success. */
 must_use enum status failing_lines_follow(struct apply *a, int64_t step, enum reason reason);
 
+/* --- hook.c --- */
+
+/* Removes from the troubles of a job those that only its refused events cause, which are no failed runs. */
+must_use enum status troubles_leave_out_hook(struct apply *a, uint64_t serial, int64_t *troubles);
+
 /* --- slow.c --- */
 
 /* Ends the condition of a job that was always slow, if this success was in time. NULL: the newest slow one, after an

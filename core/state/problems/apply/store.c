@@ -91,6 +91,8 @@ enum status problem_delete(struct job_problems *p, const struct problem_key *key
     p->health.summary.problems--;
     if (key->kind == PROBLEM_TIMES)
         status = times_delete_all(p->a, key);
+    else if (key->kind == PROBLEM_HOOK)
+        status = apply_drop(p->a, KEY(&refused_events_table, key->serial));
     else if (problem_is_difference(key->kind))
         status = apply_delete_all(p->a, KEY(&differing_hosts_table, key->serial, key->variant));
     return status ? status : apply_delete(p->a, PROBLEM_KEY(key));
@@ -261,6 +263,8 @@ enum status forget_failures(struct apply *a, uint64_t serial, struct job_marks *
     struct job_marks stored;
     struct job_tally tally;
     enum status status = load_health(a, serial, &health);
+    if (!status)
+        status = troubles_leave_out_hook(a, serial, &health.troubles);
     if (status || (health.troubles & TROUBLE_FAILED) != 0)
         return status;
     status = load_tally(a, serial, &tally);
