@@ -114,8 +114,9 @@ def deliver(job):
 
 
 def group_of_event(job):
-    deliver(job)
-    return tuple(run["call"]["group"] for run in job.runs() if run.get("call", {}).get("group"))
+    keys = job.stage.node.post(job.get().json["hook_url"], {}).json["keys"]
+    job.stage.node.clock.step(0.2)
+    return tuple(run["call"].get("group") for run in job.runs() if run.get("call", {}).get("key") in keys)
 
 
 # --- the table ---
