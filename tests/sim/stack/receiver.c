@@ -68,6 +68,8 @@ void receiver_open(struct sim *sim, struct model_run *run, const struct open_run
     message->is_of_level_3 = sim->model->level >= LEVEL_ROUNDS;
     cJSON_ArrayForEach(item, events) {
         struct told_event event = read_event(sim, item);
+        if (event.kind == EVENT_UNUSUAL) /* an interrupted run opens no alert */
+            continue;
         message->events[message->count++] = event;
         event.job->heard.is_open |= message->is_of_level_3;
         event.job->heard.is_known |= message->is_of_level_3;

@@ -116,7 +116,8 @@ class Story(contextlib.ExitStack):
         return next(job for job in self.jobs.values() if job.id == identifier)
 
     def events(self, job):
-        return [notice.details for notice in self.inbox.accepted if notice.job.partition("-")[0] == job.key]
+        """Those of its alert. The note about an interrupted run opens none."""
+        return [notice.details for notice in self.inbox.accepted if notice.job.partition("-")[0] == job.key and notice.event != "unusual"]
 
     def note(self, text):
         self.diary.append((self.now, text))
