@@ -82,4 +82,7 @@ static inline void text_free_secret(char *text)
     }
 }
 
+/* The cause of a run that its timeout has cancelled, if the message says where the run hung. */
+#define CAUSE_HUNG "hung"
+
 #endif

@@ -326,6 +326,8 @@ static void take_message(struct keeper *keeper, const struct protocol_message *m
         take_lease(keeper, &message->lease);
     else if (message->type == PROTOCOL_ASSIGN)
         assigned_assign(keeper, &message->assign);
+    else if (message->type == PROTOCOL_CHECK)
+        checks_take(keeper, &message->check);
     else if (message->type == PROTOCOL_CANCEL)
         assigned_cancel(&keeper->assigned, &message->cancel);
     else if (message->type == PROTOCOL_RESEND)

@@ -16,7 +16,7 @@
 #include "lib/base/system_clock.h"
 #include "lib/base/time_order.h"
 
-enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_ASSIGNED };
+enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_CHECK, AT_ASSIGNED };
 
 uint32_t keeper_running(const struct keeper *keeper)
 {
@@ -93,6 +93,7 @@ static int64_t work(struct keeper *keeper)
     next_ms = earlier(next_ms, assigned_work(keeper));
     next_ms = earlier(next_ms, takeover_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
+    next_ms = earlier(next_ms, checks_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
     next_ms = earlier(next_ms, cron_problems_work(keeper));
     connection_report(keeper);
@@ -109,6 +110,7 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
     fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
+    fds[AT_CHECK] = checks_pollfd(&keeper->checks);
     uint32_t count = assigned_pollfds(&keeper->assigned, fds + AT_ASSIGNED);
     uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_ASSIGNED + count);
     struct pollfd *const takeover_fds = fds + AT_ASSIGNED + count + of_copies;
@@ -239,6 +241,7 @@ int keeper_main(const struct paths *paths)
     adoptions_close(keeper->adoptions);
     inventory_deinit(&keeper->inventory);
     uplink_deinit(&keeper->connection.uplink);
+    checks_close(&keeper->checks);
     assigned_close(&keeper->assigned);
     journal_close(&keeper->journal);
     differences_deinit(&keeper->differences);

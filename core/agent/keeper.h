@@ -11,6 +11,7 @@
 #define CHRONOS_AGENT_KEEPER_H
 
 #include "agent/autonomous/autonomy.h"
+#include "agent/checks.h"
 #include "agent/connection.h"
 #include "agent/control.h"
 #include "agent/cron/adoptions.h"
@@ -37,6 +38,7 @@ struct keeper {
     struct cron_problems cron_problems;
     struct connection connection;
     struct assigned_list assigned;
+    struct checks checks;
     struct autonomy autonomy;
     struct takeover takeover;
     struct control control;

@@ -61,7 +61,7 @@ static const struct group groups[] = {
 /* clang-format off */
 static const struct command *const commands[] = {
     &command_job_list, &command_job_get, &command_job_create, &command_job_update, &command_job_edit,
-        &command_job_apply, &command_job_check, &command_job_export, &command_job_import, &command_job_delete,
+        &command_job_apply, &command_job_check, &command_job_try, &command_job_export, &command_job_import, &command_job_delete,
         &command_job_trigger, &command_job_logs, &command_job_enable, &command_job_disable, &command_job_renew_ping_url,
         &command_job_renew_hook_url, &command_job_pause, &command_job_resume, &command_job_rename, &command_job_clone,
         &command_job_upcoming, &command_job_history, &command_job_missed, &command_job_trends, &command_job_explain,

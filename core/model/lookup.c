@@ -8,6 +8,7 @@
 #include "state/inventory/inventory.h"
 #include "state/jobs/selection.h"
 #include "lib/base/messages/cause.h"
+#include "state/trials/trials.h"
 
 #define ENTRY_PREFIX "cron_" /* as in lib/crontab/entry.h */
 
@@ -27,16 +28,28 @@ bool job_is_notifier(struct bytes document)
     return document.size >= sizeof front - 1 && memcmp(document.data, front, sizeof front - 1) == 0;
 }
 
+static bool has_trial_infix(struct bytes name)
+{
+    return name.size > 0 && memmem(name.data, name.size, TRIAL_INFIX, strlen(TRIAL_INFIX)) != NULL;
+}
+
+static bool job_is_trial(struct bytes document)
+{
+    return document.size > 0 &&
+           has_trial_infix((struct bytes){document.data, document.size - document_behind_name(document).size});
+}
+
 bool job_is_hidden(struct bytes document)
 {
     static const char front[] = "{\"name\":\"" BACKUP_JOB "\"";
-    return job_is_notifier(document) ||
+    return job_is_notifier(document) || job_is_trial(document) ||
            (document.size >= sizeof front - 1 && memcmp(document.data, front, sizeof front - 1) == 0);
 }
 
 bool job_name_is_hidden(const char *name)
 {
-    return strncmp(name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || strcmp(name, BACKUP_JOB) == 0;
+    return strncmp(name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || strcmp(name, BACKUP_JOB) == 0 ||
+           job_name_is_trial(name);
 }
 
 static bool next_entry_has(struct state_view *view, struct bytes digits, struct id *id, char out[ID_TEXT_SIZE])
@@ -87,7 +100,8 @@ static enum status find(struct state_view *view, struct bytes text, bool with_no
     bool is_notifier = is_id ? status == STATUS_OK && job_is_notifier(row.document)
                              : text.size >= sizeof NOTIFIER_PREFIX &&
                                    memcmp(text.data, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0;
-    if (status == STATUS_NOT_FOUND || (is_notifier && !with_notifiers))
+    const bool is_trial = is_id ? job_is_trial(row.document) : has_trial_infix(text);
+    if (status == STATUS_NOT_FOUND || ((is_notifier || is_trial) && !with_notifiers))
         return job_missing(text, err);
     if (status == STATUS_OK)
         *ret = id;

@@ -55,7 +55,8 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
     const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
-    const int64_t on_request = 1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_UNUSUAL;
+    const int64_t on_request =
+        1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_EARLY_WARNING | 1 << EVENT_UNUSUAL;
     const int64_t of_deadlines = 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
     const int64_t unresolved = 1 << EVENT_APPROVAL | (level < LEVEL_POLICY ? of_deadlines : 0);
     const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
@@ -67,12 +68,14 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
         field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3,
                      job_event_name((enum job_event)__builtin_ctzll((uint64_t)(tells & of_level_3))));
+    if (tells > 0 && (tells >> EVENT_EARLY_WARNING & 1) != 0 && level < LEVEL_EVERYDAY)
+        field_refuse(fields, "on", "\"early_warning\" needs feature level 5; upgrade all nodes");
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
     field_refuse(
         fields, "on",
         "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
-        "\"blocked\", \"approval\", \"unusual\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"");
+        "\"blocked\", \"approval\", \"unusual\", \"early_warning\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"");
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "lib/base/json_get.h"
 #include "model/notifier_scope.h"
 #include "state/jobs/selection.h"
+#include "state/trials/trials.h"
 
 static bool is_in_scope(const struct scope *scope, const char *name, const cJSON *tags, bool is_watched)
 {
@@ -27,7 +28,7 @@ bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope 
     state_get_label(view, serial, &job);
     const bool is_in =
         (job.name[0] != '\0' || scope_is_all(scope)) && is_in_scope(scope, job.name, job.tags, job.is_watched);
-    const bool is_hidden = job_name_is_hidden(job.name) && !scope_is_all(scope);
+    const bool is_hidden = job_name_is_hidden(job.name) && !job_name_is_trial(job.name) && !scope_is_all(scope);
     const bool is_notifier = strncmp(job.name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
     job_label_deinit(&job);
     if (is_notifier && scope->hides_watched && tells_of_all(view, serial))

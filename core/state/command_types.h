@@ -73,6 +73,8 @@
     X(SOURCE,          58, apply_source,          4,  0, ANY_NODE, SETTINGS) \
     X(RETRY_NOW,       59, apply_retry_now,       5,  0, ANY_NODE, RUN_STARTS) \
     X(SYSTEM_PROBLEM,  60, apply_system_problem,  5,  0, ANY_NODE, INTERNAL) \
+    X(PREFLIGHT,       61, apply_preflight,       5,  0, ANY_NODE, INTERNAL) \
+    X(TRIAL,           62, apply_trial,           5,  0, ANY_NODE, RUN_STARTS) \
     X(HOOK_REPORT,     63, apply_hook_report,     5,  0, ANY_NODE, INTERNAL) \
     X(ROSTER,          64, apply_roster,          5,  0, ANY_NODE, SETTINGS) \
     X(NODE_MAINTENANCE, 65, apply_node_maintenance, 5, 0, ANY_NODE, SETTINGS) \

@@ -10,6 +10,7 @@
 
 #include "../curl_multi.h"
 #include "../plugin_thread.h"
+#include "../run_params.h"
 #include "breaker.h"
 #include "handles.h"
 #include "lookups.h"
@@ -184,6 +185,10 @@ static void delay(struct engine *e, struct transfer *t, int64_t wait_ms)
 /* False: the breaker has delayed the request, or has ended its run. */
 static bool pass_breaker(struct engine *e, struct transfer *t, enum breaker_scope scope)
 {
+    if (t->is_check) {
+        return true;
+    }
+
     char name[BREAKER_NAME_SIZE];
     const int64_t wait_ms = breaker_wait_ms(&e->breaker, transfer_breaker_name(t, scope, name), transfer_now_ns(t));
 
@@ -323,7 +328,7 @@ static void begin(struct engine *e, struct transfer *t)
         return;
     }
     for (enum breaker_scope scope = 0; scope < SCOPE_COUNT && e->breaker.count > 0; scope++) {
-        const bool is_probe = breaker_begin(&e->breaker, transfer_breaker_name(t, scope, name), t);
+        const bool is_probe = !t->is_check && breaker_begin(&e->breaker, transfer_breaker_name(t, scope, name), t);
         if (is_probe && scope == SCOPE_HOST) {
             join_line(&e->probes, t);
         }
@@ -378,7 +383,20 @@ static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const
             e, t,
             t->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? outcome_for_breaker(t, CURLE_OPERATION_TIMEDOUT) : no_results);
     }
-    complete_with(e, t, outcome, message);
+    if (!t->begun || t->cancel_reason != CHRONOS_CANCEL_TIMEOUT) {
+        complete_with(e, t, outcome, message);
+        return;
+    }
+
+    char phase[MESSAGE_SIZE];
+    (void)snprintf(phase, sizeof(phase), "phase at the timeout: %s", transfer_phase(t));
+    struct chronos_result result = {.struct_size = sizeof(result),
+                                    .outcome = outcome,
+                                    .exit_code = -1,
+                                    .status_code = -1,
+                                    .message = phase,
+                                    .cause = CAUSE_HUNG};
+    complete(e, t, &result);
 }
 
 /* The next request of the dispatcher; NULL: none. Handles cancellations first, so that a cancelled run never starts. */

@@ -130,7 +130,10 @@ static const void *http_get_extension(void *self, const char *id)
     static const struct chronos_quick_validate quick = {.struct_size = sizeof(quick)};
     static const struct chronos_review review = {.struct_size = sizeof(review), .review = http_review};
 
-    (void)self; /* all instances have the same ones */
+    (void)self;                                       /* all instances have the same ones */
+    if (strcmp(id, "chronos.bundled.check/1") == 0) { /* core/exec/attempt/check/check.h; it needs no functions */
+        return &quick;
+    }
     return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick
            : strcmp(id, CHRONOS_REVIEW) == 0       ? (const void *)&review
                                                    : NULL;

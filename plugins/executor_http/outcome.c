@@ -55,6 +55,9 @@ struct breaker_results outcome_for_breaker(const struct transfer *t, CURLcode co
 {
     long status = 0;
 
+    if (t->is_check) {
+        return (struct breaker_results){{BREAKER_UNKNOWN, BREAKER_UNKNOWN}};
+    }
     if (code == CURLE_OK || t->cut) {
         (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
         const bool has_failed = status >= 500 && !status_set_has(&t->job.success, status);
@@ -100,6 +103,9 @@ static void describe_timeout(const struct transfer *t, char *message)
     } else {
         (void)snprintf(message, MESSAGE_SIZE, "%s %s: the connection timed out", verb, t->origin);
     }
+
+    const size_t used = strlen(message);
+    (void)snprintf(message + used, MESSAGE_SIZE - used, "; phase at the timeout: %s", transfer_phase(t));
 }
 
 /* libcurl repeats host and port, and does not say why. With a proxy, it says which of the two has not answered. */

@@ -31,6 +31,7 @@ static void take_owner(struct transfer *t, const struct chronos_run *run)
 {
     (void)snprintf(t->job_id, sizeof(t->job_id), "%s", run->job_id);
     t->is_notification = strcmp(run->trigger, "notification") == 0;
+    t->is_check = strcmp(run->trigger, "check") == 0;
     if (!CHRONOS_HAS(run, struct chronos_run, places)) {
         return;
     }
@@ -211,6 +212,7 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
 {
     struct transfer *t = arg;
 
+    t->is_resolved = true;
     if (networks_deny(&t->settings->networks, &address->addr, t->denied)) {
         return CURL_SOCKET_BAD;
     }
@@ -257,6 +259,29 @@ bool transfer_was_sent(const struct transfer *t)
 #endif
 }
 
+const char *transfer_phase(const struct transfer *t)
+{
+    if (transfer_was_sent(t)) {
+        return "response";
+    }
+    if (t->has_begun_tls) {
+        return "TLS";
+    }
+    return t->is_resolved ? "connect" : "DNS";
+}
+
+/* libcurl calls this between the TCP connection and the handshake. Some versions set CURLINFO_CONNECT_TIME only after
+ * the handshake. */
+static CURLcode on_tls(CURL *easy, void *context, void *arg)
+{
+    struct transfer *t = arg;
+
+    (void)easy;
+    (void)context;
+    t->has_begun_tls = true;
+    return CURLE_OK;
+}
+
 /* ---- Preparing a hop ---- */
 
 #define SET(option, value) (ok = ok && curl_easy_setopt(t->easy, option, value) == CURLE_OK)
@@ -273,6 +298,7 @@ static bool set_protocol(struct transfer *t)
 #if LIBCURL_VERSION_NUM >= 0x075700
     SET(CURLOPT_QUICK_EXIT, 1L); /* a DNS server that does not respond must not delay other transfers */
 #endif
+    SET(CURLOPT_CONNECT_ONLY, (long)t->is_check);
     SET(CURLOPT_NOSIGNAL, 1L);
     /* transfer_finish follows redirects, because libcurl would send an API key to another host. */
     SET(CURLOPT_FOLLOWLOCATION, 0L);
@@ -319,6 +345,8 @@ static bool set_callbacks(struct transfer *t)
     SET(CURLOPT_ERRORBUFFER, t->curl_error);
     SET(CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
     SET(CURLOPT_OPENSOCKETDATA, t);
+    (void)curl_easy_setopt(t->easy, CURLOPT_SSL_CTX_FUNCTION, on_tls); /* not each TLS library has it */
+    (void)curl_easy_setopt(t->easy, CURLOPT_SSL_CTX_DATA, t);
     return ok;
 }
 
@@ -433,7 +461,7 @@ bool transfer_prepare(struct transfer *t)
         curl_easy_reset(t->easy);
     }
     t->begun_ns = transfer_now_ns(t);
-    t->has_location = t->sent = t->repeat_refused = false;
+    t->is_resolved = t->has_begun_tls = t->has_location = t->sent = t->repeat_refused = false;
     t->retry_after_ms = 0;
     t->curl_error[0] = t->denied[0] = '\0';
     t->answer_size = 0;
@@ -558,6 +586,15 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
                                       .message = message};
     if (code != CURLE_OK && !t->cut) {
         outcome_of_error(t, code, result, message);
+        const bool is_unreachable = code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_SSL_CONNECT_ERROR;
+        if (t->is_check && is_unreachable) {
+            result->retry = CHRONOS_RETRY_NO;
+        }
+        return false;
+    }
+    if (t->is_check) {
+        result->outcome = CHRONOS_OUTCOME_SUCCESS;
+        result->message = NULL;
         return false;
     }
     if (!will_redirect(t, status)) {

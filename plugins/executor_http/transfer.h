@@ -48,6 +48,7 @@ struct transfer {
     /* Members of the queue: see queue.h. */
     char team[TEAM_SIZE], job_id[JOB_ID_SIZE], call_group[CALL_GROUP_SIZE];
     bool has_teams, is_notification;
+    bool is_check;                    /* it only connects, and the circuit breaker does not count it */
     size_t places;                    /* see chronos_run; 0: unknown */
     struct group *group, *team_group; /* NULL: not in the queue */
     struct transfer *next_overdue;
@@ -69,6 +70,7 @@ struct transfer {
     long post_lost_to; /* the status of the redirect that has turned the POST into a GET; 0: none */
     const char *doubt; /* about the last response; see doubts.h */
     bool has_location, has_body, cut;
+    bool is_resolved, has_begun_tls;
     bool sent, repeat_refused; /* see on_send */
     int64_t retry_after_ms;
     char curl_error[CURL_ERROR_SIZE];
@@ -104,8 +106,9 @@ const char *transfer_breaker_name(const struct transfer *transfer, enum breaker_
                                   char out[BREAKER_NAME_SIZE]);
 
 /* For outcome.h. */
-int64_t transfer_now_ns(const struct transfer *transfer); /* monotonic */
-bool transfer_was_sent(const struct transfer *transfer);  /* true if the request of the current hop was sent */
+int64_t transfer_now_ns(const struct transfer *transfer);    /* monotonic */
+bool transfer_was_sent(const struct transfer *transfer);     /* true if the request of the current hop was sent */
+const char *transfer_phase(const struct transfer *transfer); /* of a hop that has begun, such as "DNS" */
 bool is_redirect_status(long status);
 
 #endif

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../run_params.h"
+
 static const char *cancel_text(int32_t reason)
 {
     switch (reason) {
@@ -111,7 +113,11 @@ struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAG
     result.cpu_ns = run->exit.cpu_us * 1000;
     result.peak_memory_bytes = run->exit.peak_memory_bytes;
     describe_exit(run, how, sizeof(how));
-    if (run->exit.signalled != 0) {
+    if (run->tree[0] != '\0') {
+        result.outcome = CHRONOS_OUTCOME_CANCELLED;
+        result.cause = CAUSE_HUNG;
+        (void)snprintf(message, MESSAGE_SIZE, "processes at the timeout: %s", run->tree);
+    } else if (run->exit.signalled != 0) {
         result.outcome = CHRONOS_OUTCOME_CANCELLED;
         (void)snprintf(message, MESSAGE_SIZE, "cancelled: %s; the process %s", cancel_text(run->cancel_reason), how);
     } else if (run->exit.term_signal == 0 && shell_job_exit_is_success(&run->job, run->exit.exit_code)) {

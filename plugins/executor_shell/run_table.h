@@ -43,6 +43,7 @@ struct run {
     /* Time of SIGKILL (cancelled), or of the end of the wait for output (LINGERING); 0: none. */
     int64_t deadline_ns;
     struct guardian_report exit;
+    char tree[GUARDIAN_TREE_SIZE]; /* its processes at the timeout; "": unknown */
 };
 
 struct run_list {

@@ -302,6 +302,18 @@ static void report_started(struct supervisor *s, struct run *run, const struct g
     }
 }
 
+static void report_tree(struct run *run, const struct guardian_report *report)
+{
+    struct guardian_tree_piece piece;
+    memcpy(&piece, report, sizeof(piece));
+
+    const size_t used = strlen(run->tree), size = strnlen(piece.text, sizeof(piece.text));
+    if (used + size < sizeof(run->tree)) {
+        memcpy(run->tree + used, piece.text, size);
+        run->tree[used + size] = '\0';
+    }
+}
+
 static void take_report(struct supervisor *s, const struct guardian_report *report)
 {
     if (report->kind == GUARDIAN_READY) {
@@ -312,7 +324,8 @@ static void take_report(struct supervisor *s, const struct guardian_report *repo
     struct run *run = run_table_find(&s->table, report->token);
     (void)pthread_mutex_unlock(&s->lock);
 
-    if (report->kind != GUARDIAN_EXITED && s->unanswered > 0) {
+    const bool answers_spawn = report->kind == GUARDIAN_STARTED || report->kind == GUARDIAN_REFUSED;
+    if (answers_spawn && s->unanswered > 0) {
         s->unanswered--;
     }
     if (run == NULL) {
@@ -324,6 +337,9 @@ static void take_report(struct supervisor *s, const struct guardian_report *repo
         break;
     case GUARDIAN_REFUSED:
         report_refused(s, run, report);
+        break;
+    case GUARDIAN_TREE:
+        report_tree(run, report);
         break;
     case GUARDIAN_EXITED:
         report_exited(s, run, report);
@@ -478,7 +494,9 @@ static void flush_drain(struct supervisor *s)
 static void send_signal(struct supervisor *s, struct run *run)
 {
     struct guardian_request request = {
-        .token = run->token, .kind = GUARDIAN_SIGNAL, .signal = (uint32_t)run->pending_signal};
+        .token = run->token,
+        .kind = run->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? GUARDIAN_SIGNAL_HUNG : GUARDIAN_SIGNAL,
+        .signal = (uint32_t)run->pending_signal};
     int failed = guardian_send(&s->guardian, &request, NULL, 0);
 
     if (failed == EAGAIN) {

@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "exec/attempt/check/check.h"
 #include "lib/base/address.h"
 #include "lib/base/clock.h"
 
@@ -262,6 +263,9 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
         swarm->counts.acknowledged++;
         *held = all[count - 1];
         host->attempts.size -= sizeof *held;
+    } else if (m->type == PROTOCOL_CHECK) {
+        protocol_encode(PROTOCOL_CHECKED, &(struct protocol_checked){.id = m->check.id, .verdict = CHECK_OK},
+                        &host->plain);
     } else if (m->type == PROTOCOL_PROBE && m->probe.number == 0) {
         protocol_encode(PROTOCOL_BEAT, &(struct protocol_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
     } else if (m->type == PROTOCOL_PROBE && find(host, &m->probe) == NULL) {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/sandbox/obstacles.h"
+#include "lib/sandbox/probe.h"
 #include "check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -21,6 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             obstacle_describe(&sandbox, (enum obstacle_kind)kind, &obstacles.of[kind], &out);
     obstacles_describe_packaged(&obstacles, &out);
     CHECK(out.failed == STATUS_OK);
+    probe_write(&(struct probe_subject){.command = text, .is_strict = size % 2 == 0}, &out);
     buffer_deinit(&out);
     sandbox_deinit(&sandbox);
     free(text);

@@ -24,10 +24,11 @@ class Check(CtlCase):
             "hook-env": ({"executor": "http", "config": {"url": "http://127.0.0.1:1/${env:NO_SUCH}"}}, "NO_SUCH"),
             "child": ({"command": "true", "schedule": "@manually", "depends_on": ["hook"]}, None),
             "program": ({"command": "true; no-such-program"}, "no-such-program is not in PATH"),
-            "odd-name": ({"executor": "shell", "argv": ["./it's $(touch done)"], "cwd": folder}, "it's $(touch done) is missing"),
-            "shell": ({"command": "#!/no/bash\ntrue"}, "/no/bash is missing"),
+            "odd-name": ({"executor": "shell", "argv": ["./it's $(touch done)"], "cwd": folder}, "it's $(touch done) does not exist"),
+            "shell": ({"command": "#!/no/bash\ntrue"}, "/no/bash does not exist"),
             "interpreter": ({"command": f"cd {folder} && ./script"}, "needs /no/python"),
-            "script": ({"command": "nice -n 5 sh job.sh", "cwd": folder}, f"{folder}/job.sh is missing"),
+            "script": ({"command": "nice -n 5 sh job.sh", "cwd": folder}, f"{folder}/job.sh does not exist"),
+            "syntax": ({"command": "if true; then echo a"}, "correct the syntax"),
             "cwd": ({"command": "true", "cwd": "/no/such"}, 'cannot enter the directory "/no/such"'),
             "log": ({"command": "true >>/no/such/log"}, "cannot write to /no/such/log"),
             "secret": ({"command": "true", "env": {"A": "${env:NO_SUCH}"}}, "NO_SUCH"),
@@ -43,7 +44,7 @@ class Check(CtlCase):
             problem = cases[result["name"]][1]
             self.assertEqual(result["can_start"], problem is None, result)
             self.assertIn(problem or "", " ".join(result["problems"]))
-            self.assertEqual("not checked: whether" in " ".join(result["warnings"]), result["name"].startswith("hook"), result)
+            self.assertEqual(result["result"] == "unknown", result["name"] in ("good", "guarded", "hook"), result)
         self.assertFalse({"done", "log"} & set(os.listdir(folder)))
         self.assertEqual(self.out("job", "list", "-o", "name"), "good\n")
         self.assertEqual(self.out("execution", "list", "-o", "name"), "")

@@ -88,7 +88,7 @@ class Sandbox(ManualCase):
         self.assertEqual(self.jobs(host), set())
 
         self.restart(SECURITY["Run jobs as other users"]["share/chronos/systemd/run-as.conf"])
-        self.assertIn("/home/ann/work is missing or not executable", host.shell("chmod -x /home/ann/work\n" + change_over))
+        self.assertIn("/home/ann/work is not executable", host.shell("chmod -x /home/ann/work\n" + change_over))
         host.shell("chmod +x /home/ann/work")
         self.assertIn("Both cron and Chronos", host.shell("crontab() { false; }\n" + change_over))
         self.assertNotIn("Both", host.shell(change_over))

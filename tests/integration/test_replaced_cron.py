@@ -43,6 +43,15 @@ class Words(TestCase):
                     all(cause in json.dumps(problems) for cause in causes))
         wait_for(holds, f"{jobs} jobs and the problems {causes}")
 
+    def test_a_line_that_cannot_start_gets_an_early_warning_without_its_secret(self):
+        self.tab.write_text(f"0 0 1 6 * {USER} /no/backup --password=hunter2hunter2\n0 0 1 6 * {USER} touch {self.host.work}/ran\n")
+
+        def warnings():
+            return [one for one in self.node.get("/api/v1/attention").json.get("early_warnings", []) if "/no/backup does not exist" in one["cause"]]
+        self.clock.step_until(warnings, "the early warning", 2)
+        self.assertNotIn("hunter2", json.dumps(warnings()))
+        self.assertFalse((self.host.work / "ran").exists())
+
     def test_a_file_that_cron_ignores_is_one_problem(self):
         for job in self.jobs():  # so a deleted line is a problem
             self.assertEqual(self.node.request("PATCH", f"/api/v1/jobs/{job['id']}", {"deadline": "1h"}).status, 200)

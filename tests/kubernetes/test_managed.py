@@ -263,7 +263,7 @@ class Checks(ManagedCase):
         self.check_refuses(template(("a", "true"), hostPID=True), "violates PodSecurity")
         good = self.check(script("true", env={"A": "b"}))
         self.assertEqual(good["problems"], [])
-        self.assertIn("can pull its image", " ".join(good["warnings"]))
+        self.assertEqual(good["result"], "unknown")
         self.assertEqual([self.cluster.jobs(self.namespace), self.cluster.pods(self.namespace), self.cluster.secrets(self.namespace)], [[], [], []])
 
     def test_job_check_does_not_wait_for_a_server_that_hangs(self):

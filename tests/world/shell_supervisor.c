@@ -14,6 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chronos/plugin_error.h>
+
 #include "command_wait.h"
 #include "outcome.h"
 #include "supervisor.h"
@@ -205,8 +207,11 @@ static void *run_command(void *arg)
 int32_t supervisor_start(struct supervisor *supervisor, uint64_t token, struct shell_job *job,
                          struct chronos_error *err)
 {
+    const char *cwd = job->spec + sizeof(struct guardian_spec);
+    if (cwd[0] != '\0' && access(cwd, X_OK) != 0)
+        return plugin_error(err, CHRONOS_INVALID, 0, "cannot enter the directory \"%.200s\"", cwd);
+
     struct command *command = calloc(1, sizeof *command);
-    (void)err;
     need(command != NULL, "calloc");
     command->supervisor = supervisor;
     command->cancelled = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -36,6 +36,7 @@ WITHOUT_KEY = {
     "POST /cluster/transfer-leadership": "it starts an election",
     "POST /cluster/snapshots": "it writes a file of this node",
     "POST /cluster/snapshot": "it writes a file of this node",
+    "POST /jobs:check": "its result is not stored",
     "POST /executors/{executor}/test": "its result is not stored",
 }
 ANY_FIELD = {
@@ -122,6 +123,9 @@ class Samples:
 
     def createJob(self):
         return "jobs", {"name": self.name(), **JOB}
+
+    def tryJob(self):
+        return "jobs:try", {"name": self.name(), **JOB}
 
     def putJob(self):
         job = self.job()

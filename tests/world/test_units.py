@@ -64,7 +64,7 @@ class Units(CtlCase):
         self.assertEqual(self.agent.status()["units"], ["backup.service", "dump@a\\x2db.service"])
         self.assertEqual(self.warnings(name="other"), [])
         self.assertIn("a unit gets no values", *self.warnings(name="other", params={"day": {"default": "1"}}))
-        self.assertIn("can start", self.check())
+        self.assertIn("systemd does not check its target", self.check())
 
     def test_a_job_that_no_host_allows_is_a_problem_before_its_first_run(self):
         def held():
@@ -101,7 +101,7 @@ class Units(CtlCase):
         self.allow(*(f"task-{number}.service" for number in range(100)), "backup.service")
         self.assertEqual(self.node.get("/api/v1/hosts/db-1").json["units"][-1], "...")
         self.assertEqual(self.warnings(), [])
-        self.assertIn("can start", self.check())
+        self.assertIn("systemd does not check its target", self.check())
 
     def test_agent_yaml_takes_only_whole_names_up_to_its_limit(self):
         self.allow("backup.service")

@@ -381,7 +381,8 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
     const struct crontab_line *line = place.marked;
     if (!settings_allow_user(adoptions->config.settings, line->user))
         return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
-    adoption->started_ms = adoptions_now_ms(adoptions);
+    if (assignment->check == 0)
+        adoption->started_ms = adoptions_now_ms(adoptions);
     start->is_system_line = cron_path_owner(adoption->path) == NULL;
     return fill_secrets(adoption, place.crontab, line, start, err);
 }

@@ -156,7 +156,9 @@ static bool replace_closed_home(cJSON *config, const struct account *account)
     static const char spool[] = "/var/spool/cron";
     const char *folder = json_get_string(config, "cwd");
     const struct passwd *user = folder == NULL ? getpwnam(account->name) : NULL;
-    const char *home = folder != NULL ? variable("HOME") : user != NULL ? user->pw_dir : NULL;
+    const char *home = folder != NULL ? json_get_string(json_get(config, "env"), "HOME")
+                       : user != NULL ? user->pw_dir
+                                      : NULL;
     if (is_cronie() || home == NULL || home[0] != '/' || (folder != NULL && strcmp(folder, home) != 0) ||
         strstr(home, "${") != NULL || can_enter(account, home))
         return true;
@@ -202,6 +204,9 @@ static void log_command(const char *event, long level)
 bool as_cron_prepare(const struct supervisor_host *host, cJSON *config, const struct account *account,
                      const struct run_assignment *assignment)
 {
+    if (assignment->check != 0) /* it sends no mail, and logs no command */
+        return replace_closed_home(config, account);
+
     cJSON *variables = json_get(config, "env");
     if (is_cronie()) /* it is always the user's name there */
         cJSON_DeleteItemFromObjectCaseSensitive(variables, "USER");

@@ -93,6 +93,7 @@ static enum status add_attempt(struct supervisor *s, struct error *err)
     attempt->has_teams = a->team[0] != '\0';
     attempt->places = 1;
     attempt->facts = a->facts;
+    attempt->check = a->check;
     memcpy(attempt->team, a->team, sizeof attempt->team);
     attempt->report = (struct run_report){.execution = a->execution,
                                           .attempt = a->attempt,
@@ -314,6 +315,8 @@ static void start(struct supervisor *s)
         give_up(s, RUN_FAILED, REASON_NONE, err.message);
         s->attempt->report.retry =
             status == STATUS_FORBIDDEN || status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME;
+        if (s->attempt->check != 0 && status == STATUS_NOT_FOUND) /* the account is missing */
+            s->attempt->report.retry = CHRONOS_RETRY_NO;
         return;
     }
     take_orders(s);

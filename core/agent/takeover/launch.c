@@ -103,7 +103,8 @@ enum status line_launch(const struct keeper *keeper, struct bytes lines, struct 
                                          .is_system_line = line.is_system_line,
                                          .replaces_cron = true,
                                          .is_quiet = line.is_quiet,
-                                         .keeps_output = !settings_share_output(&keeper->settings, entry.user)};
+                                         .keeps_output = run->check == 0 && /* a result needs masks */
+                                                         !settings_share_output(&keeper->settings, entry.user)};
     struct run_assignment assignment = *run;
     struct launch launch;
     struct buffer *const buffers[] = {&launch.command, &launch.input,  &launch.environment,

@@ -10,7 +10,7 @@ extern const struct command command_call_create, command_call_list, command_call
 extern const struct command_set chronosctl_commands;
 
 extern const struct command command_job_list, command_job_get, command_job_create, command_job_update, command_job_edit,
-    command_job_apply, command_job_check, command_job_export, command_job_import, command_job_delete,
+    command_job_apply, command_job_check, command_job_try, command_job_export, command_job_import, command_job_delete,
     command_job_trigger, command_job_enable, command_job_disable, command_job_renew_ping_url,
     command_job_renew_hook_url, command_job_upcoming, command_job_missed, command_job_trends, command_job_explain,
     command_job_backfill, command_job_versions, command_job_diff, command_job_rollback, command_job_validate_schedule;

@@ -33,6 +33,8 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
  * connection was lost; poll instead. */
 enum status follow_output(struct invocation *invocation, const char *id, int64_t attempt, int64_t offset,
                           bool (*piece)(void *arg, const char *data, size_t size), void *arg);
+/* Prints the output as it comes, until the run has ended. */
+int print_live_output(struct invocation *invocation, const char *id);
 /* Prints the lines of an attempt (0: the newest) with their times. */
 int print_output_lines(struct invocation *invocation, const char *execution, int64_t attempt);
 /* Sleeps a little longer than the last time (`last_ms` 0: the first time); returns the duration. */

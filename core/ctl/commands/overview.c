@@ -345,6 +345,22 @@ static void append_late_work(const struct invocation *invocation, const cJSON *a
     buffer_deinit(&text);
 }
 
+static void append_early_warnings(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    enum { SHOWN_MAX = 20 };
+    const cJSON *warning;
+    struct buffer text = {.limit = LINE_MAX};
+    int shown = 0;
+    cJSON_ArrayForEach(warning, json_get(attention, "early_warnings")) {
+        buffer_clear(&text);
+        buffer_append_string(
+            &text, shown < SHOWN_MAX ? text_in(warning, "summary") : "and more; see chronosctl status -o json");
+        if (shown++ <= SHOWN_MAX)
+            append_line(invocation, out, "Warning:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static void append_unusual(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *run;
@@ -411,6 +427,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_paused_rollouts(invocation, overview->attention, out);
     append_approvals(invocation, overview->attention, out);
     append_late_work(invocation, overview->attention, out);
+    append_early_warnings(invocation, overview->attention, out);
     append_unusual(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     problems_append(invocation, overview->problems, NULL, out);

@@ -227,6 +227,15 @@ static int follow(struct invocation *invocation, struct following *following)
     }
 }
 
+int print_live_output(struct invocation *invocation, const char *id)
+{
+    struct following following = {.filter.colour = invocation->colour};
+    (void)snprintf(following.id, sizeof following.id, "%s", id);
+    const int code = follow(invocation, &following);
+    output_filter_end(&following.filter, &invocation->out);
+    return code;
+}
+
 /* The user has named a job, and does not know which run this is. */
 static void say_which_run(const struct invocation *invocation, const char *id, const cJSON *run)
 {

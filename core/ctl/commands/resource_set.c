@@ -504,7 +504,8 @@ const struct command command_notifier_get = {
 };
 
 static const struct flag flags_before_forms[] = {
-    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]", "events to send (default: all but blocked, unusual, success and report)"},
+    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
+     "events to send (default: all but blocked, early_warning, unusual, success and report)"},
     JOB_TAG_FLAG,
     {"notify-after-failures", 0, FLAG_NUMBER, "N", "notify only after N failures in a row; 0 removes it"},
     {"notify-after", 0, FLAG_DURATION, "DURATION", "or when a problem has lasted this long; 0s removes it"},
@@ -566,7 +567,7 @@ const struct command command_notifier_set = {
         "chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
-        "blocked, unusual, success and report.\n",
+        "blocked, early_warning, unusual, success and report.\n",
 };
 
 static const struct flag test_flags[] = {WAIT_FLAG, END_OF_FLAGS};

@@ -138,6 +138,15 @@ static const struct field piece_fields[] = {
 };
 static const struct field differences_fields[] = {
     FIELD(NUMBER, protocol_differences, kind), FIELD(BYTES, protocol_differences, list), {0}};
+static const struct field check_fields[] = {FIELD(RAW, protocol_check, id),
+                                            FIELD(NUMBER, protocol_check, flags),
+                                            FIELD(RAW, protocol_check, line),
+                                            FIELD(BYTES, protocol_check, assignment),
+                                            {0}};
+static const struct field checked_fields[] = {FIELD(RAW, protocol_checked, id),
+                                              FIELD(NUMBER, protocol_checked, verdict),
+                                              FIELD(TEXT, protocol_checked, text),
+                                              {0}};
 static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
     FIELD(NUMBER, protocol_welcome, level),
@@ -233,6 +242,10 @@ static struct form form_of(unsigned type)
         return FORM(differences);
     case PROTOCOL_RECALLED:
         return FORM(recalled);
+    case PROTOCOL_CHECK:
+        return FORM(check);
+    case PROTOCOL_CHECKED:
+        return FORM(checked);
     default:
         return (struct form){0};
     }

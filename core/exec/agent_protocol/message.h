@@ -13,9 +13,10 @@
 #include "state/command.h"
 
 enum {
-    PROTOCOL_LEVEL = 4,           /* the feature level of this program's messages */
+    PROTOCOL_LEVEL = 5,           /* the feature level of this program's messages */
     PROTOCOL_LEVEL_HOSTS = 3,     /* from this one on, a cluster has hosts */
     PROTOCOL_LEVEL_TEAM_USER = 4, /* older agents run only commands as the team's user */
+    PROTOCOL_LEVEL_CHECKS = 5,    /* older agents ignore CHECK */
     PROTOCOL_LEVELS_AHEAD = 2,    /* a node serves agents that are so many levels older; and any newer one */
 
     PROTOCOL_NAME_SIZE = 254,
@@ -59,6 +60,7 @@ enum protocol_type {
     PROTOCOL_PIECE = 11,       /* piece */
     PROTOCOL_DIFFERENCES = 12, /* differences */
     PROTOCOL_RECALLED = 13,    /* recalled */
+    PROTOCOL_CHECKED = 20,     /* checked */
     /* from the node: */
     PROTOCOL_JOINED = 64,   /* welcome */
     PROTOCOL_WELCOME = 65,  /* welcome */
@@ -76,6 +78,7 @@ enum protocol_type {
     PROTOCOL_ASK = 77,      /* piece, with only `job` and `offset` */
     PROTOCOL_KEEP = 78,     /* order, with only `job` */
     PROTOCOL_COMPARED = 79, /* no body: each listed copy has had its JOB or DROP, if it needs one */
+    PROTOCOL_CHECK = 90,    /* check */
 };
 
 struct protocol_attempt {
@@ -279,6 +282,20 @@ struct protocol_cancel {
     uint32_t reason; /* enum reason; NODE_LOSS: the cluster has given the attempt up, so its lease is over */
 };
 
+/* See exec/attempt/check/check.h. */
+struct protocol_check {
+    struct id id;
+    uint32_t flags;          /* enum check_flags */
+    struct id line;          /* a watched line, which the agent takes from its own files; zero: `assignment` counts */
+    struct bytes assignment; /* as in protocol_assign */
+};
+
+struct protocol_checked {
+    struct id id;
+    uint32_t verdict; /* enum check_verdict */
+    char text[ERROR_TEXT_SIZE];
+};
+
 struct protocol_message {
     enum protocol_type type;
     union {
@@ -298,6 +315,8 @@ struct protocol_message {
         struct protocol_piece piece;
         struct protocol_differences differences;
         struct protocol_recalled recalled;
+        struct protocol_check check;
+        struct protocol_checked checked;
         struct protocol_attempt ack;
         struct protocol_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };

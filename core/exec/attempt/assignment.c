@@ -4,7 +4,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/limits.h"
 
-enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2 };
+enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2, CHECK_SHIFT = 4 };
 
 /* In nanoseconds, these fit into 64 bits. */
 static const int64_t TIME_MAX_MS = INT64_MAX / 1000000;
@@ -53,7 +53,8 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     put_u32(out, a->max_attempts);
     put_u32(out, a->job_version);
     put_u8(out, (uint8_t)a->trigger);
-    put_u8(out, (uint8_t)((a->is_on_all ? FLAG_ON_ALL : 0) | (a->outlives_lease ? FLAG_OUTLIVES_LEASE : 0)));
+    put_u8(out, (uint8_t)((a->is_on_all ? FLAG_ON_ALL : 0) | (a->outlives_lease ? FLAG_OUTLIVES_LEASE : 0) |
+                          a->check << CHECK_SHIFT));
     put_i64(out, a->scheduled_ms);
     put_u64(out, a->fencing_number);
     if (a->trigger == TRIGGER_CALL || a->trigger == TRIGGER_REPLAY)
@@ -113,6 +114,7 @@ enum status run_assignment_decode(struct bytes encoded, struct run_assignment *r
     a.trigger = trigger < RUN_TRIGGER_COUNT ? (enum run_trigger)trigger : TRIGGER_MANUAL; /* of a later version */
     a.is_on_all = (flags & FLAG_ON_ALL) != 0;
     a.outlives_lease = (flags & FLAG_OUTLIVES_LEASE) != 0;
+    a.check = flags >> CHECK_SHIFT;
     a.scheduled_ms = take_i64(&r);
     a.fencing_number = take_u64(&r);
     if (a.trigger == TRIGGER_CALL || a.trigger == TRIGGER_REPLAY)

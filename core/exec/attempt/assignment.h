@@ -34,6 +34,7 @@ struct run_assignment {
     uint32_t captured_output_bytes;
     uint32_t trace_sample_rate; /* see trace_is_sampled */
     struct run_facts facts;     /* zeroed if the node is older than 0.5.0 */
+    uint32_t check;             /* enum check_flags; 0: a real run. Only the agent sets it */
     /* Borrowed. */
     struct bytes config;    /* a JSON object */
     struct bytes overrides; /* a JSON merge patch; size 0: none */

@@ -39,6 +39,7 @@ struct attempt {
     uint32_t number;
     uint32_t job_version;
     enum run_trigger trigger;
+    uint32_t check; /* enum check_flags; 0: it is a real run */
     bool pinned;    /* placement `all`: one of the runs that the slot has on each node */
     bool shares_id; /* on a host: other hosts have the same run */
     int64_t scheduled_ms;

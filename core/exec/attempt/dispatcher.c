@@ -7,6 +7,7 @@
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin_error.h>
 
+#include "exec/attempt/check/check.h"
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
@@ -132,6 +133,41 @@ static int32_t start_noted(const struct dispatcher *dispatcher, const struct att
     return code;
 }
 
+static bool executor_checks(const struct dispatcher *dispatcher)
+{
+    const struct plugin_component *component = dispatcher->config.component;
+    if (component->isolated != NULL || component->get_extension == NULL)
+        return false;
+    return component->get_extension(dispatcher->instance->self, CHECK_EXTENSION) != NULL;
+}
+
+/* A retryable error makes the result "unknown". */
+static int32_t start_check(const struct dispatcher *dispatcher, const struct attempt *attempt, struct chronos_run *run,
+                           struct chronos_error *err)
+{
+    const struct plugin_component *component = dispatcher->config.component;
+    run->trigger = "check";
+    if (component->isolated != NULL || strcmp(component->id, "shell") != 0) {
+        if ((attempt->check & CHECK_EXPLICIT) == 0 || !executor_checks(dispatcher))
+            return plugin_error_retryable(err, CHRONOS_INVALID, 0, "the executor %s does not check its target",
+                                          component->id);
+
+        const int32_t code = start_noted(dispatcher, attempt, run, err);
+        if (code != CHRONOS_OK) /* a parameter may complete the config */
+            err->flags |= CHRONOS_ERROR_RETRYABLE;
+        return code;
+    }
+
+    struct check_probe probe = {.params = NULL};
+    int32_t code;
+    if (check_probe_give(&probe, attempt, run))
+        code = start_noted(dispatcher, attempt, run, err);
+    else
+        code = plugin_error_retryable(err, CHRONOS_TOOBIG, 0, "the command is too long for a check");
+    check_probe_deinit(&probe);
+    return code;
+}
+
 static int32_t start_with_values(const struct dispatcher *dispatcher, const struct attempt *attempt,
                                  struct run_variables *variables, struct chronos_run *run, struct chronos_error *err)
 {
@@ -140,6 +176,8 @@ static int32_t start_with_values(const struct dispatcher *dispatcher, const stru
         if (!run_variables_give(variables, attempt, run))
             return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
     }
+    if (attempt->check != 0)
+        return start_check(dispatcher, attempt, run, err);
 
     const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
     struct chronos_kv *pairs;
@@ -163,11 +201,19 @@ static enum status check_detaching(const struct dispatcher *dispatcher, const st
                                    struct error *err)
 {
     const char *id = dispatcher->config.component->id;
-    if (dispatcher_detaches(dispatcher) == (attempt->detaching != NULL))
+    if (attempt->check != 0 || dispatcher_detaches(dispatcher) == (attempt->detaching != NULL))
         return STATUS_OK;
     return attempt->detaching != NULL
                ? error_set(err, STATUS_INVALID, "this node's executor \"%s\" cannot attach", id)
                : error_set(err, STATUS_INVALID, "the executor \"%s\" runs only jobs on nodes, at feature level 3", id);
+}
+
+static enum chronos_retry retry_of_config(const struct attempt *attempt, enum status status)
+{
+    bool is_final = status == STATUS_INVALID;
+    if (attempt->check != 0)
+        is_final = status != STATUS_NO_MEMORY && (attempt->check & CHECK_FILES_MAY_APPEAR) == 0;
+    return is_final ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME;
 }
 
 static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
@@ -179,6 +225,10 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     struct error err;
     if (check_detaching(dispatcher, attempt, &err) != STATUS_OK) {
         fail_start(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
+        return;
+    }
+    if (attempt->check != 0 && !check_files_respond(attempt->job->config)) {
+        fail_start(dispatcher, attempt, CHRONOS_RETRY_YES, "a file system does not respond");
         return;
     }
     enum status status = run_message_init(&message, attempt, dispatcher->config.public_url, &err);
@@ -194,8 +244,7 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     }
     if (status != STATUS_OK) {
         run_message_deinit(&message);
-        fail_start(dispatcher, attempt, status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME,
-                   err.message);
+        fail_start(dispatcher, attempt, retry_of_config(attempt, status), err.message);
         return;
     }
     struct run_environment env;

@@ -49,6 +49,7 @@ static const struct {
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
     {INTERRUPTED, "run was interrupted", "runs were interrupted"},
+    {"early_warning", "job cannot start", "jobs cannot start"},
     {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
     {"unusual", "run was unusual", "runs were unusual"},
@@ -296,6 +297,12 @@ static void append_sentence(struct buffer *out, const cJSON *event)
                                                                   : "The hosts are back");
         return;
     }
+    if (strcmp(kind, "early_warning") == 0) {
+        const char *when = json_get_text(event, "about");
+        buffer_appendf(out, "%s cannot start%s%s", json_get_text(event, "job"), when[0] != '\0' ? " " : "", when);
+        append_places(out, event);
+        return;
+    }
     problem_subject(json_get_text(event, "job"), json_get_text(event, "about"), "", out);
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
@@ -517,6 +524,9 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_appendf(out, "Try: %s\n", json_get_text(event, "command"));
     if (json_get_text(event, "url")[0] != '\0')
         buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
+    if (json_get_text(event, "changes")[0] != '\0')
+        buffer_append_string(out, "\nChanged since the last success:\n");
+    append_lines(out, json_get_text(event, "changes"), "  ");
     if (json_get_text(event, "output")[0] != '\0')
         buffer_append_string(out, "\nLast lines of output:\n");
     append_lines(out, json_get_text(event, "output"), "  ");

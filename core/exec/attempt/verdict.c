@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "exec/attempt/check/check.h"
 #include "exec/attempt/dispatcher.h"
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/progress.h"
@@ -109,6 +110,16 @@ static const char *timeout_detail(const struct attempt *attempt, const char *mes
     return "";
 }
 
+/* A bundled executor marks a message that says where the run hung with this cause (plugins/run_params.h). */
+static const char *take_hang(struct attempt *attempt, const char *message)
+{
+    if (strcmp(attempt->cause, "hung") != 0)
+        return "";
+
+    attempt->cause[0] = '\0';
+    return message;
+}
+
 /* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
 static bool has_ended_unwatched(const struct attempt *attempt)
 {
@@ -133,8 +144,10 @@ static void judge(struct attempt *attempt)
         duration_format(attempt->timeout_ms, text);
         const size_t progress = run_progress_size(attempt->message);
         const char *detail = timeout_detail(attempt, attempt->message + progress);
-        if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s", (int)progress,
-                     attempt->message, text, detail[0] != '\0' ? "; " : "", detail) < 0)
+        const char *hang = take_hang(attempt, attempt->message + progress);
+        if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s%s%s", (int)progress,
+                     attempt->message, text, detail[0] != '\0' ? "; " : "", detail, hang[0] != '\0' ? "; " : "",
+                     hang) < 0)
             error[0] = '\0';
         report->outcome = RUN_TIMEOUT;
         report->reason = REASON_TIMEOUT;
@@ -200,6 +213,10 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     attempt->report.status_code = result->status_code;
     attempt->report.is_output_lost = (result->flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
     attempt->report.usage = usage_of(result);
+    if (attempt->check != 0) {
+        check_judge(attempt);
+        return;
+    }
     judge(attempt);
     check_expectations(attempt);
     attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};

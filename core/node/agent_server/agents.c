@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/base/logging.h"
+#include "node/agent_server/checks.h"
 #include "node/agent_server/server_internal.h"
 #include "state/level.h"
 #include "state/tables.h"
@@ -216,6 +217,8 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         reports_take_output(server, agent, &message->output);
     } else if (message->type == PROTOCOL_DIFFERENCES) {
         differences_take(server, agent, &message->differences);
+    } else if (message->type == PROTOCOL_CHECKED) {
+        agent_checks_take(server, agent->serial, &message->checked);
     } else if (message->type == PROTOCOL_FACTS) {
         agent->is_new_facts |= memcmp(&agent->facts, &message->facts, sizeof agent->facts) != 0;
         agent->facts = message->facts;
@@ -382,6 +385,7 @@ static void tick(struct agent_server *server, struct agent *agent)
 /* Looks at each agent once a second. */
 void agents_tick(struct agent_server *server)
 {
+    agent_checks_expire(server, server->now_ms);
     for (uint32_t left = server->agents.count * SERVER_TICK_MS / 1000 + 1; left > 0 && server->agents.count > 0;
          left--) {
         struct agent *agent = OWNER_OF(server->agents.first, agent, all);

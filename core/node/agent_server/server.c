@@ -11,6 +11,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "node/agent_server/checks.h"
 #include "node/agent_server/downloads.h"
 #include "node/agent_server/listen.h"
 #include "node/agent_server/server_internal.h"
@@ -394,6 +395,7 @@ void agent_server_stop(struct agent_server *server)
     if (server->is_stopped)
         return;
     server->is_stopped = true;
+    agent_checks_expire(server, INT64_MAX);
     acceptor_free(server->acceptor);
     server->acceptor = NULL;
     downloads_stop(server->downloads);

@@ -225,6 +225,8 @@ struct agent_server {
     int64_t lease_until_ms;   /* of this node; 0: none */
     int64_t started_stamp_ms; /* links of earlier sessions have sent no attempt that was assigned later */
 
+    struct sent_check *checks; /* checks.c; the oldest first */
+
     /* copies.c */
     struct map copied_jobs;
     struct server_queue stale_jobs; /* their stamps must be computed again */

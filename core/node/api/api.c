@@ -7,9 +7,11 @@
 
 #include "node/api/access/access.h"
 #include "node/api/calls/hook_queue.h"
+#include "node/api/jobs/delegate.h"
 #include "node/api/jobs/imports.h"
 #include "node/api/jobs/ping.h"
 #include "node/api/monitoring/monitoring.h"
+#include "node/api/preflight/preflight.h"
 #include "node/api/request/alias.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/bearer.h"
@@ -43,6 +45,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
         monitoring_check_callers(api);
     sessions_end_refused(api);
     monitoring_changes(api, changes);
+    patrol_changes(api->patrol, changes);
     followers_changes(api->followers, changes);
     run_waits_changes(api->run_waits, changes);
     operations_retry(api);
@@ -317,6 +320,14 @@ void api_handle(void *arg, const struct http_request *request)
     turn_switch(before);
 }
 
+void api_passed(void *arg, uint64_t node, uint64_t id, struct bytes message)
+{
+    if (*(const uint8_t *)message.data == INQUIRY_MARK)
+        inquiry_serve(arg, node, id, message);
+    else
+        delegate_serve(arg, node, id, message);
+}
+
 void api_problem(void *arg, enum status code, int http_status, const char *detail, const char *request_id,
                  struct buffer *out)
 {
@@ -384,7 +395,9 @@ static bool open_parts(struct api *api)
         !monitoring_open(api))
         return false;
     api->hooks = hook_queue_new(api);
-    if (api->hooks == NULL)
+    api->inquiries = inquiries_new(api);
+    api->patrol = patrol_new(api);
+    if (api->hooks == NULL || api->inquiries == NULL || api->patrol == NULL)
         return false;
     api->followers = followers_new(api);
     api->run_waits = run_waits_new(api);
@@ -473,6 +486,8 @@ void api_close(struct api *api)
     api_drain(api);
     api->server = NULL;
     monitoring_close(api);
+    inquiries_close(api->inquiries);
+    patrol_close(api->patrol);
     followers_close(api->followers);
     run_waits_close(api->run_waits);
     searches_close(api->searches);
@@ -489,6 +504,8 @@ void api_free(struct api *api)
     pending_discard(api);
     access_free(api);
     monitoring_free(api);
+    inquiries_free(api->inquiries);
+    patrol_free(api->patrol);
     followers_free(api->followers);
     run_waits_free(api->run_waits);
     searches_free(api->searches);

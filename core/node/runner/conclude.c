@@ -111,7 +111,7 @@ static void count_start(struct runner *runner, const struct attempt *attempt, in
 {
     if (attempt->detaching != NULL && attempt->detaching->number > 0)
         return;
-    runner->started++;
+    runner->started += attempt->check == 0;
     if (attempt->trigger != TRIGGER_SCHEDULE || attempt->number != 1)
         return;
     int64_t late = started_ms > attempt->scheduled_ms ? started_ms - attempt->scheduled_ms : 0;
@@ -183,7 +183,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
     verdict_of_result(attempt, &times);
     fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
-    runner->finished++;
+    runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);
 }
 
@@ -230,7 +230,7 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
     base_report(runner, attempt, REPORT_FINISHED);
     verdict_without_result(attempt, &times, now_ns, outcome, reason, error);
     keep_output(runner, attempt);
-    runner->finished++;
+    runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);
     return true;
 }

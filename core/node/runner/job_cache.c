@@ -115,7 +115,7 @@ static void keep_needed(struct job *job)
     }
 }
 
-static enum status read_document(struct job *job, struct bytes text, const struct job_spec *spec, struct error *err)
+enum status job_read_document(struct job *job, struct bytes text, const struct job_spec *spec, struct error *err)
 {
     static const char *const needed[] = {
         "name",   "tags",          "executor",        "config",  "timeout", "retry_policy", "params", "outputs",
@@ -154,7 +154,7 @@ static enum status read_version(struct state_view *view, struct job *job, struct
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "version %llu of the job is no longer stored",
                          (unsigned long long)job->key.version);
-    return status == STATUS_OK ? read_document(job, text, &spec, err) : status;
+    return status == STATUS_OK ? job_read_document(job, text, &spec, err) : status;
 }
 
 enum status job_cache_get(struct job_cache *cache, const struct state *state, uint64_t serial, uint32_t version,

@@ -139,6 +139,10 @@ struct trial {
     int64_t timeout_ms;
     const struct team *team;   /* of the caller; NULL: none */
     const struct scope *scope; /* of the caller, for variables with tags; NULL: all jobs */
+    /* Of a check (checks.h), in place of `document`, `timeout_ms` and `scope`; otherwise zero: */
+    uint32_t check;
+    struct job *job;
+    struct bytes values;
     /* Called once, on the loop, not during runner_try. The report is borrowed; kind REPORT_RELEASED: it did not start.
      */
     void (*ended)(void *arg, const struct run_report *report);

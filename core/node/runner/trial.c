@@ -11,6 +11,12 @@
 /* A job that is in no cache. */
 static enum status make_job(const struct trial *trial, struct job **ret, struct error *err)
 {
+    if (trial->job != NULL) {
+        trial->job->references++;
+        *ret = trial->job;
+        return STATUS_OK;
+    }
+
     struct job *job = calloc(1, sizeof *job);
     if (job == NULL)
         return error_no_memory(err);
@@ -77,6 +83,12 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     }
     if (trial->scope != NULL)
         variables_withhold(&variables, &(struct variables_user){.caller = trial->scope});
+    if (trial->check != 0) {
+        variables_withhold(&variables, &(struct variables_user){.state = cluster_state(runner->cluster), .job = job});
+        buffer_init(&attempt->values, trial->values.size);
+        buffer_append(&attempt->values, trial->values.data, trial->values.size);
+    }
+    attempt->check = trial->check;
     attempt->tried = trial->ended;
     attempt->tried_arg = trial->arg;
     attempt->job = job;

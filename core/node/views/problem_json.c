@@ -9,6 +9,7 @@
 #include "node/views/run_in_front.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
+#include "state/preflight/changes.h"
 #include "state/problems/system.h"
 #include "state/runs/waiting_retry.h"
 #include "state/hosts/rollout.h"
@@ -391,6 +392,8 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     json_member_int(w, "count", problem->count);
     write_hosts(&p);
     enum status status = write_run(&p);
+    if (status == STATUS_OK)
+        status = failure_write_changes(p.view, &p.part->execution, &problem->first_execution, w, p.err);
     if (status == STATUS_OK)
         status = write_blocks(&p);
     if (status == STATUS_OK)

@@ -5,6 +5,7 @@
 #include "state/problems/apply/blocking.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
+#include "state/trials/trials.h"
 
 /* --- rows --- */
 
@@ -34,6 +35,8 @@ enum status add_event(struct apply *a, const struct event_row *event)
         named.nodes = texts_one(host);
     if (!status)
         status = is_named ? glance_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
+    if (!status && event->kind != EVENT_APPROVAL && job_name_is_trial(spec.name))
+        return STATUS_OK;
     if (!status) {
         named.job = spec.id;
         named.job_name = texts_one(spec.name);

@@ -121,6 +121,7 @@ enum rule {
     /* A join forgets the repair of a parent if a person runs the join again before the other parents have ended.
      * If that run is skipped on one node and open on another, a repair mixes its result with that of the next run. */
     RULE_RERUN_KEEPS_REPAIR = 5,
+    RULE_PREFLIGHT = 5, /* there are no early warnings and trials, and the message of a failure names no changes */
     /* A second retry forgets a drained host that the first retry has skipped, so its success closes the problem. */
     RULE_RETRY_KEEPS_DRAINED = 5,
     /* A problem keeps only its first and newest round, and ignores changed defaults. A trigger repairs any round, and

@@ -8,6 +8,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/problems/system.h"
 #include "lib/base/clock.h"
+#include "state/trials/trials.h"
 
 static enum status end_run(struct apply *a, const struct row_key *key)
 {
@@ -58,6 +59,12 @@ static enum status forget_event(struct apply *a, const struct row_key *key)
     enum status status = apply_get(a, key, &event);
     if (status)
         return status;
+    if (event.kind == EVENT_LAST) { /* nothing else deletes the job of a trial */
+        struct job_spec spec = {.serial = 0};
+        TRY(or_absent(glance_spec(a, (uint64_t)event.serial, &spec)));
+        if (job_name_is_trial(spec.name))
+            return STATUS_OK;
+    }
     const bool is_of_deadline = event.kind == EVENT_DEADLINE_AT_RISK || event.kind == EVENT_DEADLINE_MISSED;
     return !id_is_zero(&event.round) && !is_of_deadline ? STATUS_OK : apply_delete(a, key);
 }

@@ -75,6 +75,7 @@ static const struct member_field rule_fields[] = {
     INT(141, job_rules, notify_after_ms),
     INT(142, job_rules, report_days),
     INT(143, job_rules, report_minute),
+    INT(144, job_rules, trial_of),
     INT(146, job_rules, hook_in_order),
 };
 static const struct member_field extra_fields[] = {

@@ -65,6 +65,7 @@ struct job_rules {
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     int64_t every_run_counts;    /* level 4: 1: no due time is covered by another */
     int64_t one_round_at_a_time; /* level 5: 1: see state/rounds/apply/turn.h */
+    int64_t trial_of; /* level 5: serial of the saved job whose lock this trial shares (state/trials/trials.h) */
     /* Level 4, `each` (state/sets/sets.h). The plan of a rollout has only the count. */
     int64_t set_count;
     struct bytes sets;
@@ -279,7 +280,8 @@ struct link_row {
     X(DEADLINE_AT_RISK, "deadline_at_risk")                                                                            \
     X(DEADLINE_MISSED, "deadline_missed")                                                                              \
     X(SUCCESS, "success") /* level 5, as the next one */                                                               \
-    X(REPORT, "report")   /* `serial` is the notifier, and `scheduled_ms` the time of its last report */
+    X(REPORT, "report")   /* `serial` is the notifier, and `scheduled_ms` the time of its last report */               \
+    X(EARLY_WARNING, "early_warning")
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X

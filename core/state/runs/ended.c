@@ -65,6 +65,12 @@ uint32_t ended_attempts(const struct execution_row *run)
     return number;
 }
 
+struct bytes ended_place(const struct execution_row *run)
+{
+    const struct bytes host = document_member_text(run->json, "host");
+    return host.size > 0 ? host : document_member_text(run->json, "node_id");
+}
+
 bool ended_was_retried(const struct execution_row *run)
 {
     return memmem(run->json.data, run->json.size, ATTEMPT_BEGIN "2", strlen(ATTEMPT_BEGIN "2")) != NULL;

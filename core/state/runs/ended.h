@@ -10,7 +10,8 @@ int64_t ended_started_ms(const struct execution_row *run);   /* 0: it never star
 int64_t ended_duration_ms(const struct execution_row *run);  /* -1: unknown */
 int64_t ended_output_bytes(const struct execution_row *run); /* -1: unknown */
 uint32_t ended_job_version(const struct execution_row *run);
-uint32_t ended_attempts(const struct execution_row *run); /* the number of the newest one; 0: none */
+uint32_t ended_attempts(const struct execution_row *run);  /* the number of the newest one; 0: none */
+struct bytes ended_place(const struct execution_row *run); /* its host or node; empty: none, or several */
 bool ended_was_retried(const struct execution_row *run);
 
 enum ended_text { ENDED_ERROR, ENDED_CAUSE, ENDED_OUTPUT };

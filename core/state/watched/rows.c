@@ -3,10 +3,18 @@
 #include "state/tables.h"
 #include "state/watched/watched.h"
 
-const char *const watched_settings[] = {
-    "tags",   "notify",          "deadline", "max_silence",           "warn_after",
-    "expect", "skip_exit_codes", "guarded",  "notify_after_failures", "notify_after",
-    NULL};
+const char *const watched_settings[] = {"tags",
+                                        "notify",
+                                        "deadline",
+                                        "max_silence",
+                                        "warn_after",
+                                        "expect",
+                                        "skip_exit_codes",
+                                        "guarded",
+                                        "preflight",
+                                        "notify_after_failures",
+                                        "notify_after",
+                                        NULL};
 
 /* Tags are on disk and in the log: append only. */
 static const struct member_field edit_fields[] = {ID(1, watched_edit, job), ID(2, watched_edit, last)};

@@ -26,8 +26,9 @@ enum guardian_request_kind {
     GUARDIAN_SPAWN = 1, /* the spec follows in the same message; with the descriptors stdout, stderr[, stdin] */
     /* Send a signal to the run's process group because of a cancellation; ignored for an unknown token. */
     GUARDIAN_SIGNAL = 2,
-    GUARDIAN_DRAIN = 3,     /* start a process that reads pipes (guardian/drain.c); comes with its socket */
-    GUARDIAN_SPAWN_LONG = 4 /* as SPAWN; the spec is a memory file, the first descriptor */
+    GUARDIAN_DRAIN = 3,      /* start a process that reads pipes (guardian/drain.c); comes with its socket */
+    GUARDIAN_SPAWN_LONG = 4, /* as SPAWN; the spec is a memory file, the first descriptor */
+    GUARDIAN_SIGNAL_HUNG = 5 /* as SIGNAL; the guardian first reports the TREE */
 };
 
 struct guardian_request {
@@ -59,7 +60,8 @@ enum guardian_report_kind {
     GUARDIAN_STARTED = 1, /* the program runs: exec has succeeded */
     GUARDIAN_REFUSED = 2, /* the program does not run; no further report for this token */
     GUARDIAN_EXITED = 3,  /* after STARTED, once */
-    GUARDIAN_READY = 4    /* the first report, without a token */
+    GUARDIAN_READY = 4,   /* the first report, without a token */
+    GUARDIAN_TREE = 5     /* the report is a struct guardian_tree_piece */
 };
 
 /* The step at which a start failed. */
@@ -94,6 +96,15 @@ struct guardian_report {
     uint64_t cpu_us, peak_memory_bytes; /* EXITED; the memory is that of its largest process */
 };
 
+/* The next part of the text that describes the processes of a run. */
+enum { GUARDIAN_TREE_SIZE = 340 };
+struct guardian_tree_piece {
+    uint64_t token;
+    uint32_t kind;
+    char text[52]; /* without a NUL if it is full */
+};
+
+static_assert(sizeof(struct guardian_tree_piece) == sizeof(struct guardian_report), "a piece is sent as a report");
 static_assert(sizeof(struct guardian_request) == 16, "guardian_request has no padding");
 static_assert(sizeof(struct guardian_spec) == 80, "guardian_spec has no padding");
 static_assert(sizeof(struct guardian_report) == 64, "guardian_report has no padding");

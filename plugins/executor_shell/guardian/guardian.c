@@ -30,6 +30,7 @@
 #include "../common/guardian_protocol.h"
 #include "command_file.h"
 #include "outputs_file.h"
+#include "process_tree.h"
 #include "run_cgroup.h"
 #include "run_child.h"
 #include "run_processes.h"
@@ -315,11 +316,34 @@ static bool kill_again(struct child *child)
     return child->processes.count > 0;
 }
 
-static void signal_child(uint64_t token, int number)
+static void report_tree(struct child *child)
+{
+    if (!run_processes_remain(&child->processes, child->pid)) {
+        return;
+    }
+
+    char tree[GUARDIAN_TREE_SIZE];
+    process_tree_describe(child->processes.known, child->processes.count, tree, sizeof(tree));
+    for (const char *at = tree; *at != '\0';) {
+        struct guardian_tree_piece piece = {.token = child->token, .kind = GUARDIAN_TREE};
+        const size_t size = strnlen(at, sizeof(piece.text));
+        memcpy(piece.text, at, size);
+        at += size;
+
+        struct guardian_report message;
+        memcpy(&message, &piece, sizeof(message));
+        report(&message);
+    }
+}
+
+static void signal_child(uint64_t token, int number, bool has_hung)
 {
     for (size_t i = 0; i < child_count; i++) {
         struct child *child = &children[i];
         if (child->token == token && !child->refused) {
+            if (has_hung && !child->signalled) {
+                report_tree(child);
+            }
             child->signalled = true;
             child->is_killed |= number == SIGKILL;
             signal_run(child, number);
@@ -547,13 +571,13 @@ static bool receive(bool *ret_is_signal)
     if ((size_t)got >= sizeof(request)) {
         memcpy(&request, message, sizeof(request));
     }
-    *ret_is_signal = request.kind == GUARDIAN_SIGNAL;
+    *ret_is_signal = request.kind == GUARDIAN_SIGNAL || request.kind == GUARDIAN_SIGNAL_HUNG;
     if (request.kind == GUARDIAN_SPAWN) {
         spawn(request.token, message + sizeof(request), (size_t)got - sizeof(request), fds, fd_count);
     } else if (request.kind == GUARDIAN_SPAWN_LONG) {
         spawn(request.token, NULL, 0, fds, fd_count);
-    } else if (request.kind == GUARDIAN_SIGNAL) {
-        signal_child(request.token, (int)request.signal);
+    } else if (*ret_is_signal) {
+        signal_child(request.token, (int)request.signal, request.kind == GUARDIAN_SIGNAL_HUNG);
     } else if (request.kind == GUARDIAN_DRAIN && fd_count == 1) {
         drain_start(fds[0]);
     }

@@ -8,7 +8,15 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FIELD_PARENT = 4, FIELD_GROUP = 5, FIELD_SESSION = 6, FIELD_THREADS = 20, FIELD_START = 22 };
+enum {
+    FIELD_PARENT = 4,
+    FIELD_GROUP = 5,
+    FIELD_SESSION = 6,
+    FIELD_USER_TIME = 14,
+    FIELD_SYSTEM_TIME = 15,
+    FIELD_THREADS = 20,
+    FIELD_START = 22
+};
 
 static struct process_table table;
 static bool is_current;
@@ -45,7 +53,12 @@ static bool read_process(pid_t pid, struct process *ret)
                             .group = (pid_t)fields[FIELD_GROUP],
                             .session = (pid_t)fields[FIELD_SESSION],
                             .start_ticks = (uint64_t)fields[FIELD_START],
+                            .state = name_end[2],
+                            .cpu_ticks = (uint64_t)(fields[FIELD_USER_TIME] + fields[FIELD_SYSTEM_TIME]),
                             .has_ended = name_end[2] == 'Z' && fields[FIELD_THREADS] <= 1};
+    const char *name = line + strcspn(line, "(") + 1;
+    *name_end = '\0';
+    memcpy(ret->name, name, strnlen(name, sizeof(ret->name) - 1));
     return true;
 }
 

@@ -10,7 +10,9 @@ struct process {
     pid_t pid, parent, group, session;
     uint64_t start_ticks; /* tells it from a later process with the same pid */
     bool has_ended;       /* a zombie */
-    bool may_adopt;       /* an ancestor of the guardian; one of these gets the orphans of runs */
+    char name[16], state;
+    uint64_t cpu_ticks;
+    bool may_adopt; /* an ancestor of the guardian; one of these gets the orphans of runs */
 
     /* For run_processes.c. */
     bool is_member, is_mark_known;

@@ -52,7 +52,8 @@ def draw_fields(random, keys):
 
 def draw_options(random):
     """Fields that fit nearly any job."""
-    return {name: FEATURES[name].draw(random, []) for name, chance in OPTIONS.items() if random.random() < chance}
+    options = {name: FEATURES[name].draw(random, []) for name, chance in OPTIONS.items() if random.random() < chance}
+    return options | ({"preflight": False} if "ignore_advice" in options else {})
 
 
 def make_autonomous(random, fields):
@@ -102,6 +103,7 @@ def draw_parents(random, keys):
 @feature("guarded", 0.15, True)
 @feature("approval", 0)
 @feature("hook", 0)
+@feature("preflight", 0, False)
 @feature("ignore_advice", 0, ["pipe_hides_failure"])
 def judged_by_other_laws(world, job, value):
     return ()

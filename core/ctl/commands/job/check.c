@@ -12,8 +12,8 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-#include "lib/base/secret_reference.h"
 #include "state/hosts/rows.h"
 #include "lib/base/messages/warnings.h"
 
@@ -23,8 +23,7 @@ struct checking {
     struct invocation *invocation;
     struct manifest manifest;
     struct plan plan;
-    cJSON *status, *nodes; /* of the cluster */
-    const char *asked;     /* the node that answers */
+    cJSON *status; /* of the cluster */
     cJSON *results;
 };
 
@@ -86,48 +85,7 @@ static void check_document(const struct checking *checking, const cJSON *written
             add(result, "problems", "a pause holds all jobs; see chronosctl pause list");
 }
 
-/* --- nodes --- */
-
-static bool may_run_on(const struct checking *checking, const cJSON *job, const cJSON *node)
-{
-    const cJSON *tag, *executor;
-    bool has_executor = false;
-    cJSON_ArrayForEach(tag, json_get(json_get(job, "placement"), "tags"))
-        if (!is_text(json_get(json_get(node, "tags"), tag->string), cJSON_GetStringValue(tag)))
-            return false;
-    cJSON_ArrayForEach(executor, json_get(node, "executors"))
-        has_executor |= is_text(executor, json_get_string(job, "executor"));
-    return has_executor && !json_has_true(node, "draining") &&
-           (!is_text(json_get(job, "placement"), "leader") ||
-            is_text(json_get(node, "node_id"), json_get_string(checking->status, "leader_id")));
-}
-
-/* True: the asked node may run the job. */
-static bool check_placement(const struct checking *checking, const cJSON *job, bool is_command, cJSON *result)
-{
-    const cJSON *node;
-    struct buffer others;
-    bool is_here = false;
-    buffer_init(&others, LINE_BYTES_MAX);
-    cJSON_ArrayForEach(node, json_get(checking->nodes, "nodes")) {
-        const char *name = json_get_string(node, "node_id");
-        if (name == NULL || !may_run_on(checking, job, node))
-            continue;
-        if (strcmp(name, checking->asked) == 0)
-            is_here = true;
-        else
-            buffer_appendf(&others, "%s%s", others.size > 0 ? ", " : "", name);
-    }
-    if (!is_here && others.size == 0)
-        add(result, "problems", "no node has its executor and the tags of its placement; see chronosctl node list");
-    else if (is_command && others.size > 0)
-        add(result, is_here ? "warnings" : "problems", "it %s on %s; check it there with --server",
-            is_here ? "may also run" : "runs only", others.data);
-    buffer_deinit(&others);
-    return is_here;
-}
-
-/* --- hosts --- */
+/* --- what hosts say about their agent.yaml; older agents and absent hosts make no check --- */
 
 static bool has_text(const cJSON *list, const char *text)
 {
@@ -193,8 +151,6 @@ static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
     else if (cJSON_GetArraySize(refusing) > 0)
         add(result, needs_each ? "problems" : "warnings", "agent.yaml does not allow its user or executor on %s",
             names.size > 0 ? names.data : "many hosts");
-    else
-        add(result, "warnings", "not checked: its programs and files on the hosts");
     buffer_deinit(&names);
     cJSON_Delete(refusing);
 }
@@ -224,89 +180,101 @@ static int check_hosts(const struct checking *checking, const cJSON *job, cJSON 
     return code;
 }
 
-/* --- the start of a command --- */
+/* --- the check on each node or host --- */
 
-static void read_trial(const cJSON *trial, cJSON *result)
+static bool is_same_finding(const cJSON *a, const cJSON *b)
 {
-    const char *output = json_get_string(trial, "output"), *error = json_get_string(trial, "error");
-    if (is_text(json_get(trial, "status"), "success"))
+    return json_has_string(a, "result", json_get_text(b, "result")) &&
+           json_has_string(a, "message", json_get_text(b, "message"));
+}
+
+/* Places with the same finding share a line, which the first of them writes. */
+static void add_finding(const cJSON *places, const cJSON *place, cJSON *result)
+{
+    auto_buffer struct buffer names = {.limit = LINE_BYTES_MAX / 2};
+    const cJSON *other;
+    cJSON_ArrayForEach(other, places) {
+        if (!is_same_finding(other, place))
+            continue;
+        if (names.size == 0 && other != place)
+            return;
+        buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", json_get_text(other, "name"));
+    }
+
+    if (names.size > 0)
+        add(result, json_has_string(place, "result", "cannot_start") ? "problems" : "unknown", "on %s: %s", names.data,
+            json_get_text(place, "message"));
+}
+
+static void read_check(const cJSON *check, bool is_on_hosts, cJSON *result)
+{
+    const cJSON *places = json_get(check, "places"), *place;
+    int64_t unlisted = json_get_int(json_get(check, "counts"), "cannot_start", 0);
+    cJSON_ArrayForEach(place, places) {
+        add_finding(places, place, result);
+        unlisted -= json_has_string(place, "result", "cannot_start");
+    }
+
+    if (unlisted > 0)
+        add(result, "problems", "and on %lld more hosts", (long long)unlisted);
+    if (cJSON_GetArraySize(places) > 0)
         return;
-    if (output == NULL || output[0] == '\0')
-        add(result, "problems", "%s", error != NULL ? error : "the test has failed");
-    for (const char *line = output; line != NULL && *line != '\0'; line += *line == '\n') {
-        size_t size = strcspn(line, "\n");
-        add(result, "problems", "%.*s", (int)size, line);
-        line += size;
-    }
-}
-
-/* Takes `probe`, a config for the executor shell. */
-static int check_start(struct checking *checking, const struct manifest_item *item, cJSON *probe, cJSON *result)
-{
-    struct buffer path;
-    cJSON *body = cJSON_CreateObject(), *trial = NULL;
-    int code = EXIT_CODE_REFUSED;
-    api_path(&path, "executors", "shell", "/test");
-    if (cJSON_AddItemToObject(body, "config", probe))
-        code = send_job(checking->invocation, item->label,
-                        &(struct request){.method = "POST", .path = path.data, .repeatable = true}, body, &trial, NULL);
+    if (is_on_hosts)
+        add(result, "problems", "its hosts are drained, or lack its line; see chronosctl host list");
     else
-        cJSON_Delete(probe);
-    if (code == EXIT_CODE_OK)
-        read_trial(trial, result);
-    cJSON_Delete(trial);
-    cJSON_Delete(body);
-    buffer_deinit(&path);
-    return code;
+        add(result, "problems", "no node has its executor and the tags of its placement; see chronosctl node list");
 }
 
-static bool runs_commands(const struct checking *checking)
+/* Returns the HTTP status, and the body in *ret. 0: there was no response, which it has reported. */
+static int send_check(struct invocation *invocation, const cJSON *job, const char *path, cJSON **ret)
 {
-    const cJSON *node, *executor;
-    cJSON_ArrayForEach(node, json_get(checking->nodes, "nodes"))
-        cJSON_ArrayForEach(executor, json_get(node, "executors"))
-            if (is_text(json_get(node, "node_id"), checking->asked) && is_text(executor, "shell"))
-                return true;
-    return false;
-}
+    auto_buffer struct buffer body = {.limit = 4 * JOB_DOCUMENT_MAX};
+    json_print(&body, job);
 
-/* The node has asked the API server, unless it would need the value of a reference for that. */
-static bool has_asked_kubernetes(const cJSON *job)
-{
-    const cJSON *option, *label;
-    bool has_reference = false;
-    cJSON_ArrayForEach(option, json_get(job, "config"))
-        has_reference |= cJSON_IsString(option) && secret_text_has_reference(option->valuestring);
-    cJSON_ArrayForEach(label, json_get(json_get(job, "config"), "labels"))
-        has_reference |= cJSON_IsString(label) && secret_text_has_reference(label->valuestring);
-    return is_text(json_get(job, "executor"), "kubernetes") && !has_reference;
-}
-
-static const char *unchecked_of(const cJSON *job, bool is_here)
-{
-    if (is_here && has_asked_kubernetes(job))
-        return "a Kubernetes node takes the pod and can pull its image";
-    return is_text(json_get(job, "executor"), "container") ? "the node reaches the socket of the container engine"
-                                                           : "the node reaches the job's target";
-}
-
-/* A test with the job's own executor would do the job's work. */
-static int check_other(struct checking *checking, const struct manifest_item *item, const cJSON *job, bool is_here,
-                       cJSON *result)
-{
-    cJSON *probe = job_probe_references(json_get(job, "config"));
-    bool has_references = probe == NULL || cJSON_GetArraySize(json_get(probe, "env")) > 0;
-    bool can_resolve = is_here && runs_commands(checking);
-    add(result, "warnings", "not checked: %swhether %s",
-        has_references && !can_resolve ? "its ${file:...} and ${env:...}, and " : "", unchecked_of(job, is_here));
-    if (!has_references || !can_resolve) {
-        cJSON_Delete(probe);
-        return EXIT_CODE_OK;
+    struct response response;
+    struct error err;
+    const struct request request = {.method = "POST", .path = path, .body = body.data, .repeatable = true};
+    if (client_call(invocation->client, &request, &response, &err) != STATUS_OK) {
+        complain(NULL, "%s", err.message);
+        return 0;
     }
-    int code = check_start(checking, item, probe, result);
-    if (code != EXIT_CODE_OK) /* the caller may be allowed this job, but no commands */
-        add(result, "warnings", "not checked: its ${file:...} and ${env:...}");
-    return code == EXIT_CODE_UNREACHABLE ? code : EXIT_CODE_OK;
+
+    const int status = (int)response.status;
+    cJSON_Delete(*ret);
+    *ret = cJSON_ParseWithLength(response.body.data, response.body.size);
+    response_deinit(&response);
+    return status;
+}
+
+static int check_places(struct invocation *invocation, const cJSON *written, bool is_on_hosts, cJSON *result)
+{
+    static const char *const references[] = {"depends_on", "depends_match", "exclude", "only", "notify"};
+    auto_json cJSON *check = NULL;
+    int status = send_check(invocation, written, "/api/v1/jobs:check", &check);
+
+    /* The plan has accepted the job, so it names something that only the files have. */
+    if (status == 422) {
+        auto_json cJSON *alone = cJSON_Duplicate(written, true);
+        if (alone == NULL)
+            return complain_no_memory();
+        for (size_t i = 0; i < sizeof references / sizeof *references; i++)
+            cJSON_DeleteItemFromObjectCaseSensitive(alone, references[i]);
+        if (json_get(alone, "schedule") == NULL)
+            (void)cJSON_AddStringToObject(alone, "schedule", "@manually");
+        const bool has_parents = json_get(written, "depends_on") != NULL;
+        status = send_check(invocation, alone,
+                            has_parents ? "/api/v1/jobs:check?incomplete=true" : "/api/v1/jobs:check", &check);
+    }
+
+    if (status == 200)
+        read_check(check, is_on_hosts, result);
+    else if (status == 404 || status == 405)
+        add(result, "unknown", "the node needs version 0.5.0 to check programs and files");
+    else
+        add(result, "unknown", "the node did not check it: %s", json_get_text(check, "detail"));
+    if (status == 401 || status == 403)
+        return EXIT_CODE_REFUSED;
+    return status != 0 ? EXIT_CODE_OK : EXIT_CODE_UNREACHABLE;
 }
 
 /* --- all jobs --- */
@@ -316,7 +284,7 @@ static cJSON *add_result(cJSON *results, const char *name)
     cJSON *result = cJSON_CreateObject();
     if (cJSON_AddStringToObject(result, "name", name) != NULL && cJSON_AddTrueToObject(result, "can_start") != NULL &&
         cJSON_AddArrayToObject(result, "problems") != NULL && cJSON_AddArrayToObject(result, "warnings") != NULL &&
-        cJSON_AddItemToArray(results, result))
+        cJSON_AddArrayToObject(result, "unknown") != NULL && cJSON_AddItemToArray(results, result))
         return result;
     cJSON_Delete(result);
     (void)complain_no_memory();
@@ -333,21 +301,25 @@ static bool is_unfinished(const cJSON *job)
 
 static int check_job(struct checking *checking, const struct manifest_item *item, cJSON *job, cJSON *result)
 {
-    bool is_command = is_text(json_get(job, "executor"), "shell");
     if (cJSON_IsFalse(json_get(job, "enabled")) && !is_unfinished(job))
         return cJSON_AddTrueToObject(result, "disabled") != NULL ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
     check_document(checking, item->json, job, result);
     if (json_get(job, "executor") == NULL) /* it reports by ping */
         return EXIT_CODE_OK;
-    if (job_hosts(job) != NULL)
-        return check_hosts(checking, job, result);
-    bool is_here = check_placement(checking, job, is_command, result);
-    if (!is_command)
-        return check_other(checking, item, job, is_here, result);
-    int code = is_here ? check_start(checking, item, job_probe_config(json_get(job, "config")), result) : EXIT_CODE_OK;
-    if (code != EXIT_CODE_OK)
-        add(result, "problems", "the node did not test it");
-    return code;
+    if (job_hosts(job) != NULL && !json_has_true(job, "watched")) {
+        const int code = check_hosts(checking, job, result);
+        if (code != EXIT_CODE_OK || !json_has_true(result, "can_start"))
+            return code;
+    }
+    return check_places(checking->invocation, item->json, job_hosts(job) != NULL, result);
+}
+
+static const char *name_result(const cJSON *result)
+{
+    if (!json_has_true(result, "can_start"))
+        return "cannot_start";
+    const bool is_unknown = json_has_true(result, "disabled") || cJSON_GetArraySize(json_get(result, "unknown")) > 0;
+    return is_unknown ? "unknown" : "ok";
 }
 
 static void show_lines(struct buffer *out, const char *prefix, const cJSON *lines)
@@ -372,10 +344,12 @@ static int show_result(struct invocation *invocation, const cJSON *result)
     buffer_append_string(&invocation->out, !is_table ? "\n"
                                            : json_has_true(result, "disabled")
                                                ? "\" is disabled or has ended; not checked\n"
-                                           : can_start ? "\" can start\n"
-                                                       : "\" cannot start\n");
+                                           : json_has_string(result, "result", "unknown") ? "\": unknown\n"
+                                           : can_start                                    ? "\" can start\n"
+                                                                                          : "\" cannot start\n");
     if (is_table) {
         show_lines(&invocation->out, "  ", json_get(result, "problems"));
+        show_lines(&invocation->out, can_start ? "  " : "  unknown ", json_get(result, "unknown"));
         show_lines(&invocation->out, "  warning: ", json_get(result, "warnings"));
     }
     return invocation_print(invocation);
@@ -396,6 +370,8 @@ static int check_item(struct checking *checking, const struct plan_entry *entry)
         code = check_job(checking, item, job, result);
     else if (result != NULL)
         add(result, "problems", "the server does not accept it");
+    if (result != NULL)
+        (void)cJSON_AddStringToObject(result, "result", name_result(result));
     int shown = result != NULL ? show_result(checking->invocation, result) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK || item->kind != KIND_JOB)
         return code;
@@ -447,12 +423,7 @@ static int run_job_check(struct invocation *invocation)
         code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/cluster/status"},
                          &checking.status, NULL);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, "/api/v1/cluster/nodes", "nodes", 0, &checking.nodes);
-    checking.asked =
-        json_get_string(checking.status, "node_id") != NULL ? json_get_string(checking.status, "node_id") : "";
-    if (code == EXIT_CODE_OK)
         code = check_items(&checking);
-    cJSON_Delete(checking.nodes);
     cJSON_Delete(checking.status);
     plan_deinit(&checking.plan);
     manifest_deinit(&checking.manifest);
@@ -474,8 +445,8 @@ const struct command command_job_check = {
     .examples = "chronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",
     .details =
         "The same as validate --can-start.\n"
-        "Checks each job as job apply does, and that it is enabled and has a node. For a command, the node you ask also checks\n"
-        "the user, working directory, programs, output files and its sandbox. It cannot see what a script does. The exit\n"
-        "code is 1 if a job cannot start; -o name lists these jobs. For a job on hosts it checks only that they allow its\n"
-        "user and executor. For a pod, the node asks the Kubernetes API server with a dry run.\n",
+        "Checks each job as job apply does. Then each node or host that may get the job checks its account, directory,\n"
+        "programs, variables and files, as the job's user. For a webhook it connects, and sends no request. For a pod, the\n"
+        "node asks the Kubernetes API server with a dry run. The exit code is 1 if a job cannot start; -o name lists these\n"
+        "jobs. The result unknown keeps the exit code 0.\n",
 };

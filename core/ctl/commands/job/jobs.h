@@ -54,14 +54,4 @@ void append_tags(const cJSON *tags, struct buffer *out);
 const cJSON *job_hosts(const cJSON *job);
 void cell_tags(struct cell *cell); /* the column's member as "role=web,dc=2" */
 
-/* --- probe.c --- */
-
-/* Makes a config for the executor of a command that starts as the job would, but only looks at its programs and files.
- * It prints a line for each that is missing or not permitted, and then fails. */
-
-/* `config` is that of a job as the server shows it. Free the result with cJSON_Delete. NULL: out of memory. */
-cJSON *job_probe_config(const cJSON *config);
-/* The same for a job of another executor: the config only resolves its references. "env" is empty if it has none. */
-cJSON *job_probe_references(const cJSON *config);
-
 #endif

@@ -120,9 +120,19 @@ static void describe(struct invocation *invocation, const cJSON *problem)
 {
     const cJSON *member;
     cJSON_ArrayForEach(member, problem)
-        if (strcmp(member->string, "output") != 0 && !says_nothing(member))
+        if (strcmp(member->string, "output") != 0 && strcmp(member->string, "changes") != 0 && !says_nothing(member))
             append_member(invocation, member);
     problem_append_output(invocation, problem, SIZE_MAX, &invocation->out);
+
+    const char *line = json_get_text(problem, "changes");
+    buffer_append_string(&invocation->out, *line != '\0' ? "changed since the last success:\n" : "");
+    for (; *line != '\0'; line += *line == '\n') {
+        const size_t size = strcspn(line, "\n");
+        buffer_append_string(&invocation->out, "  ");
+        text_append_safe(&invocation->out, line, size, TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+        line += size;
+    }
 }
 
 static int run_get(struct invocation *invocation)

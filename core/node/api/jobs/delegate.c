@@ -319,9 +319,8 @@ static void on_answered(void *arg, const struct http_response *response)
     free(passed);
 }
 
-void api_passed(void *arg, uint64_t node, uint64_t id, struct bytes message)
+void delegate_serve(struct api *api, uint64_t node, uint64_t id, struct bytes message)
 {
-    struct api *api = arg;
     struct passed_request request;
     if (*(const uint8_t *)message.data == SEARCH_PART_MARK) {
         search_part_serve(api, node, id, message);

@@ -7,6 +7,8 @@
 
 /* True: an answer will follow. False: no member that can be reached has the executor. */
 must_use bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor);
+/* For api_passed. */
+void delegate_serve(struct api *api, uint64_t node, uint64_t id, struct bytes message);
 
 /* A follower loses each race for a job against edits on the leader. So it keeps the request of an edit, and passes that
  * to the leader, where it waits for its turn. The leader keeps nothing. `message` starts zeroed. */

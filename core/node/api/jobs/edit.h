@@ -42,7 +42,11 @@ enum {
 struct edit {
     struct change change;
     enum edit_kind kind;
-    struct bytes reference; /* id or name from the path, with a NUL; empty: the path has none */
+    /* Gets a document that the caller may save, in place of saving it; NULL: a real edit. `present` NULL: a new job. */
+    enum status (*instead)(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                           struct error *err);
+    char saved_name[JOB_NAME_TEXT_SIZE]; /* with `instead`: the job that the query names */
+    struct bytes reference;              /* id or name from the path, with a NUL; empty: the path has none */
     bool cancel, force;
     bool is_brief;          /* see subrequest_set_brief */
     bool is_same;           /* the job would stay as it is */
@@ -137,6 +141,14 @@ bool edit_is_agreed(const struct edit *edit, const struct job_current *present);
 must_use enum status edit_ask_executor(struct edit *edit, const struct job_current *present,
                                        const struct plugin_component *executor, struct plugin_params *params,
                                        struct error *err);
+
+/* --- edit_document.c: the steps of a route that sets `instead` --- */
+
+#define EDIT_TYPE_UNSAVED                                                                                              \
+    .noun = "job", .build = edit_build_unsaved, .variant = EDIT_CREATE, .has_own_views = true, .needs_body = true,     \
+    .has_document = true
+must_use enum status edit_read_unsaved(struct change *change, const struct http_request *request, struct error *err);
+must_use enum status edit_build_unsaved(struct change *change, struct state_view *unused, struct error *err);
 
 /* --- edit_queue.c: makes the edits of one job on this node wait for each other --- */
 

@@ -433,6 +433,12 @@ static enum status store(struct edit *edit, const struct job_current *present, s
         status = edit_ask_executor(edit, present, job->executor, &job->params, err);
     if (status)
         return status;
+    if (edit->instead != NULL) {
+        if (job->spec.rules.ping_grace_ms > 0)
+            return error_set_field(err, STATUS_INVALID, "/ping", "the job runs elsewhere, so it has no check or trial");
+        TRY(check_name_free(edit, present, err));
+        return edit->instead(edit, present, job, err);
+    }
     return edit->change.is_dry_run ? preview(edit, present, job, err) : write_put(edit, present, job, err);
 }
 
@@ -722,6 +728,49 @@ static enum status build_rollback(struct change *change, struct state_view *view
         status = build_version(edit, old, err);
     cJSON_Delete(old);
     return status;
+}
+
+/* --- a document that is not saved --- */
+
+enum status edit_read_unsaved(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    TRY(query_text(request, "job", edit->saved_name, sizeof edit->saved_name, err));
+    edit->allows_past = true;
+    return read_request(change, request, err);
+}
+
+/* Fills in `saved_name` if a job has the name in this field. */
+static enum status find_saved(struct edit *edit, const char *field, struct error *err)
+{
+    cJSON *name = json_get(edit->change.json, field);
+    if (name != NULL && !scalar_make_text(name))
+        return error_no_memory(err);
+    const char *text = json_get_text(edit->change.json, field);
+    if (edit->saved_name[0] != '\0' || text[0] == '\0' || strlen(text) > JOB_NAME_MAX)
+        return STATUS_OK;
+
+    struct state_view view;
+    struct id job;
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    const enum status status = state_find_job(&view, text, strlen(text), &job, err);
+    state_view_end(&view);
+    if (status == STATUS_OK)
+        memcpy(edit->saved_name, text, strlen(text) + 1);
+    return or_absent(status);
+}
+
+enum status edit_build_unsaved(struct change *change, struct state_view *unused, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    TRY(find_saved(edit, "name", err));
+    TRY(find_saved(edit, "previous_name", err));
+    if (edit->saved_name[0] == '\0')
+        return build_create(change, unused, err);
+
+    edit->kind = EDIT_PUT;
+    edit->reference = (struct bytes){edit->saved_name, strlen(edit->saved_name)};
+    return build_update(change, unused, err);
 }
 
 /* --- routes --- */

@@ -418,6 +418,28 @@ routes:
     id: getJobFile
     summary: A job as people write it in a file, and its fields that differ from the defaults
     "200": JobForms
+  POST /api/v1/jobs:check:
+    id: checkJob
+    summary: Check an unsaved job on each node or host that may get it
+    query:
+      job: text - the saved job that it would replace; by default the one with its name
+      incomplete: boolean - true says that the body lacks earlier steps, so a missing file is `unknown`
+    body: NewJob
+    "200": JobCheck
+    refuses: 404 409
+  POST /api/v1/jobs:try:
+    id: tryJob
+    summary: Run an unsaved job once
+    takes: dry_run
+    query:
+      job: text - the saved job that it would replace; by default the one with its name
+      "on": text - the host or node
+      all: boolean - true runs a job for all hosts or nodes on all of them
+    body: NewJob
+    "200": TrialPreview - with dry_run
+    "202": StartedRun
+    sends: Location
+    refuses: 404 409
   POST /api/v1/jobs:format:
     id: formatJob
     summary: The file form of an unsaved job, without validation
@@ -2824,6 +2846,7 @@ types:
     params: map of any - the values that tell this work apart
     output: text - the last lines
     execution: RunId or null - the newest run
+    changes?: text - what has changed since the last success, a line for each
     first_execution: RunId or null
     round: RunId or null
     blocks: list 0..100 of text - names of the jobs that it blocks
@@ -2882,6 +2905,29 @@ types:
     started_at: time or null
     duration_ms: integer or null
     result_description?: ResultDescription - only of the newest run
+  JobCheck:
+    result: ok|cannot_start|unknown - the worst result; `cannot_start` also if no node or host matches
+    counts: map of integer - places by result
+    places: list 0..60 of CheckedPlace - at most 20 with each result
+  CheckedPlace:
+    kind: node|host
+    name: text
+    result: ok|cannot_start|unknown
+    message?: text - the cause, and the fix
+  TrialPreview:
+    summary: text - where and how the trial would run
+    runs: integer - on how many machines
+    on?: text - pass it to the request that starts the trial
+    has_all: boolean - the job is for all hosts or nodes
+  EarlyWarning:
+    job_id: JobId
+    job_name: text
+    host?: text
+    node_id?: text
+    since: time
+    scheduled_time: time or null - the next due time
+    cause: text
+    summary: text
   UnusualRun:
     job_id: JobId
     job_name: text
@@ -2892,6 +2938,7 @@ types:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
+    early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
     unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
     deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
     worst: ProblemList - the first page of the problems, at most 10
@@ -3314,6 +3361,7 @@ examples:
   Problem: {type: about:blank, title: A value is not valid, status: 422, detail: "schedule: minute: 61 is out of range 0-59", code: INVALID,
     errors: [{field: /schedule, message: "minute: 61 is out of range 0-59"}], request_id: req_01m83ng1rd8z9ny7jtd79w4bbd}
   NewJob: {name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, command: make -C /srv/report}
+  JobCheck: {result: ok, counts: {ok: 1, cannot_start: 0, unknown: 0}, places: [{kind: host, name: web-1, result: ok}]}
   JobPatch: {timeout: 10m}
   PlanRequest: {jobs: [{name: report, schedule: "0 9 * * 1-5", command: make -C /srv/report}], source: infra, revision: 4f2a9c1}
   Plan: {summary: {create: 0, update: 1, delete: 0, unchanged: 0, skip: 0, refuse: 0, warnings: 0}, secrets_compared: true, refused: [],

@@ -638,5 +638,5 @@ const struct change_type *change_type_of(const struct route *route)
 bool change_takes_key(const struct route *route)
 {
     const struct change_type *type = change_type_of(route);
-    return type != NULL && type->perform == NULL;
+    return type != NULL && type->perform == NULL && !type->has_no_key;
 }

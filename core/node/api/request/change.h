@@ -67,6 +67,7 @@ struct change_type {
     bool is_optimistic;
     bool has_own_views; /* its steps get no view */
     bool has_old_key;   /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
+    bool has_no_key;    /* `build` makes no command: it defers, and goes on as `perform` does */
     bool is_removal;    /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
 };
 

@@ -268,7 +268,7 @@ static enum status read_body(struct change *change, struct error *err)
 static enum status read_key(struct change *change, const struct http_request *request, struct error *err)
 {
     const struct change_type *type = change->type;
-    if (change->is_dry_run || type->perform != NULL)
+    if (change->is_dry_run || type->perform != NULL || type->has_no_key)
         return STATUS_OK;
     if (!type->has_old_key && cluster_feature_level_agreed(change->api->config.cluster) < LEVEL_POLICY)
         return STATUS_OK;

@@ -49,12 +49,15 @@ struct api {
     struct subrequests subrequests;
 
     /* Private to their folders: */
-    struct pending *pending;       /* request/ */
-    struct followers *followers;   /* runs/ */
-    struct run_waits *run_waits;   /* runs/ */
-    struct searches *searches;     /* search/ */
-    struct imports *imports;       /* jobs/ */
-    struct hook_queue *hooks;      /* calls/ */
+    struct pending *pending;     /* request/ */
+    struct followers *followers; /* runs/ */
+    struct run_waits *run_waits; /* runs/ */
+    struct searches *searches;   /* search/ */
+    struct imports *imports;     /* jobs/ */
+    struct hook_queue *hooks;    /* calls/ */
+    struct inquiries *inquiries; /* preflight/, as the next two */
+    struct patrol *patrol;
+    uint64_t check_count;
     struct access *access;         /* access/ */
     struct monitoring *monitoring; /* monitoring/ */
 };

@@ -69,6 +69,8 @@ enum route_flags {
     X(job_params_routes)                                                                                               \
     X(backfill_routes)                                                                                                 \
     X(schedule_routes)                                                                                                 \
+    X(check_routes)                                                                                                    \
+    X(trial_routes)                                                                                                    \
     X(trend_routes)                                                                                                    \
     X(call_add_routes)                                                                                                 \
     X(call_list_routes)                                                                                                \

@@ -10,8 +10,10 @@
 #include "lib/base/text/safe.h"
 #include "node/views/mutes.h"
 #include "state/hosts/read.h"
+#include "state/preflight/preflight.h"
 #include "state/tables.h"
 #include "state/trends/trends.h"
+#include "state/trials/trials.h"
 
 enum {
     LINES_MAX = 20, /* of a section; the rest is counted */
@@ -23,11 +25,12 @@ enum {
     SLOWER_MIN_MS = 10 * 1000,
 };
 
-enum section { SECTION_OPEN, SECTION_FAILED, SECTION_MUTED, SECTION_SLOWER, SECTION_COUNT };
+enum section { SECTION_OPEN, SECTION_WARNED, SECTION_FAILED, SECTION_MUTED, SECTION_SLOWER, SECTION_COUNT };
 static const struct {
     const char *member, *heading, *one, *many;
 } sections[SECTION_COUNT] = {
     {"open_problems", "Still open", "open problem", "open problems"},
+    {"early_warnings", "Will not start", "early warning", "early warnings"},
     {"failed_jobs", "Failed", "job failed", "jobs failed"},
     {"mutes", "Muted", "mute", "mutes"},
     {"slower_jobs", "Slower", "job got slower", "jobs got slower"},
@@ -40,7 +43,7 @@ struct report {
     uint32_t jobs, runs_read;
     uint32_t counts[SECTION_COUNT];
     struct buffer lines[SECTION_COUNT];
-    enum status status; /* of a walk over problems */
+    enum status status; /* of a walk over problems or warnings */
 };
 
 static bool is_of_team(const struct report *report)
@@ -85,7 +88,7 @@ static enum status find_covered(const struct report *report, uint64_t serial)
     return notifier_find_job(r->view, r->notifier.name, r->notifier.rules.tells_of, serial, r->err);
 }
 
-/* --- open problems, mutes --- */
+/* --- open problems, early warnings, mutes --- */
 
 static enum status add_problem(struct report *report, const struct problem *problem)
 {
@@ -124,6 +127,19 @@ static enum status add_problems_of(struct report *report, uint64_t serial)
     TRY(problem_owner_read(&r->health, r->view, serial, &owner, r->err));
     TRY(problems_walk(&r->health, r->view, &owner, visit_problem, report, r->err));
     return report->status;
+}
+
+static bool visit_warning(void *arg, const struct job_spec *job, const struct early_warning *warning)
+{
+    struct report *report = arg;
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    early_warning_describe(job->name, warning, &text);
+
+    const enum status status = text.failed ? error_no_memory(report->r->err) : find_covered(report, job->serial);
+    if (status == STATUS_OK)
+        add_line(report, SECTION_WARNED, "%s", text.data);
+    report->status = or_absent(status);
+    return report->status == STATUS_OK;
 }
 
 static enum status add_mutes(struct report *report)
@@ -225,7 +241,7 @@ static enum status add_job(struct report *report, uint64_t serial)
     struct job_spec job;
     TRY(find_covered(report, serial));
     TRY(state_get_spec(report->r->view, serial, &job, report->r->err));
-    if (job.rules.tells != 0)
+    if (job.rules.tells != 0 || job_name_is_trial(job.name))
         return STATUS_OK;
     report->jobs++;
 
@@ -305,6 +321,8 @@ static enum status fill(struct report *report, cJSON *event)
 
     if (!is_of_team(report)) /* the lost hosts have no row of health */
         TRY(state_walk_problems(r->view, 0, visit_problem, report, r->err));
+    TRY(report->status);
+    TRY(state_walk_early_warnings(r->view, visit_warning, report, r->err));
     TRY(report->status);
     TRY(add_each(report, &health_table, add_problems_of));
     TRY(add_each(report, &sched_table, add_job));

@@ -41,6 +41,8 @@ const ACTIONS = {
   "mute.create": "muted alerts:",
   "mute.delete": "ended the mute",
   "notifier.test": "sent a test message to",
+  "job.check": "checked a definition of the job",
+  "job.try": "tried an unsaved definition of the job",
   "executor.test": "tried options, without a job, with the executor",
   "node.join": "added the node",
   "node.rotate_key": "rotated the key of the node",

@@ -2,6 +2,7 @@
 #include "state/health/apply/old_health.h"
 #include "state/problems/classes.h"
 #include "state/health/apply/alerts.h"
+#include "state/trials/trials.h"
 
 enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret)
 {
@@ -82,6 +83,12 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         marks->success_ms = result->completed_ms;
     if (marks->deleted)
         return STATUS_OK;
+    if (ended != RUN_SUCCESS && has_rule(a, RULE_PREFLIGHT)) {
+        struct job_spec spec = {.serial = 0};
+        TRY(or_absent(glance_spec(a, serial, &spec)));
+        if (job_name_is_trial(spec.name))
+            return STATUS_OK;
+    }
     enum status status = STATUS_OK;
     if (has_rule(a, RULE_PROBLEMS) && (result->flags & STEP_IS_LATE) == 0)
         status = problems_count_result(a, serial, marks, result, counts);

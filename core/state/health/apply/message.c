@@ -7,6 +7,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/json.h"
 #include "state/jobs/selection.h"
+#include "state/preflight/changes.h"
 #include "state/problems/system.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/param_filter.h"
@@ -16,6 +17,8 @@
 #include "lib/base/cleanup.h"
 #include "state/health/subscriptions.h"
 #include "state/hosts/rollout.h"
+
+enum { EXPLAINED_BYTES_MAX = 8192 };
 
 /* One member of "events" in a message's context, without its end. */
 static void write_event(struct json_writer *w, const struct event_row *event)
@@ -116,7 +119,12 @@ static enum status write_failure(struct apply *a, struct json_writer *w, struct 
         json_string_bytes(w, lines.data, lines.size);
     }
     free(output);
-    return STATUS_OK;
+    /* A long message has one line for each event, and must fit into its row. */
+    if (!has_rule(a, RULE_PREFLIGHT) || w->out->size > EXPLAINED_BYTES_MAX)
+        return STATUS_OK;
+
+    const struct id run = key_id(at, 0);
+    return failure_write_changes(&a->view, &run, &run, w, a->err);
 }
 
 /* All of the output that the state has, up to the limit. A run on all hosts has that of its first group of hosts. */
@@ -152,7 +160,9 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
         struct id execution = {{0}};
         if (event->executions.size == ID_SIZE)
             memcpy(execution.bytes, event->executions.data, ID_SIZE);
-        if (event->reason == REASON_NO_LINE || event->kind == EVENT_REPORT) /* it has no run */
+        if (event->kind == EVENT_EARLY_WARNING)
+            id_format("warn_", &event->job, key);
+        else if (event->reason == REASON_NO_LINE || event->kind == EVENT_REPORT) /* it has no run */
             id_format(JOB_ID_PREFIX, &event->job, key);
         else
             id_format(EXECUTION_ID_PREFIX, &execution, key);

@@ -7,6 +7,7 @@
 #include "state/calls/apply_internal.h"
 #include "state/copies/apply/copies.h"
 #include "state/jobs/selection.h"
+#include "state/preflight/preflight.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
@@ -15,6 +16,7 @@
 #include "state/runs/recall.h"
 #include "state/sources/sources.h"
 #include "state/trends/apply_internal.h"
+#include "state/trials/trials.h"
 #include "state/watched/watched.h"
 #include "state/problems/identity.h"
 
@@ -295,7 +297,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     return status || !brings_depends(a) ? status : set_depends(a, row.serial);
 }
 
-static enum status create_job(struct apply *a, struct job_put *put)
+enum status create_job(struct apply *a, struct job_put *put)
 {
     struct job_row row;
     bool taken;
@@ -462,6 +464,8 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
     bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
     status = edit_job(a, put, due, job);
+    if (!status)
+        status = trials_follow_edit(a, job->row.serial);
     return status ? status : source_follow_put(a, MANAGED_JOB, put->spec.name, is_edit);
 }
 
@@ -645,6 +649,10 @@ static enum status remove_job(struct apply *a, struct job *job)
         status = trends_forget_job(a, job->row.serial, job->row.created_ms);
     if (!status)
         status = history_forget_job(a, job->row.serial);
+    if (!status)
+        status = preflight_forget_job(a, job->row.serial);
+    if (!status)
+        status = trials_forget_job(a, &job->spec);
     if (!status)
         status = publish_deleted(a, job);
     if (!status)

@@ -18,6 +18,7 @@
 #include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/problems/apply/dropped.h"
+#include "state/trials/trials.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -740,28 +741,33 @@ static enum status trigger(struct apply *a, struct triggering *t)
     return t->cause.trigger == TRIGGER_REPLAY ? create_repeated_runs(a, t) : create_runs(a, t);
 }
 
-enum status apply_trigger(struct apply *a)
+enum status trigger_job(struct apply *a, const struct trigger_run *command)
 {
-    struct trigger_run command;
     struct job_spec spec;
     struct job_marks marks;
     bool found, known;
-    take_trigger_run(&a->body, &command);
-    if (!reader_done(&a->body))
-        return apply_malformed(a);
-    a->result->id = command.execution;
-    if (command.overrides.size > JOB_DOCUMENT_MAX)
+    a->result->id = command->execution;
+    if (command->overrides.size > JOB_DOCUMENT_MAX)
         return apply_refuse(a, STATUS_TOO_LARGE);
-    enum status status = load_job_by_id(a, &command.job, &spec, &marks, &found);
+    enum status status = load_job_by_id(a, &command->job, &spec, &marks, &found);
     if (status)
         return status;
     if (!found)
         return apply_refuse(a, STATUS_NOT_FOUND);
-    status = execution_is_known(a, &command.execution, &known);
+    status = execution_is_known(a, &command->execution, &known);
     if (status)
         return status;
     if (known)
         return apply_refuse(a, STATUS_EXISTS);
-    struct triggering t = {.command = &command, .spec = &spec, .marks = &marks};
+    struct triggering t = {.command = command, .spec = &spec, .marks = &marks};
     return trigger(a, &t);
+}
+
+enum status apply_trigger(struct apply *a)
+{
+    struct trigger_run command;
+    take_trigger_run(&a->body, &command);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    return trigger_job(a, &command);
 }

@@ -1,6 +1,6 @@
 // What the overview shows beside the problems: work that was done after its deadline, and unusual runs.
 import {h} from "../h.js";
-import {about, when} from "../words.js";
+import {about, plain, when} from "../words.js";
 import {Mark} from "./parts.js";
 
 export const LateWork = ({deadlines, now}) =>
@@ -13,6 +13,16 @@ export const LateWork = ({deadlines, now}) =>
           h("a", {href: round ? `#/rounds/${round}` : `#/jobs/${name}`}, name),
           h("span", null, `${about(Date.parse(done) - Date.parse(at))} late`, h("span", {className: "quiet"}, `, ${when(Date.parse(done), now)}`)),
         ),
+      ),
+    ),
+  );
+
+export const EarlyWarnings = ({warnings}) =>
+  h("section", {className: "within"},
+    h("h2", null, "Early warnings"),
+    h("ul", {className: "lines"},
+      warnings.map(({job_name: name, summary}) =>
+        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, plain(summary.slice(name.length + 1)))),
       ),
     ),
   );

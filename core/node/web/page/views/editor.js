@@ -1,8 +1,8 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, manages, useAccess, useApi, useServer} from "../api.js";
-import {after, capital, duration, exactly, field, furtherError, hasSchedule, kind, plain, result, value, warningsWithout, zone, zoneName} from "../words.js";
-import {Action, Button, Check, copy, explain, Mark, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
+import {after, capital, exactly, field, hasSchedule, value, warningsWithout, zone, zoneName} from "../words.js";
+import {Action, Button, Check, copy, explain, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PIPELINE_FIELDS, PipelineFields} from "../parts/declarations.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
@@ -14,6 +14,7 @@ import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, 
 import {CONTROLS, NAME_LISTS} from "../fields.js";
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
 import {useQuestion} from "../parts/question.js";
+import {Trial} from "../parts/trial.js";
 
 const EXAMPLES = [
   ["every 15 minutes", "*/15 * * * *"],
@@ -310,28 +311,6 @@ function More({job, defaults, isFresh, set, setJob, errorOf}) {
   );
 }
 
-/** Runs what the form has, once and without saving it, on the node that answers. */
-function Trial({job}) {
-  const [state, setState] = useState(null); // {isOver, run or error}
-  const start = async () => {
-    setState({isOver: false});
-    try {
-      setState({isOver: true, run: await call("POST", `executors/${job.executor}/test`, {config: job.config, timeout: "1m"})});
-    } catch (error) {
-      setState({isOver: true, error});
-    }
-  };
-  const run = state?.run;
-  return h("div", {className: "field", role: "status"},
-    h(Action, {needs: "editor", disabled: state?.isOver === false, onClick: start}, "Try it now, without saving"),
-    state?.isOver === false && h("p", {className: "quiet"}, "It runs, for a minute at most."),
-    state?.error && h("p", {className: "problem"}, `Not tried. ${explain(state.error)}`),
-    run && h("p", null, h(Mark, {of: kind(run)}), `It ${result({...run, duration_ms: null}, 0)}, after ${duration(run.duration_ms)} on ${run.node_id}.`),
-    run && furtherError(run) && h("p", {className: "problem"}, `${capital(furtherError(run))}.`),
-    run?.output && h("pre", {className: "code"}, run.output.split("\n").map(plain).join("\n")),
-  );
-}
-
 const isGroup = (value) => typeof value === "object" && !Array.isArray(value);
 
 /** The job that a text describes. What the form cannot show is an error: the daemon would refuse it, too. */
@@ -524,7 +503,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
         h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
         h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
         job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
-        job.executor && !job.watched && h(Fragment, null, h(Work, {job, canBeStrict, isStrictPreset, onStrict, set, errorOf}), !job.placement?.hosts && job.executor !== "kubernetes" && h(Trial, {job})), // a trial runs on a node, and has no handle
+        job.executor && !job.watched && h(Fragment, null, h(Work, {job, canBeStrict, isStrictPreset, onStrict, set, errorOf}), !job.cron_entry && h(Trial, {job, saved: name})),
         job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         !job.ping?.every && !job.watched && h(Schedule, {job, set, meaning, errorOf, now}),
         !job.watched && h(Limits, {job, defaults, set, errorOf}),

@@ -20,10 +20,11 @@ const EVENTS = [
   ["deadline_at_risk", "is likely to miss its deadline", "deadlines at risk"],
   ["deadline_missed", "misses its deadline", "missed deadlines"],
   ["approval", "waits for approval", "approvals"],
+  ["early_warning", "will not be able to start", "early warnings"],
   ["blocked", "is skipped because of another job", "skipped steps"],
   ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
 ];
-const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "unusual"].includes(event)); // what the server chooses, too
+const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "unusual"].includes(event)); // what the server chooses, too
 const NOTES = ["approval"]; // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";

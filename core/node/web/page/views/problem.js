@@ -18,6 +18,8 @@ export function Problem({name, now}) {
     h(Title, {lead, actions: h(ProblemActions, {problem})}, problem.subject),
     h("div", {className: "whole"},
       h(ProblemFacts, {problem, now, isWhole: true}),
+      problem.changes && h("h2", null, "Changed since the last success"),
+      problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, plain(line)))),
       h("p", null, "In a terminal: ", h("code", null, problem.command)),
     ),
   );

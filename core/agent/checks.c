@@ -1,0 +1,156 @@
+/* One check runs at a time. A check that hangs keeps its slot, so the slots limit the processes on a hung mount. */
+#include "agent/checks.h"
+
+#include <unistd.h>
+
+#include "agent/keeper.h"
+#include "agent/supervisor/supervisor.h"
+#include "agent/takeover/launch.h"
+#include "agent/text.h"
+#include "exec/attempt/check/check.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/system_clock.h"
+
+enum { FIRST_SLOT = 900000, SLOT_COUNT = 4, WAITING_BYTES_MAX = 2 << 20, WAITING_MAX = 256, MARGIN_MS = 2000 };
+
+struct waiting_check {
+    struct waiting_check *next;
+    struct protocol_check message;
+    char assignment[];
+};
+
+static void respond(struct keeper *keeper, const struct id *id, struct check_result result)
+{
+    if (keeper->connection.stage != CONNECTION_UP)
+        return;
+
+    struct protocol_checked checked = {.id = *id, .verdict = result.verdict};
+    TEXT_COPY(checked.text, result.text);
+    uplink_send(&keeper->connection.uplink, PROTOCOL_CHECKED, &checked);
+    uplink_flush(&keeper->connection.uplink);
+}
+
+void checks_take(struct keeper *keeper, const struct protocol_check *check)
+{
+    struct checks *checks = &keeper->checks;
+    struct waiting_check **place = &checks->waiting;
+    uint32_t count = 0;
+    for (; *place != NULL; place = &(*place)->next)
+        count++;
+
+    const size_t size = check->assignment.size;
+    struct waiting_check *waiting = NULL;
+    if (count < WAITING_MAX && checks->waiting_bytes + size <= WAITING_BYTES_MAX)
+        waiting = malloc(sizeof *waiting + size);
+    if (waiting == NULL) {
+        respond(keeper, &check->id, check_result_make(CHECK_UNANSWERED, "too many checks wait on this host"));
+        return;
+    }
+
+    waiting->message = *check;
+    waiting->message.assignment.data = waiting->assignment;
+    if (size > 0)
+        memcpy(waiting->assignment, check->assignment.data, size);
+    checks->waiting_bytes += size;
+
+    if ((check->flags & CHECK_EXPLICIT) != 0)
+        place = &checks->waiting;
+    waiting->next = *place;
+    *place = waiting;
+}
+
+static void drop_first(struct checks *checks)
+{
+    struct waiting_check *first = checks->waiting;
+    checks->waiting = first->next;
+    checks->waiting_bytes -= first->message.assignment.size;
+    explicit_bzero(first->assignment, first->message.assignment.size);
+    free(first);
+}
+
+static enum status find_slot(struct supervisor_slot *slot, struct error *err)
+{
+    for (slot->number = FIRST_SLOT; slot->number < FIRST_SLOT + SLOT_COUNT; slot->number++) {
+        const int watch = supervisor_watch(*slot);
+        if (watch < 0)
+            return supervisor_slot_prepare(*slot, err);
+        (void)close(watch);
+    }
+    return error_set(err, STATUS_BUSY, "earlier checks have not ended; a mount may hang");
+}
+
+static enum status start(struct keeper *keeper, const struct protocol_check *check, struct error *err)
+{
+    struct checks *checks = &keeper->checks;
+    if (keeper->journal.is_paused)
+        return error_set(err, STATUS_BUSY, "the agent is paused");
+
+    struct run_assignment assignment = {.job_id = check->line};
+    if (id_is_zero(&check->line))
+        TRY(run_assignment_decode(check->assignment, &assignment, err));
+    assignment.check = check->flags | CHECK_LOCAL;
+    assignment.execution = check->id;
+    assignment.attempt = 1;
+    assignment.timeout_ms = CHECK_TIMEOUT_MS;
+
+    struct supervisor_slot slot = {.folder = keeper->assigned.folder};
+    TRY(find_slot(&slot, err));
+    if (id_is_zero(&check->line))
+        TRY(assigned_launch(keeper, slot, &assignment, 0, &checks->watch, err));
+    else
+        TRY(line_launch(keeper, buffer_bytes(&keeper->takeover.errands.lines), slot, &assignment, &checks->watch, err));
+
+    checks->is_running = true;
+    checks->id = check->id;
+    checks->slot = slot.number;
+    checks->deadline_ms = clock_boot_ms() + CHECK_TIMEOUT_MS + MARGIN_MS;
+    return STATUS_OK;
+}
+
+static void follow(struct keeper *keeper)
+{
+    struct checks *checks = &keeper->checks;
+    const struct supervisor_slot slot = {keeper->assigned.folder, checks->slot};
+    struct supervisor_state state;
+    supervisor_look(slot, &checks->id, 1, &state);
+    const bool has_ended = state.stage == SUPERVISOR_FINISHED || state.stage == SUPERVISOR_VANISHED;
+    if (!has_ended && clock_boot_ms() < checks->deadline_ms)
+        return;
+
+    respond(keeper, &checks->id, check_result_of(has_ended ? &state.report : &(struct run_report){.attempt = 1}));
+    supervisor_slot_clear(slot);
+    (void)close(checks->watch);
+    checks->is_running = false;
+}
+
+int64_t checks_work(struct keeper *keeper)
+{
+    struct checks *checks = &keeper->checks;
+    if (checks->is_running)
+        follow(keeper);
+
+    while (!checks->is_running && checks->waiting != NULL) {
+        struct error err;
+        const struct protocol_check *check = &checks->waiting->message;
+        const enum status status = start(keeper, check, &err);
+        const bool is_refused = status == STATUS_FORBIDDEN;
+        if (status != STATUS_OK)
+            respond(keeper, &check->id,
+                    check_result_make(is_refused ? CHECK_CANNOT_START : CHECK_UNANSWERED, err.message));
+        drop_first(checks);
+    }
+    return checks->is_running ? checks->deadline_ms : INT64_MAX;
+}
+
+struct pollfd checks_pollfd(const struct checks *checks)
+{
+    return (struct pollfd){.fd = checks->is_running ? checks->watch : -1};
+}
+
+void checks_close(struct checks *checks)
+{
+    while (checks->waiting != NULL)
+        drop_first(checks);
+    if (checks->is_running)
+        (void)close(checks->watch);
+}

@@ -1,0 +1,169 @@
+/* job try: runs an unsaved definition once. The node owns the trial, so this command only starts and watches it. */
+#include <string.h>
+#include <unistd.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/terminal.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+
+/* `on` may be NULL. */
+static int send_trial(struct invocation *invocation, const struct manifest_item *item, const char *on, bool is_dry_run,
+                      cJSON **ret)
+{
+    auto_buffer struct buffer path = {.size = 0};
+    api_path(&path, "jobs:try", NULL, is_dry_run ? "?dry_run=true" : NULL);
+    if (on != NULL)
+        query_append(&path, "on", on);
+    if (arguments_switch(&invocation->arguments, "all", false))
+        query_append(&path, "all", "true");
+
+    const struct request request = {.method = "POST", .path = path.data, .repeatable = is_dry_run, .once = !is_dry_run};
+    return send_job(invocation, item->label, &request, item->json, ret, NULL);
+}
+
+static int confirm(const struct invocation *invocation, const cJSON *preview)
+{
+    const long long runs = json_get_int(preview, "runs", 1);
+    if (runs == 1 || arguments_switch(&invocation->arguments, "yes", false))
+        return EXIT_CODE_OK;
+    if (!isatty(STDIN_FILENO))
+        return complain_usage("add --yes to run the trial on %lld machines", runs);
+    return prompt_confirm("Run it on %lld machines?", runs) ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
+}
+
+static int watch_run(struct invocation *invocation, const char *id, bool is_rollout)
+{
+    const bool is_table = invocation->format == FORMAT_TABLE;
+    auto_json cJSON *run = NULL;
+    int code = EXIT_CODE_OK;
+    if (is_rollout)
+        code = rollout_wait(invocation, id, NULL, &run);
+    else if (is_table)
+        code = print_live_output(invocation, id);
+
+    for (int64_t pause_ms = 0; code == EXIT_CODE_OK && run == NULL;) {
+        code = get_execution(invocation, id, &run);
+        if (code != EXIT_CODE_OK || is_terminal(run))
+            break;
+        cJSON_Delete(run);
+        run = NULL;
+        pause_ms = poll_pause(pause_ms);
+    }
+
+    const bool shows_outputs = is_rollout && is_table;
+    if (code == EXIT_CODE_OK && shows_outputs)
+        code = outputs_show(invocation, run, OUTPUTS_WHOLE);
+    if (code == EXIT_CODE_OK)
+        code = show_execution_done(invocation, run, "ended");
+    if (code != EXIT_CODE_OK)
+        return code;
+    return json_has_string(run, "status", "success") && !rollout_was_missed(run) ? EXIT_CODE_OK : EXIT_CODE_RUN_FAILED;
+}
+
+static int watch_runs(struct invocation *invocation, const cJSON *first)
+{
+    const char *id = json_get_text(first, "id");
+    if (json_has_string(first, "reason", "approval"))
+        complain(NULL, "the trial waits for approval: chronosctl run approve %s", id);
+    else
+        complain(NULL, "to stop the trial: chronosctl run cancel %s", id);
+
+    int worst = EXIT_CODE_OK;
+    const cJSON *run;
+    cJSON_ArrayForEach(run, json_get(first, "executions")) {
+        const int code =
+            watch_run(invocation, cJSON_IsString(run) ? run->valuestring : id, rollout_counts(first) != NULL);
+        if (worst == EXIT_CODE_OK)
+            worst = code;
+    }
+    return worst;
+}
+
+static int try_item(struct invocation *invocation, const struct manifest_item *item)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    auto_json cJSON *preview = NULL;
+    int code = send_trial(invocation, item, arguments_text(arguments, "on"), true, &preview);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const bool leaves_out = json_has_true(preview, "has_all") && !arguments_switch(arguments, "all", false);
+    complain(NULL, "%s%s", json_get_text(preview, "summary"), leaves_out ? " With --all, it runs on all of them." : "");
+    if (arguments_switch(arguments, "dry-run", false))
+        return EXIT_CODE_OK;
+    code = confirm(invocation, preview);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    auto_json cJSON *run = NULL;
+    code = send_trial(invocation, item, json_get_string(preview, "on"), false, &run);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return watch_runs(invocation, run);
+}
+
+static int try_chosen(struct invocation *invocation, const struct manifest *manifest)
+{
+    const char *name = arguments_text(&invocation->arguments, "job");
+    const struct manifest_item *chosen = NULL;
+    for (size_t i = 0; i < manifest->count; i++) {
+        const struct manifest_item *item = &manifest->items[i];
+        const bool is_wanted = name == NULL || json_has_string(item->json, "name", name);
+        if (item->kind != KIND_JOB || !is_wanted)
+            continue;
+        if (chosen != NULL)
+            return complain_usage("the file has several jobs; choose one with --job NAME");
+        chosen = item;
+    }
+
+    if (chosen == NULL)
+        return complain_usage("the file has no job%s%s", name != NULL ? " named " : "", name != NULL ? name : "");
+    return try_item(invocation, chosen);
+}
+
+static int run_job_try(struct invocation *invocation)
+{
+    struct arguments *arguments = &invocation->arguments;
+    arguments_take_operands(arguments, "file");
+    if (!arguments_has(arguments, "file"))
+        return complain_usage("job try needs -f FILE (-f - for standard input)");
+    if (arguments_has(arguments, "on") && arguments_switch(arguments, "all", false))
+        return complain_usage("--on and --all exclude each other");
+
+    struct manifest manifest = {.count = 0};
+    int code = read_manifest(invocation, KIND_JOB, true, &manifest);
+    if (code != EXIT_CODE_OK)
+        return code;
+    code = try_chosen(invocation, &manifest);
+    manifest_deinit(&manifest);
+    return code;
+}
+
+static const struct flag job_try_flags[] = {
+    JOB_FILES_FLAG,
+    {"job", 0, FLAG_TEXT, "NAME", "the job to try, if the file has several"},
+    {"on", 0, FLAG_TEXT, "NAME", "run on this host or node of the job's placement"},
+    {"all", 0, FLAG_SWITCH, NULL, "run a job for all hosts or nodes on all of them, after a confirmation"},
+    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask for confirmation"},
+    {"dry-run", 0, FLAG_SWITCH, NULL, "only say where it would run"},
+    END_OF_FLAGS,
+};
+
+const struct command command_job_try = {
+    .group = "job",
+    .name = "try",
+    .operands = "-f FILE",
+    .operands_max = 1,
+    .flags = job_try_flags,
+    .run = run_job_try,
+    .summary = "Run the job of a file once, without saving it",
+    .examples = "chronosctl job try -f backup.yaml\n",
+    .details =
+        "A trial is a real run, with the job's placement, user, locks, overlap rule and approval. It changes no health\n"
+        "and starts no dependent job. The exit code is 4 unless it succeeds.\n",
+};

@@ -1,0 +1,167 @@
+/* The report of a check says "cannot start" as a failure that no retry can fix. Any other failure is "unknown". */
+#include "exec/attempt/check/check.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <chronos/plugin.h>
+
+#include "exec/attempt/attempts.h"
+#include "exec/attempt/run_values.h"
+#include "lib/base/cleanup.h"
+#include "lib/sandbox/command_uses.h"
+#include "lib/sandbox/probe.h"
+
+enum { PROBE_ARGUMENTS = 3 };
+
+/* --- results --- */
+
+static void copy_text(struct bytes text, char out[ERROR_TEXT_SIZE])
+{
+    out[0] = '\0';
+    if (text.size > 0)
+        *(char *)mempcpy(out, text.data, utf8_cut(text.data, text.size, ERROR_TEXT_SIZE - 1)) = '\0';
+}
+
+struct check_result check_result_make(enum check_verdict verdict, const char *text)
+{
+    struct check_result result = {.verdict = verdict};
+    copy_text((struct bytes){text, strlen(text)}, result.text);
+    return result;
+}
+
+struct check_result check_result_of(const struct run_report *report)
+{
+    const bool has_verdict = report->outcome == RUN_SUCCESS || report->outcome == RUN_FAILED;
+    if (report->kind != REPORT_FINISHED || !has_verdict)
+        return check_result_make(CHECK_UNANSWERED, "the check did not end in time; a mount or the target may hang");
+
+    struct check_result result = {.verdict = CHECK_OK};
+    if (report->outcome == RUN_FAILED)
+        result.verdict = report->retry == CHRONOS_RETRY_NO ? CHECK_CANNOT_START : CHECK_UNKNOWN;
+    copy_text(report->error, result.text);
+    return result;
+}
+
+void check_judge(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    report->outcome = attempt->result.outcome == CHRONOS_OUTCOME_SUCCESS ? RUN_SUCCESS : RUN_FAILED;
+    if (attempt->cancel != REASON_NONE)
+        report->outcome = RUN_CANCELLED;
+    if (report->exit_code == PROBE_EXIT_CERTAIN)
+        report->retry = CHRONOS_RETRY_NO;
+    if (attempt->capture == NULL)
+        return;
+
+    auto_buffer struct buffer output = {.limit = ERROR_TEXT_SIZE};
+    (void)capture_read(attempt->capture, 0, ERROR_TEXT_SIZE, &output);
+    if (output.size > 0 && output.data[output.size - 1] == '\n')
+        output.size--;
+    copy_text(buffer_bytes(&output), attempt->message);
+}
+
+/* --- the probe of a command --- */
+
+static void accept_exit_code(struct probe_subject *subject, long code)
+{
+    enum { EXIT_SYNTAX = 2, EXIT_OF_FLOCK = 69, EXIT_CANNOT_RUN = 126, EXIT_NOT_FOUND = 127 };
+    const bool is_no_start = code == EXIT_CANNOT_RUN || code == EXIT_NOT_FOUND;
+    subject->accepts_no_start |= is_no_start || code == EXIT_OF_FLOCK;
+    subject->accepts_errors |= is_no_start;
+    subject->accepts_errors |= code == EXIT_FAILURE || code == EXIT_SYNTAX;
+}
+
+/* `text` gets the arguments as a command. */
+static void read_arguments(const struct chronos_run *run, struct probe_subject *subject, struct buffer *text)
+{
+    const char *first[PROBE_ARGUMENTS] = {"", "", ""};
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (strcmp(run->params[i].name, "argv") != 0)
+            continue;
+        if (count < PROBE_ARGUMENTS)
+            first[count++] = run->params[i].value.data;
+        command_append_quoted(text, run->params[i].value.data);
+        buffer_append_char(text, ' ');
+    }
+
+    subject->command = text->size > 0 ? text->data : "";
+    const bool is_inline = strcmp(first[1], "-c") == 0 && first[2][0] != '-';
+    if (is_inline && strstr(first[0], "${") == NULL) {
+        subject->shell = first[0];
+        subject->command = first[2];
+    }
+}
+
+/* Returns whether the probe keeps the parameter. A variable such as LD_PRELOAD would execute something of the job. */
+static bool read_param(const struct chronos_param *param, struct probe_subject *subject)
+{
+    const char *value = param->value.data;
+    if (strcmp(param->name, "command") == 0)
+        subject->command = value;
+    if (strcmp(param->name, "strict") == 0)
+        subject->is_strict = strcmp(value, "true") == 0;
+    if (strcmp(param->name, "success_exit_codes") == 0)
+        accept_exit_code(subject, strtol(value, NULL, 10));
+
+    if (strcmp(param->name, "env") == 0) {
+        subject->files_may_appear |= command_is_among(param->key, " BASH_ENV CDPATH ");
+        return command_is_among(param->key, " PATH HOME ");
+    }
+    if (strcmp(param->name, "cwd") == 0 && subject->files_may_appear) {
+        subject->cwd = value;
+        return false;
+    }
+    return command_is_among(param->name, " user group cwd nice ");
+}
+
+static struct chronos_param make_param(const char *name, const char *value)
+{
+    return (struct chronos_param){.name = name, .type = CHRONOS_OPTION_STRING, .value = {value, strlen(value)}};
+}
+
+bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, struct chronos_run *run)
+{
+    probe->params = calloc((size_t)run->n_params + PROBE_ARGUMENTS + 1, sizeof *probe->params);
+    if (probe->params == NULL)
+        return false;
+
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    struct probe_subject subject = {.files_may_appear = (attempt->check & CHECK_FILES_MAY_APPEAR) != 0,
+                                    .wants_script_time = (attempt->check & CHECK_SCRIPT_TIME) != 0,
+                                    .accepts_errors = values.is_guarded};
+    for (size_t i = 0; i < values.skip_exit_codes.size; i++)
+        accept_exit_code(&subject, ((const uint8_t *)values.skip_exit_codes.data)[i]);
+
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < run->n_params; i++)
+        if (read_param(&run->params[i], &subject))
+            probe->params[count++] = run->params[i];
+    auto_buffer struct buffer arguments = {.limit = PROBE_BYTES_MAX};
+    if (subject.command == NULL)
+        read_arguments(run, &subject, &arguments);
+
+    buffer_init(&probe->script, PROBE_BYTES_MAX);
+    probe_write(&subject, &probe->script);
+    if (arguments.failed || probe->script.failed)
+        return false;
+
+    if (subject.cwd != NULL)
+        probe->params[count++] = make_param("cwd", "/");
+    probe->params[count++] = make_param("syslog", "false");
+    probe->params[count++] = make_param("argv", "/bin/sh");
+    probe->params[count++] = make_param("argv", "-c");
+    probe->params[count++] = make_param("argv", probe->script.data);
+    run->params = probe->params;
+    run->n_params = count;
+    run->n_inserted = 0;
+    run->holds_secret = NULL;
+    return true;
+}
+
+void check_probe_deinit(struct check_probe *probe)
+{
+    buffer_deinit(&probe->script);
+    free(probe->params);
+}

@@ -1,0 +1,51 @@
+/* A check is an attempt that takes the way of a run up to its executor: user, sandbox, agent.yaml, variables and
+ * files. There, a probe (lib/sandbox/probe.h) replaces a command, and a webhook only connects. */
+#ifndef CHRONOS_EXEC_ATTEMPT_CHECK_CHECK_H
+#define CHRONOS_EXEC_ATTEMPT_CHECK_CHECK_H
+
+#include <chronos/executor.h>
+
+#include "lib/base/json.h"
+#include "state/command.h"
+
+/* Both are sent to agents: append only. */
+enum check_flags {
+    CHECK_LOCAL = 1,            /* each check has it */
+    CHECK_EXPLICIT = 2,         /* a person waits for it, and it may connect to the job's target */
+    CHECK_FILES_MAY_APPEAR = 4, /* an earlier step runs first, or a path depends on a parameter */
+    CHECK_SCRIPT_TIME = 8,      /* the text of CHECK_OK is the output of `wants_script_time` */
+};
+enum check_verdict { CHECK_UNANSWERED, CHECK_OK, CHECK_CANNOT_START, CHECK_UNKNOWN, CHECK_VERDICT_COUNT };
+
+enum { CHECK_TIMEOUT_MS = 10 * 1000 };
+
+/* An executor with this extension does no work in a run whose trigger is "check". Only for bundled executors. */
+#define CHECK_EXTENSION "chronos.bundled.check/1"
+
+struct check_result {
+    uint32_t verdict;           /* enum check_verdict */
+    char text[ERROR_TEXT_SIZE]; /* masked; with the fix */
+};
+typedef void (*check_done)(void *arg, const struct check_result *result);
+struct check_result check_result_make(enum check_verdict verdict, const char *text);
+struct check_result check_result_of(const struct run_report *report);
+
+/* --- for the dispatcher and the verdict --- */
+
+struct attempt;
+/* Start with zeros. */
+struct check_probe {
+    struct buffer script;
+    struct chronos_param *params;
+};
+/* Replaces the command of a run of the shell executor. The run borrows from `probe`. False: the script is too large,
+ * or there is no memory. */
+must_use bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, struct chronos_run *run);
+void check_probe_deinit(struct check_probe *probe);
+/* In place of the verdict on a run. */
+void check_judge(struct attempt *attempt);
+
+/* files.c: whether the file systems with the files of this config respond. Blocks for at most a second. */
+bool check_files_respond(const cJSON *config);
+
+#endif

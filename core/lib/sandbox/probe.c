@@ -1,0 +1,493 @@
+/* A finding is certain only if nothing before it can create the file, and nothing after it can hide the failure. The
+ * reader follows lists and pipelines of simple commands, and gives up at anything else. All text of the command enters
+ * the script in single quotes. */
+#include "lib/sandbox/probe.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/sandbox/command_uses.h"
+#include "lib/sandbox/command_words.h"
+
+enum { COMMANDS_MAX = 64, ARGUMENTS_MAX = 16, LOOKAHEAD_WORDS_MAX = 512, SYNTAX_BYTES_MAX = 16 * 1024 };
+
+/* Only built-in commands, because the job may set PATH. `code` is the exit code for the next finding. */
+static const char functions[] =
+    "set -f\n"
+    "say() { printf '%s\\n' \"$*\"; exit $code; }\n"
+    "whole() { case $1 in /*) path=$1 ;; *) path=${PWD%/}/${1#./} ;; esac; }\n"
+    "exists() {\n"
+    "  whole \"$1\"; [ -e \"$path\" ] && return\n"
+    "  [ -L \"$path\" ] && say \"$path is a broken link; restore its target\"\n"
+    "  up=${path%/*}; while [ -n \"$up\" ] && [ ! -e \"$up\" ]; do up=${up%/*}; done\n"
+    "  [ -d \"$up\" ] && [ ! -x \"$up\" ] && say \"the user $USER may not enter $up; change its permissions\"\n"
+    "  say \"$path does not exist; restore it, or correct the path\"\n"
+    "}\n"
+    "search() {\n"
+    "  case $2 in */*) path=$2; [ -e \"$2\" ]; return ;; esac\n"
+    "  rest=$PATH:\n"
+    "  while [ -n \"$rest\" ]; do\n"
+    "    path=${rest%%:*}; rest=${rest#*:}; case $path in \\~/*) path=$HOME${path#?} ;; esac\n"
+    "    path=${path:-.}/$2; [ -f \"$path\" ] && [ $1 \"$path\" ] && return\n"
+    "  done; return 1\n"
+    "}\n"
+    "stamp() { :; }\n"
+    "enter() { exists \"$1\"; cd \"$path\" 2>/dev/null || say \"the user $USER cannot enter $path; change its permissions\"; }\n"
+    "input() { exists \"$1\"; [ -r \"$path\" ] || say \"the user $USER may not read $path; change its permissions\"; }\n"
+    "script() { input \"$1\"; stamp \"$path\"; }\n"
+    "shell_script() { [ ! -e \"$1\" ] && search -r \"$1\" || script \"$1\"; }\n"
+    "output() {\n"
+    "  whole \"$1\"; up=$path; [ -L \"$path\" ] && return; [ -e \"$path\" ] || up=${path%/*}/\n"
+    "  [ -e \"$up\" ] || say \"cannot write to $path; create the directory $up for the user $USER\"\n"
+    "  [ -w \"$up\" ] || say \"cannot write to $path; make $up writable for the user $USER\"\n"
+    "}\n"
+    "lacks() {\n"
+    "  case $2 in *'\r') say \"$1 has Windows line endings (CRLF); convert it with dos2unix\" ;; esac\n"
+    "  say \"$1 needs $2, which is missing; install it, or correct the #! line\"\n"
+    "}\n"
+    "interpreter() {\n"
+    "  line=; [ -r \"$1\" ] && IFS= read -r line <\"$1\"\n"
+    "  case $line in '#!'*) stamp \"$1\"; set -- \"$1\" ${line#??} ;; *) return ;; esac\n"
+    "  [ $# = 1 ] || [ -x \"$2\" ] || lacks \"$1\" \"$2\"\n"
+    "  case $#:$2:$3 in *=*) ;; 3:*/env:[!-]*) search -x \"$3\" || lacks \"$1\" \"$3\" ;;\n"
+    "    3:*/sh:-*'\r' | 3:*/bash:-*'\r') lacks \"$1\" \"$3\" ;; esac\n"
+    "}\n"
+    "program() {\n"
+    "  case $1 in\n"
+    "  */*) exists \"$1\"; [ -f \"$path\" ] || say \"$path is not a file; correct the path\"\n"
+    "    [ -x \"$path\" ] || say \"$path is not executable for the user $USER; use chmod +x, on a mount without noexec\" ;;\n"
+    "  *) search -x \"$1\" || say \"$1 is not in PATH; install it, or write its full path\" ;;\n"
+    "  esac; interpreter \"$path\"\n"
+    "}\n"
+    "syntax() {\n"
+    "  for shell in $1; do [ -x $shell ] || continue; why=$($shell -n -c -- \"$2\" 2>&1); [ $? = 2 ] || return; done\n"
+    "  [ -z \"$why\" ] || say \"correct the syntax of the command: ${why%%'\n'*}\"\n"
+    "}\n";
+
+static const char stamp_function[] = "stamp() { command -p stat -L -c '%.3Y %n' \"$1\" 2>/dev/null; }\n"
+                                     "say() { exit 0; }\n";
+
+static const char shells[] = " sh bash dash ash ";
+static const char keywords[] = " if for while until case select function coproc time { ! [[ ";
+static const char built_in[] =
+    " . : [ alias bg break builtin caller cd chdir command compgen continue declare dirs disown echo enable eval exit export"
+    " false fg getopts hash help history jobs kill let local logout mapfile popd printf pushd pwd read readarray readonly"
+    " return set shift shopt source test times trap true type typeset ulimit umask unalias unset wait ";
+static const char harmless[] = " : true echo printf date sleep umask ulimit cd set export pwd hostname logger ";
+
+struct reading {
+    const struct probe_subject *subject;
+    struct buffer *out;
+    struct command_words words;
+    bool is_bash, stops_at_error;
+    bool is_blind;    /* earlier commands may have changed files or variables, or may skip this one */
+    bool will_blind;  /* so may a command of this pipeline */
+    bool is_decisive; /* a failure of the current command fails the whole */
+};
+
+struct simple_command {
+    struct command_word arguments[ARGUMENTS_MAX];
+    uint32_t count;
+    struct command_word end; /* the operator after it */
+};
+
+static const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* --- writing --- */
+
+static void begin_call(const struct reading *r, const char *function, bool is_certain)
+{
+    buffer_appendf(r->out, "code=%d; %s ", is_certain ? PROBE_EXIT_CERTAIN : PROBE_EXIT_UNSURE, function);
+}
+
+static void write_call(const struct reading *r, const char *function, bool is_certain, const char *argument)
+{
+    begin_call(r, function, is_certain);
+    command_append_quoted(r->out, argument);
+    buffer_append_char(r->out, '\n');
+}
+
+static void give_up(const struct reading *r, const char *why)
+{
+    write_call(r, "say", false, why);
+}
+
+/* The reader does not mark a pattern at the beginning of a word, or "~user". */
+static bool is_literal(const struct command_word *word)
+{
+    const bool is_other_home = word->has_tilde && word->text[1] != '/' && word->text[1] != '\0';
+    const bool has_pattern = word->text[0] == '\0' || strpbrk(word->text, "[{") != NULL;
+    return !word->is_cut && !is_other_home && !has_pattern;
+}
+
+static void look_at(const struct reading *r, const char *function, const struct command_word *word)
+{
+    const bool is_accepted =
+        strcmp(function, "program") == 0 ? r->subject->accepts_no_start : r->subject->accepts_errors;
+    const bool is_visible = r->is_decisive && !is_accepted;
+
+    begin_call(r, function, is_visible && !r->is_blind);
+    buffer_append_string(r->out, word->has_tilde ? "\"$HOME\"" : "");
+    command_append_quoted(r->out, word->text + word->has_tilde);
+    buffer_append_char(r->out, '\n');
+}
+
+/* --- whether a failure shows --- */
+
+/* For sh, "&>" puts the command into the background. */
+static bool hides_failure(const struct reading *r, const struct command_word *word)
+{
+    if (word->kind == WORD_ELSE || word->kind == WORD_GROUP)
+        return true;
+    if (word->kind == WORD_THEN)
+        return word->begin[0] == '&' && word->begin[1] != '&';
+    return word->begin[0] == '&' && !r->is_bash;
+}
+
+/* Reads ahead from the beginning of a command. */
+static bool is_decisive(const struct reading *r)
+{
+    struct command_words ahead = r->words;
+    struct command_word word;
+    bool is_chained = false, has_ended = false, needs_command = false;
+    ahead.substitution = NULL;
+
+    for (int i = 0; i < LOOKAHEAD_WORDS_MAX; i++) {
+        command_words_next(&ahead, &word);
+        if (word.kind == WORD_END)
+            return !ahead.is_unsure;
+        if (hides_failure(r, &word))
+            return false;
+        if (word.kind == WORD_PIPE && !is_chained)
+            return false;
+
+        const bool is_and = word.kind == WORD_THEN && word.begin[0] == '&';
+        if (word.kind != WORD_THEN || is_and) {
+            if (has_ended)
+                return false;
+            is_chained |= is_and;
+            needs_command = is_and || word.kind == WORD_PIPE;
+        } else if (r->stops_at_error && !is_chained) {
+            return !ahead.is_unsure;
+        } else {
+            has_ended = !needs_command;
+        }
+    }
+    return false;
+}
+
+/* --- one command --- */
+
+static void on_substitution(void *arg, const char *at, const char *end)
+{
+    struct reading *r = arg;
+    const bool only_prints = begins_with(at, "date") || begins_with(at, "hostname");
+    r->is_blind |= !only_prints || at + strcspn(at, ";&|>\n") < end;
+}
+
+static void look_at_redirection(struct reading *r, struct command_word *word)
+{
+    const bool is_device = begins_with(word->text, "/dev/") && !begins_with(word->text, "/dev/shm/");
+    if (is_device || begins_with(word->text, "/proc/"))
+        return;
+    r->will_blind |= word->kind == WORD_OUTPUT;
+    if (is_literal(word)) {
+        look_at(r, word->kind == WORD_OUTPUT ? "output" : "input", word);
+        return;
+    }
+
+    /* The directory of /backup/db-$(date +%F).sql is known. */
+    char *slash = strrchr(word->text, '/');
+    if (slash == NULL)
+        return;
+    *slash = '\0';
+    word->is_cut = false;
+    if (is_literal(word))
+        look_at(r, "exists", word);
+}
+
+static bool is_assignment(const struct command_word *word)
+{
+    const size_t size = strcspn(word->text, "=/");
+    return size > 0 && word->text[size] == '=';
+}
+
+static void read_command(struct reading *r, struct simple_command *ret)
+{
+    struct command_word *word = &ret->end;
+    for (ret->count = 0;;) {
+        command_words_next(&r->words, word);
+        const bool is_compound = ret->count > 0 && command_is_among(ret->arguments[0].text, keywords);
+        if (is_compound)
+            return;
+        if (word->kind == WORD_INPUT || word->kind == WORD_OUTPUT) {
+            look_at_redirection(r, word);
+            continue;
+        }
+        if (word->kind != WORD_PLAIN)
+            return;
+
+        const bool moves_paths = begins_with(word->text, "PATH") || begins_with(word->text, "HOME");
+        r->is_blind |= moves_paths || begins_with(word->text, "CDPATH");
+        if (ret->count == 0 && is_assignment(word))
+            continue;
+        if (ret->count < ARGUMENTS_MAX)
+            ret->arguments[ret->count++] = *word;
+    }
+}
+
+/* The position of the program that a wrapper such as nice(1) starts. Returns `count` if that is not known. */
+static uint32_t skip_wrapper(const struct simple_command *command, uint32_t at)
+{
+    static const struct wrapper {
+        const char *name, *switches, *options;
+        uint32_t operands;
+    } wrappers[] = {
+        {"exec", "", "", 0},
+        {"nohup", "", "", 0},
+        {"chronic", "", "", 0},
+        {"env", " -- ", "", 0},
+        {"nice", " -10 -19 -n10 -n19 ", " -n ", 0},
+        {"ionice", " -c2 -c3 -n7 ", " -c -n ", 0},
+        {"timeout", "", " -k -s ", 1},
+        {"flock", " -n -x -s -xn -nx --nonblock ", " -w ", 1},
+    };
+
+    const struct wrapper *wrapper = NULL;
+    for (size_t i = 0; i < sizeof wrappers / sizeof *wrappers; i++)
+        if (strcmp(wrappers[i].name, base_name(command->arguments[at].text)) == 0)
+            wrapper = &wrappers[i];
+    if (wrapper == NULL)
+        return command->count;
+
+    uint32_t operands = wrapper->operands;
+    while (++at < command->count && is_literal(&command->arguments[at])) {
+        const char *text = command->arguments[at].text;
+        if (command_is_among(text, wrapper->switches) || is_assignment(&command->arguments[at]))
+            continue;
+        if (command_is_among(text, wrapper->options))
+            at++;
+        else if (text[0] == '-')
+            break;
+        else if (operands-- == 0)
+            return at;
+    }
+    return command->count;
+}
+
+static void look_at_script(const struct reading *r, const char *program, const struct command_word *argument)
+{
+    const bool is_special = argument->text[0] == '-' || argument->text[0] == '+';
+    if (is_special || !is_literal(argument))
+        return;
+
+    char name[COMMAND_WORD_SIZE];
+    size_t size = (size_t)snprintf(name, sizeof name, "%s", base_name(program));
+    while (size > 1 && strchr("0123456789.", name[size - 1]) != NULL)
+        name[--size] = '\0';
+
+    /* Node adds a missing extension. */
+    const bool is_javascript = strcmp(name, "node") == 0 && strstr(argument->text, ".js") != NULL;
+    if (command_is_among(name, shells))
+        look_at(r, "shell_script", argument);
+    else if (is_javascript || command_is_among(name, " python perl php ruby Rscript "))
+        look_at(r, "script", argument);
+}
+
+static void follow_options(struct reading *r, const char *options)
+{
+    if (options[0] == '+')
+        r->stops_at_error = false;
+    if (options[0] != '-')
+        return;
+
+    const bool is_known = options[1 + strspn(options + 1, "aeEufvxo")] == '\0';
+    r->is_blind |= !is_known;
+    r->stops_at_error |= is_known && strchr(options, 'e') != NULL;
+}
+
+static void follow_built_in(struct reading *r, const struct simple_command *command)
+{
+    const char *name = command->arguments[0].text;
+    for (uint32_t i = 1; i < command->count; i++) {
+        if (strcmp(name, "set") == 0)
+            follow_options(r, command->arguments[i].text);
+        if (command_is_among(name, " set export "))
+            r->is_blind |= command->arguments[i].is_cut && !is_assignment(&command->arguments[i]);
+    }
+
+    const struct command_word *operand = &command->arguments[1];
+    const bool is_known = command->count == 2 && is_literal(operand);
+    if (is_known && command_is_among(name, " . source "))
+        look_at(r, "shell_script", operand);
+    if (strcmp(name, "cd") != 0)
+        return;
+
+    if (is_known && operand->text[0] != '-')
+        look_at(r, "enter", operand);
+    else
+        r->is_blind = true;
+}
+
+static void follow_command(struct reading *r, const struct simple_command *command)
+{
+    const struct command_word *first = &command->arguments[0];
+    r->will_blind |= !command_is_among(first->text, harmless);
+    if (!first->is_cut && command_is_among(first->text, built_in)) {
+        follow_built_in(r, command);
+        return;
+    }
+    if (!is_literal(first)) {
+        give_up(r, "the name of a program is known only when the command runs");
+        return;
+    }
+
+    for (uint32_t at = 0; at < command->count; at = skip_wrapper(command, at)) {
+        const struct command_word *program = &command->arguments[at];
+        if (strcmp(program->text, "exec") != 0)
+            look_at(r, "program", program);
+        if (at + 1 < command->count)
+            look_at_script(r, program->text, program + 1);
+    }
+}
+
+static void follow_commands(struct reading *r)
+{
+    struct simple_command command;
+    for (int count = 0; count < COMMANDS_MAX; count++) {
+        r->is_decisive = is_decisive(r);
+        read_command(r, &command);
+        const bool has_keyword = command.count > 0 && command_is_among(command.arguments[0].text, keywords);
+        if (has_keyword || command.end.kind == WORD_GROUP) {
+            give_up(r, "the check does not follow conditions, loops and groups of the shell");
+            return;
+        }
+
+        if (command.count > 0)
+            follow_command(r, &command);
+        if (command.end.kind == WORD_END)
+            return;
+
+        /* The parts of a pipeline start together, each in a shell of its own. */
+        const bool changes_shell = command.count > 0 && command_is_among(command.arguments[0].text, " cd set ");
+        if (command.end.kind != WORD_PIPE)
+            r->is_blind |= r->will_blind || hides_failure(r, &command.end);
+        else
+            r->is_blind |= changes_shell;
+        r->will_blind |= command.end.kind == WORD_PIPE;
+    }
+    give_up(r, "the check reads only the first 64 commands");
+}
+
+/* --- the whole text --- */
+
+/* A shell reads line by line, so it may end, or change its grammar, before it meets an error. */
+static bool reads_all_lines(const char *text)
+{
+    static const char *const words[] = {"exit", "exec", "return", "trap", "shopt", "alias", "eval", "source", ". "};
+    const char *line_end = strchr(text, '\n');
+    if (line_end == NULL || line_end[1] == '\0')
+        return true;
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        for (const char *at = strstr(text, words[i]); at != NULL; at = strstr(at + 1, words[i]))
+            if (!begins_with(at, "exit 1"))
+                return false;
+    return true;
+}
+
+static void look_at_syntax(const struct reading *r, const char *text, bool is_default_shell)
+{
+    if (strlen(text) > SYNTAX_BYTES_MAX || strpbrk(text, "\n;&|()<>'\"`{") == NULL)
+        return;
+
+    /* Only the shells of the system, because another path is a program of the job. */
+    const char *candidates = "/bin/bash /bin/sh";
+    if (r->is_bash)
+        candidates = "/bin/bash";
+    else if (is_default_shell && !r->subject->is_strict)
+        candidates = "/bin/sh";
+
+    const bool has_values = strstr(text, "${param:") != NULL || strstr(text, "${output:") != NULL;
+    const bool is_fatal = reads_all_lines(text) && !r->subject->accepts_errors;
+    begin_call(r, "syntax", is_fatal && !has_values);
+    buffer_appendf(r->out, "'%s' ", candidates);
+    command_append_quoted(r->out, text);
+    buffer_append_char(r->out, '\n');
+}
+
+/* Writes the interpreter of the "#!" line to `shell`. */
+static void follow_first_line(struct reading *r, const char *text, char shell[COMMAND_WORD_SIZE])
+{
+    char line[COMMAND_WORD_SIZE], path[COMMAND_WORD_SIZE] = "", argument[COMMAND_WORD_SIZE] = "";
+    (void)snprintf(line, sizeof line, "%.*s", (int)strcspn(text, "\n"), text);
+    if (sscanf(line, "#!%255s %255[^\n]", path, argument) < 1 || path[0] != '/')
+        return;
+
+    write_call(r, "program", !r->is_blind, path);
+    const bool is_searched = strcmp(base_name(path), "env") == 0 && strpbrk(argument, " \t=") == NULL;
+    const bool has_name = argument[0] != '\0' && argument[0] != '-';
+    if (is_searched && has_name) {
+        write_call(r, "program", !r->is_blind && !r->subject->accepts_no_start, argument);
+        memcpy(shell, argument, sizeof argument);
+        return;
+    }
+
+    memcpy(shell, path, sizeof path);
+    follow_options(r, argument);
+}
+
+/* The shell executor removes these from a command, too. */
+static void drop_editor_marks(const char *text, struct buffer *out)
+{
+    static const char byte_order_mark[] = "\xef\xbb\xbf";
+    if (begins_with(text, byte_order_mark))
+        text += strlen(byte_order_mark);
+
+    for (; *text != '\0'; text++) {
+        const bool ends_line = text[1] == '\n' || text[1] == '\0';
+        if (*text != '\r' || !ends_line)
+            buffer_append_char(out, *text);
+    }
+}
+
+void probe_write(const struct probe_subject *subject, struct buffer *out)
+{
+    struct reading r = {
+        .subject = subject, .out = out, .stops_at_error = subject->is_strict, .is_blind = subject->files_may_appear};
+    buffer_append_string(out, functions);
+    buffer_append_string(out, subject->wants_script_time ? stamp_function : "");
+    if (subject->cwd != NULL)
+        write_call(&r, "enter", false, subject->cwd);
+
+    auto_buffer struct buffer cleaned = {.limit = strlen(subject->command) + 1};
+    char shell[COMMAND_WORD_SIZE] = "/bin/sh";
+    const char *text = subject->command;
+    if (subject->shell != NULL) {
+        write_call(&r, "program", !r.is_blind, subject->shell);
+        (void)snprintf(shell, sizeof shell, "%s", subject->shell);
+    } else {
+        drop_editor_marks(text, &cleaned);
+        text = cleaned.size > 0 && !cleaned.failed ? cleaned.data : "";
+        follow_first_line(&r, text, shell);
+    }
+
+    if (command_is_among(base_name(shell), shells)) {
+        r.is_bash = strcmp(base_name(shell), "bash") == 0;
+        r.words =
+            (struct command_words){.at = text, .end = text + strlen(text), .substitution = on_substitution, .arg = &r};
+        look_at_syntax(&r, text, strcmp(shell, "/bin/sh") == 0);
+        follow_commands(&r);
+    }
+    buffer_append_string(out, "exit 0\n");
+}

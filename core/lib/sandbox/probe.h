@@ -1,0 +1,28 @@
+/* Writes the probe of a command: a script for /bin/sh that looks for the programs and files of the command, and
+ * executes nothing of it. The probe prints its first finding as one line, and exits with 0 or a code below. Pure. */
+#ifndef CHRONOS_LIB_SANDBOX_PROBE_H
+#define CHRONOS_LIB_SANDBOX_PROBE_H
+
+#include "lib/base/buffer.h"
+
+enum {
+    PROBE_EXIT_CERTAIN = 10, /* the command would fail */
+    PROBE_EXIT_UNSURE = 11,
+    PROBE_BYTES_MAX = 120 * 1024, /* of a script; it must fit into one argument */
+};
+
+struct probe_subject {
+    const char *command;
+    const char *shell; /* that gets the command with -c; NULL: /bin/sh, or the interpreter in its "#!" line */
+    const char *cwd;   /* that the probe must enter; NULL: it starts in the right directory */
+    bool is_strict;
+    bool files_may_appear;  /* before the command starts */
+    bool accepts_errors;    /* the exit code 1 or 2 may count as a success */
+    bool accepts_no_start;  /* likewise the codes for a program that does not start, such as 127 */
+    bool wants_script_time; /* the probe only prints "SECONDS PATH" for each script: its modification time */
+};
+
+/* Appends to `out`; check out->failed. Commands that differ only in plain arguments get the same script. */
+void probe_write(const struct probe_subject *subject, struct buffer *out);
+
+#endif

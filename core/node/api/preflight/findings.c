@@ -1,0 +1,170 @@
+/* A healthy check reads one row, and writes nothing. */
+#include "node/api/preflight/findings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/schedule/zone.h"
+#include "node/api/preflight/preflight.h"
+#include "state/preflight/preflight.h"
+
+enum { DAY_MS = 24 * 3600 * 1000, LISTED_MAX = 100, SUMMARY_BYTES_MAX = 2048 };
+
+static enum status propose(struct api *api, const struct buffer *command, struct error *err)
+{
+    if (command->failed)
+        return error_no_memory(err);
+    return cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(command), NO_WAITER, err);
+}
+
+static enum status propose_warning(struct api *api, uint64_t job, const struct early_warning *warning,
+                                   struct error *err)
+{
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    early_warning_encode(job, warning, &command);
+    return propose(api, &command, err);
+}
+
+static enum status add_due_time(struct api *api, const struct job_spec *spec, struct early_warning *warning,
+                                struct error *err)
+{
+    if (!scheduler_job_next(api->config.scheduler, spec->serial, &warning->due_ms)) {
+        warning->due_ms = 0;
+        return STATUS_OK;
+    }
+
+    const struct zone *zone = NULL;
+    char time[TIME_TEXT_SIZE];
+    TRY(scheduler_zone(api->config.scheduler, spec->timezone, &zone, err));
+    time_format_local(warning->due_ms, zone_offset(zone, warning->due_ms / 1000), time);
+
+    const char *clock = time + strlen("YYYY-MM-DDT");
+    if (warning->due_ms - cluster_wall_ms(api->config.cluster) <= DAY_MS)
+        (void)snprintf(warning->when, sizeof warning->when, "at %.5s", clock);
+    else
+        (void)snprintf(warning->when, sizeof warning->when, "at %.10s %.5s", time, clock);
+    return STATUS_OK;
+}
+
+enum status finding_settle(struct api *api, struct state_view *view, const struct finding *finding,
+                           const struct check_result *result, enum finding_sequel *ret, struct error *err)
+{
+    struct early_warning stored, warning = {.job_version = finding->job_version, .host = finding->place.host};
+    memcpy(warning.place, finding->place.name, sizeof warning.place);
+    TRY(row_get_or_zeros(view, KEY(&early_warnings_table, finding->job, early_warning_place(&warning)), &stored, err));
+    const bool is_open = stored.cause[0] != '\0';
+    *ret = is_open ? SEQUEL_WATCH : SEQUEL_NONE;
+
+    if (result->verdict != CHECK_CANNOT_START) {
+        if (!is_open || result->verdict == CHECK_UNANSWERED)
+            return STATUS_OK;
+        return propose_warning(api, finding->job, &warning, err);
+    }
+
+    uint32_t count = 0;
+    TRY(rows_count(view, KEY(&early_warnings_table, finding->job), EARLY_WARNINGS_OF_JOB_MAX, &count, err));
+    if (!is_open && count == EARLY_WARNINGS_OF_JOB_MAX)
+        return STATUS_OK;
+    *ret = is_open || finding->is_second ? SEQUEL_WATCH : SEQUEL_CONFIRM;
+    if (*ret == SEQUEL_CONFIRM)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(state_get_spec(view, finding->job, &spec, err));
+    TRY(add_due_time(api, &spec, &warning, err));
+    memcpy(warning.cause, result->text, sizeof warning.cause);
+    const bool is_same_run = stored.job_version == warning.job_version && stored.due_ms == warning.due_ms;
+    if (is_same_run && strcmp(stored.cause, warning.cause) == 0)
+        return STATUS_OK;
+    return propose_warning(api, finding->job, &warning, err);
+}
+
+enum status findings_prune(struct api *api, struct state_view *view, uint64_t job, const struct checked_job *checked,
+                           struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&early_warnings_table, job), err);
+    struct early_warning warning;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next(&rows, &warning)) {
+        struct job_place place = {.host = (uint32_t)warning.host};
+        memcpy(place.name, warning.place, sizeof place.name);
+        if (checked != NULL)
+            status = place_read(api, view, checked, &place, err);
+
+        warning.cause[0] = '\0';
+        if (status == STATUS_OK && !place.may_get_job)
+            status = propose_warning(api, job, &warning, err);
+    }
+    return rows_end(&rows, status);
+}
+
+enum status finding_note_script(struct api *api, struct state_view *view, uint64_t job, const char *times,
+                                struct error *err)
+{
+    struct job_marks marks;
+    TRY(state_get_marks(view, job, &marks, err));
+
+    const double now_ms = (double)cluster_wall_ms(api->config.cluster);
+    struct script_change newest = {.modified_ms = marks.success_ms};
+    for (const char *line = times; line != NULL; line = strchr(line + 1, '\n')) {
+        char *path;
+        const double modified_ms = strtod(line, &path) * 1000;
+        if (*path++ != ' ')
+            break;
+        if (modified_ms > (double)newest.modified_ms && modified_ms <= now_ms) {
+            newest.modified_ms = (int64_t)modified_ms;
+            (void)snprintf(newest.path, sizeof newest.path, "%.*s", (int)strcspn(path, "\n"), path);
+        }
+    }
+    if (newest.path[0] == '\0')
+        return STATUS_OK;
+
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    script_change_encode(job, &newest, &command);
+    return propose(api, &command, err);
+}
+
+/* --- the list --- */
+
+struct listing {
+    struct state_view *view;
+    const struct scope *scope;
+    struct buffer *out;
+    int count;
+};
+
+static bool list_warning(void *arg, const struct job_spec *job, const struct early_warning *warning)
+{
+    struct listing *listing = arg;
+    if (!scope_has_job(listing->view, job->serial, listing->scope))
+        return true;
+
+    char id[ID_TEXT_SIZE];
+    auto_buffer struct buffer summary = {.limit = SUMMARY_BYTES_MAX};
+    id_format(JOB_ID_PREFIX, &job->id, id);
+    early_warning_describe(job->name, warning, &summary);
+
+    buffer_append_string(listing->out, listing->count == 0 ? ",\"early_warnings\":[" : ",");
+    struct json_writer w = json_writer_on(listing->out);
+    json_object_begin(&w);
+    json_member_string(&w, "job_id", id);
+    json_member_string(&w, "job_name", job->name);
+    json_member_string(&w, warning->host != 0 ? "host" : "node_id", warning->place);
+    json_member_time(&w, "since", warning->since_ms);
+    json_member_time(&w, "scheduled_time", warning->due_ms);
+    json_member_string(&w, "cause", warning->cause);
+    json_member_string(&w, "summary", summary.failed ? warning->cause : summary.data);
+    json_object_end(&w);
+    return ++listing->count < LISTED_MAX;
+}
+
+enum status early_warnings_append(struct state_view *view, const struct scope *scope, struct buffer *out,
+                                  struct error *err)
+{
+    struct listing listing = {.view = view, .scope = scope, .out = out};
+    TRY(state_walk_early_warnings(view, list_warning, &listing, err));
+    if (listing.count > 0)
+        buffer_append_char(out, ']');
+    return STATUS_OK;
+}

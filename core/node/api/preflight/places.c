@@ -1,0 +1,176 @@
+/* Each call reads one node or host, so that callers can spread a large fleet over several turns of the loop. */
+#include "node/api/preflight/places.h"
+
+#include <string.h>
+
+#include "exec/attempt/assignment.h"
+#include "node/agent_server/checks.h"
+#include "state/copies/read.h"
+#include "state/hosts/read.h"
+
+enum status checked_job_init(struct checked_job *ret, uint64_t serial, struct bytes row, struct bytes document,
+                             struct error *err)
+{
+    *ret = (struct checked_job){.row = {.limit = ENTRY_SIZE_MAX}};
+    buffer_append(&ret->row, row.data, row.size);
+    if (ret->row.failed)
+        return error_no_memory(err);
+
+    TRY(job_spec_decode(serial, buffer_bytes(&ret->row), &ret->spec, err));
+    return check_job_new(&ret->spec, document, &ret->job, err);
+}
+
+void checked_job_deinit(struct checked_job *checked)
+{
+    buffer_deinit(&checked->row);
+    job_unref(checked->job);
+    *checked = (struct checked_job){.job = NULL};
+}
+
+/* --- nodes --- */
+
+static bool has_tag(const struct node_row *node, const char *tag)
+{
+    for (uint32_t i = 0; i < node->tag_count; i++)
+        if (strcmp(node->tags[i], tag) == 0)
+            return true;
+    return false;
+}
+
+static bool fits_node(const struct api *api, const struct checked_job *checked, const struct node_row *node)
+{
+    bool fits = false;
+    for (uint32_t i = 0; i < node->executor_count; i++)
+        fits |= strcmp(node->executors[i], checked->spec.executor) == 0;
+    for (uint32_t i = 0; i < checked->spec.node_tag_count; i++)
+        fits &= has_tag(node, checked->spec.node_tags[i]);
+
+    const struct team *team = teams_find(&api->indexes.teams, checked->job->name, checked->job->tags);
+    for (uint32_t i = 0; team != NULL && i < team->node_tag_count; i++)
+        fits &= has_tag(node, team->node_tags[i]);
+    return fits && !job_runs_on_hosts(&checked->spec.rules);
+}
+
+static enum status read_node(const struct api *api, struct state_view *view, const struct checked_job *checked,
+                             struct job_place *place, struct error *err)
+{
+    struct node_row node;
+    TRY(state_get_node(view, place->name, &node, err));
+    memcpy(place->node, node.name, sizeof place->node);
+    place->may_get_job = fits_node(api, checked, &node);
+    return STATUS_OK;
+}
+
+static enum status find_next_node(struct state_view *view, struct job_place *place, struct error *err)
+{
+    struct node_row node;
+    struct rows rows = place->name[0] == '\0'
+                           ? rows_of(view, KEY(&nodes_table), err)
+                           : rows_after(view, KEY(&nodes_table), KEY(&nodes_table, place->name), err);
+    TRY(rows_first(&rows, &node));
+    memcpy(place->name, node.name, sizeof node.name);
+    return STATUS_OK;
+}
+
+/* --- hosts --- */
+
+/* The job of a crontab line runs only where the line is. */
+static bool follows_line(const struct job_spec *spec)
+{
+    return spec->rules.watched != 0 || spec->rules.cron_entry.size > 0;
+}
+
+static enum status read_host(struct state_view *view, const struct job_spec *spec, struct job_place *place,
+                             struct error *err)
+{
+    struct host_row host;
+    TRY(state_get_host(view, place->host, &host, err));
+    memcpy(place->name, host.name, sizeof place->name);
+    if (host.is_up && !host.is_away)
+        memcpy(place->node, host.node, sizeof place->node);
+    if (host.is_draining || !job_runs_on_hosts(&spec->rules))
+        return STATUS_OK;
+    if (!follows_line(spec)) {
+        place->may_get_job = host_matches(&host, spec);
+        return STATUS_OK;
+    }
+
+    struct copy_row copy;
+    TRY(state_get_copy(view, &spec->id, place->host, &copy, err));
+    place->may_get_job = copy.stage == COPY_ACTIVE;
+    return STATUS_OK;
+}
+
+static enum status find_next_host(struct state_view *view, const struct job_spec *spec, uint32_t *serial,
+                                  struct error *err)
+{
+    if (follows_line(spec)) {
+        struct copy_row copy;
+        TRY(state_next_copy_of_job(view, &spec->id, *serial, &copy, err));
+        *serial = copy.host;
+        return STATUS_OK;
+    }
+
+    const char *name = job_named_host(&spec->rules);
+    if (name == NULL) {
+        struct rows rows = rows_after(view, KEY(&hosts_table), KEY(&hosts_table, *serial), err);
+        TRY(rows_first_key(&rows));
+        *serial = (uint32_t)key_number(&rows.key, 0);
+        return STATUS_OK;
+    }
+
+    if (*serial != 0)
+        return STATUS_NOT_FOUND;
+    struct host_row host;
+    TRY(state_find_host(view, name, &host, err));
+    *serial = host.serial;
+    return STATUS_OK;
+}
+
+/* --- both --- */
+
+enum status place_read(const struct api *api, struct state_view *view, const struct checked_job *checked,
+                       struct job_place *place, struct error *err)
+{
+    place->node[0] = '\0';
+    place->may_get_job = false;
+    if (place->host != 0)
+        return or_absent(read_host(view, &checked->spec, place, err));
+    return or_absent(read_node(api, view, checked, place, err));
+}
+
+enum status place_next(const struct api *api, struct state_view *view, const struct checked_job *checked,
+                       struct job_place *place, struct error *err)
+{
+    if (job_runs_on_hosts(&checked->spec.rules))
+        TRY(find_next_host(view, &checked->spec, &place->host, err));
+    else
+        TRY(find_next_node(view, place, err));
+    return place_read(api, view, checked, place, err);
+}
+
+bool place_is_here(const struct api *api, const struct job_place *place)
+{
+    return strcmp(place->node, cluster_node_id(api->config.cluster)) == 0;
+}
+
+enum status place_check(struct api *api, const struct checked_job *checked, const struct job_place *place,
+                        uint32_t flags, check_done done, void *arg, struct error *err)
+{
+    struct job_check check = {.job_id = checked->spec.id,
+                              .job = checked->job,
+                              .flags = flags | check_job_flags(&checked->spec, checked->job)};
+    store_be64(check.id.bytes, (uint64_t)cluster_wall_ms(api->config.cluster) << 16);
+    store_be64(check.id.bytes + sizeof(uint64_t), ++api->check_count);
+    if (place->host == 0)
+        return runner_check(api->config.runner, &check, done, arg, err);
+
+    struct protocol_check message = {.id = check.id, .flags = check.flags};
+    __attribute__((cleanup(runner_assignment_deinit))) struct buffer assignment = {.limit = RUN_ASSIGNMENT_MAX};
+    if (checked->spec.rules.watched)
+        message.line = checked->spec.id;
+    else
+        TRY(runner_check_encode(api->config.runner, &check, &assignment, err));
+    message.assignment = buffer_bytes(&assignment);
+    return agent_server_check(api->config.agent_server, place->host, &message, done, arg, err);
+}

@@ -1,0 +1,30 @@
+/* Checks of jobs where they will run (docs/guides/preflight.md). Each node checks itself, and the hosts that are linked
+ * to it. Loop thread, unless noted.
+ *
+ *   places.c     which nodes and hosts may get a job, and the check on one of them
+ *   inquiries.c  POST /jobs:check
+ *   patrol.c     when the node checks a job by itself; findings.c: what follows from the result
+ *   trial.c      POST /jobs:try */
+#ifndef CHRONOS_NODE_API_PREFLIGHT_PREFLIGHT_H
+#define CHRONOS_NODE_API_PREFLIGHT_PREFLIGHT_H
+
+#include "node/api/request/context.h"
+
+/* NULL: no memory. Run the loop between _close and _free. */
+struct inquiries *inquiries_new(struct api *api);
+void inquiries_close(struct inquiries *inquiries);
+void inquiries_free(struct inquiries *inquiries);
+
+struct patrol *patrol_new(struct api *api);
+void patrol_changes(struct patrol *patrol, const struct state_changes *changes);
+void patrol_close(struct patrol *patrol);
+void patrol_free(struct patrol *patrol);
+
+enum { INQUIRY_MARK = 240 }; /* the first byte of a check that another node passes to this one */
+void inquiry_serve(struct api *api, uint64_t node, uint64_t id, struct bytes message);
+
+/* Appends `,"early_warnings":[...]`; nothing if the scope sees none. Any thread. */
+must_use enum status early_warnings_append(struct state_view *view, const struct scope *scope, struct buffer *out,
+                                           struct error *err);
+
+#endif

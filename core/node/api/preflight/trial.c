@@ -1,0 +1,324 @@
+/* POST /jobs:try makes the temporary job of a trial (state/trials/trials.h) from a definition that the caller may save.
+ * A dry run says where it would run. */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+#include "lib/base/time_order.h"
+#include "node/api/jobs/edit.h"
+#include "node/api/preflight/places.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/runs/answer.h"
+#include "state/jobs/selection.h"
+#include "state/level.h"
+#include "state/sets/sets.h"
+#include "state/trials/trials.h"
+
+enum { NAMES_MAX = COMMAND_NODES_MAX, SUFFIX_SIZE = 8, APPROVAL_WAIT_MS = 3600 * 1000, TEXT_BYTES_MAX = 16 * 1024 };
+
+struct trial_request {
+    struct edit edit;
+    bool wants_all;
+    char on[HOST_NAME_TEXT_SIZE]; /* "": the node chooses */
+};
+
+struct choice {
+    struct buffer names; /* texts: the first ones */
+    uint32_t count;
+    bool is_on_hosts;
+    bool has_all;   /* the definition runs on each place */
+    bool takes_all; /* and so does the trial */
+};
+
+/* --- where --- */
+
+static enum status walk_places(const struct trial_request *trial, const struct checked_job *checked,
+                               struct choice *choice, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(&trial->edit), &view, err));
+
+    const bool takes_one = !choice->takes_all && (choice->is_on_hosts || choice->has_all);
+    struct job_place place = {.host = 0};
+    while (!takes_one || choice->count == 0) {
+        TRY(place_next(trial->edit.change.api, &view, checked, &place, err));
+        const bool is_wanted = trial->on[0] == '\0' || strcmp(trial->on, place.name) == 0;
+        const bool is_usable = place.may_get_job && (place.node[0] != '\0' || choice->takes_all);
+        if (!is_wanted || !is_usable)
+            continue;
+        if (choice->count++ < NAMES_MAX)
+            texts_add(&choice->names, place.name);
+    }
+    return STATUS_OK;
+}
+
+static enum status choose_places(const struct trial_request *trial, const struct job_document *job,
+                                 struct choice *choice, struct error *err)
+{
+    choice->is_on_hosts = job_runs_on_hosts(&job->spec.rules);
+    choice->has_all = job->spec.rules.on_all_hosts || job->spec.placement == PLACEMENT_ALL;
+    choice->takes_all = choice->has_all && trial->wants_all;
+    if (job->spec.placement == PLACEMENT_LEADER && trial->on[0] != '\0')
+        return error_set(err, STATUS_INVALID, "this job runs on the leader, so you cannot choose its node");
+
+    __attribute__((cleanup(checked_job_deinit))) struct checked_job checked = {.spec = job->spec};
+    TRY(check_job_new(&job->spec, buffer_bytes(&job->text), &checked.job, err));
+    TRY(or_absent(walk_places(trial, &checked, choice, err)));
+    if (choice->names.failed)
+        return error_no_memory(err);
+    if (choice->count == 0)
+        return error_set(err, STATUS_CONFLICT, "no %s%s%s matches the placement of the job",
+                         choice->is_on_hosts ? "connected host" : "node", trial->on[0] != '\0' ? " named " : "",
+                         trial->on);
+    return STATUS_OK;
+}
+
+/* --- the temporary job --- */
+
+static enum status check_definition(const struct job_document *job, struct error *err)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    if (rules->watched || rules->cron_entry.size > 0)
+        return error_set(err, STATUS_INVALID, "the job of a crontab line has no trial; use chronosctl job check");
+
+    for (const char *use = texts_next(rules->value_uses, NULL); use != NULL; use = texts_next(rules->value_uses, use))
+        if (rules->depends_count > 0 && !texts_have(rules->param_names, use))
+            return error_set_field(err, STATUS_INVALID, "/config",
+                                   "uses values of earlier steps, which a trial does not run; write the values in "
+                                   "place of the references");
+    return STATUS_OK;
+}
+
+static bool narrow_to_host(cJSON *input, const char *host)
+{
+    cJSON *placement = json_get(input, "placement");
+    cJSON_DeleteItemFromObjectCaseSensitive(input, "rollout");
+    cJSON_DeleteItemFromObjectCaseSensitive(placement, "all");
+    cJSON_DeleteItemFromObjectCaseSensitive(placement, "hosts");
+    return cJSON_AddItemToObjectCS(placement, "hosts", cJSON_CreateStringArray(&host, 1));
+}
+
+/* Keeps the fields that decide what one run does. The caller frees *ret, also after an error. */
+static enum status make_input(const struct job_document *job, const struct choice *choice, cJSON **ret,
+                              struct error *err)
+{
+    static const char *const kept[] = {"name",    "tags",        "timezone",       "executor",        "config",
+                                       "timeout", "concurrency", "max_concurrent", "placement",       "rollout",
+                                       "locks",   "params",      "each",           "skip_exit_codes", "outputs",
+                                       "guarded", "approval",    "expect",         "notify",          NULL};
+    TRY(document_parse_members(buffer_bytes(&job->text), kept, ret, err));
+    cJSON *input = *ret, *sets = json_get(input, "each");
+    while (cJSON_GetArrayItem(sets, 1) != NULL)
+        cJSON_DeleteItemFromArray(sets, 1);
+
+    bool is_whole = cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
+    is_whole &= cJSON_AddFalseToObject(input, "enabled") != NULL;
+    is_whole &= cJSON_AddStringToObject(input, "on_node_loss", "fail") != NULL;
+    is_whole &= cJSON_AddStringToObject(input, "catchup_window", "1h") != NULL;
+    is_whole &= cJSON_AddNumberToObject(cJSON_AddObjectToObject(input, "retry_policy"), "max_attempts", 1) != NULL;
+    if (choice->is_on_hosts && !choice->takes_all)
+        is_whole &= narrow_to_host(input, choice->names.data);
+    return is_whole ? STATUS_OK : error_no_memory(err);
+}
+
+static void obey_saved_job(const struct job_current *saved, struct job_rules *rules)
+{
+    rules->trial_of = (int64_t)saved->row.serial;
+    rules->approval_role = later(rules->approval_role, saved->spec.rules.approval_role);
+    rules->approval_others_only |= saved->spec.rules.approval_others_only;
+    if (saved->spec.rules.approval_timeout_ms != 0)
+        rules->approval_timeout_ms = saved->spec.rules.approval_timeout_ms;
+}
+
+static enum status write_command(struct edit *edit, const struct job_current *saved, struct job_document *job,
+                                 const struct choice *choice, struct error *err)
+{
+    struct change *change = &edit->change;
+    struct job_spec *spec = &job->spec;
+    char id[ID_TEXT_SIZE];
+    spec->id = scheduler_new_id(change->api->config.scheduler, change->now_ms);
+    id_format("", &spec->id, id);
+
+    const size_t name_size = strnlen(spec->name, JOB_NAME_MAX - strlen(TRIAL_INFIX) - SUFFIX_SIZE);
+    memcpy(stpcpy(spec->name + name_size, TRIAL_INFIX), id + strlen(id) - SUFFIX_SIZE, SUFFIX_SIZE + 1);
+    const struct bytes rest = document_behind_name(buffer_bytes(&job->text));
+    auto_buffer struct buffer document = {.limit = JOB_DOCUMENT_MAX};
+    buffer_appendf(&document, "{\"name\":\"%s\"%.*s", spec->name, (int)rest.size, (const char *)rest.data);
+    if (document.failed)
+        return error_set(err, document.failed, "the job is too large for a trial");
+
+    const struct bytes nodes = {choice->names.data, spec->placement == PLACEMENT_ALL ? choice->names.size : 0};
+    trial_encode(spec, buffer_bytes(&document), nodes, change->command);
+    if (saved != NULL)
+        change_use(change, SHARE_JOBS, 1);
+
+    const struct job_change audited = edit_audited(edit, edit->name);
+    const struct job_after after = {.document = buffer_bytes(&job->text), .enabled = true};
+    change->audit = job_audit_document(&audited, NULL, &after);
+    return STATUS_OK;
+}
+
+/* --- the dry run --- */
+
+static void append_names(struct buffer *out, struct bytes names)
+{
+    for (const char *name = texts_next(names, NULL); name != NULL; name = texts_next(names, name))
+        buffer_appendf(out, "%s%s", name != names.data ? ", " : "", name);
+}
+
+static void summarize(const struct job_spec *spec, const char *user, const struct choice *choice, struct buffer *out)
+{
+    const char *kind = choice->is_on_hosts ? "host" : "node";
+    buffer_append_string(out, "The trial is a real run on ");
+    if (choice->count == 1)
+        buffer_appendf(out, "the %s ", kind);
+    else if (choice->takes_all)
+        buffer_appendf(out, "%u %ss: ", choice->count, kind);
+    else
+        buffer_appendf(out, "%s of the nodes ", spec->placement == PLACEMENT_LEADER ? "the leader" : "one");
+    append_names(out, buffer_bytes(&choice->names));
+    buffer_append_string(out, choice->count > NAMES_MAX ? " and others" : "");
+    if (user != NULL)
+        buffer_appendf(out, ", as %.64s", user);
+
+    char timeout[DURATION_TEXT_SIZE];
+    duration_format(spec->timeout_ms, timeout);
+    if (spec->timeout_ms > 0)
+        buffer_appendf(out, ", for at most %s", timeout);
+    buffer_append_string(out, spec->rules.set_count > 0 ? ", with the first set of values." : ".");
+    if (spec->rules.locks.size > 0) {
+        buffer_append_string(out, " It waits for its locks: ");
+        append_names(out, spec->rules.locks);
+        buffer_append_char(out, '.');
+    }
+    buffer_append_string(out, spec->rules.approval_role != 0 ? " It waits for approval." : "");
+}
+
+static void write_preview(const struct job_spec *spec, const cJSON *input, const struct choice *choice,
+                          struct buffer *out)
+{
+    auto_buffer struct buffer summary = {.limit = TEXT_BYTES_MAX};
+    const char *user = json_get_string(json_get(input, "config"), "user");
+    summarize(spec, strcmp(spec->executor, "shell") == 0 ? user : NULL, choice, &summary);
+
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    json_member_string(&w, "summary", summary.failed ? "" : summary.data);
+    json_member_int(&w, "runs", choice->takes_all ? choice->count : 1);
+    if (!choice->takes_all && (choice->is_on_hosts || spec->placement == PLACEMENT_ALL))
+        json_member_string(&w, "on", choice->names.data);
+    json_member_bool(&w, "has_all", choice->has_all);
+    json_object_end(&w);
+}
+
+/* --- the route --- */
+
+static void choice_deinit(struct choice *choice)
+{
+    buffer_deinit(&choice->names);
+}
+
+static enum status build_trial(struct edit *edit, const struct job_current *saved,
+                               const struct job_document *definition, struct error *err)
+{
+    const struct trial_request *trial = (const struct trial_request *)edit;
+    __attribute__((cleanup(choice_deinit))) struct choice choice = {.names = {.limit = TEXT_BYTES_MAX}};
+    auto_json cJSON *input = NULL;
+    TRY(check_definition(definition, err));
+    TRY(choose_places(trial, definition, &choice, err));
+    TRY(make_input(definition, &choice, &input, err));
+
+    const struct job_defaults defaults = edit_defaults(edit);
+    struct job_document job;
+    enum status status = STATUS_NO_MEMORY;
+    if (!job_document_parse(input, NULL, &defaults, &job, &status, edit->change.body.errors))
+        return edit_reject_fields(edit, false, status, err);
+
+    struct job_rules *rules = &job.spec.rules;
+    if (saved != NULL)
+        obey_saved_job(saved, rules);
+    if (rules->approval_role != 0 && rules->approval_timeout_ms == 0)
+        rules->approval_timeout_ms = APPROVAL_WAIT_MS;
+    if (!choice.is_on_hosts && trial->on[0] != '\0')
+        job.spec.placement = PLACEMENT_ALL; /* only such a run is pinned to a node */
+
+    status = STATUS_OK;
+    if (edit->change.is_dry_run)
+        write_preview(&job.spec, input, &choice, edit->change.out);
+    else
+        status = write_command(edit, saved, &job, &choice, err);
+    job_document_deinit(&job);
+    return status;
+}
+
+static enum status read_trial(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct trial_request *trial = (struct trial_request *)change;
+    enum status status = STATUS_OK;
+    (void)query_bool(request, "all", &trial->wants_all, &status, err);
+    TRY(status);
+    TRY(query_text(request, "on", trial->on, sizeof trial->on, err));
+    if (trial->wants_all && trial->on[0] != '\0')
+        return error_set(err, STATUS_MALFORMED, "the query parameters all and on exclude each other");
+
+    trial->edit.instead = build_trial;
+    return edit_read_unsaved(change, request, err);
+}
+
+static enum status judge_trial(struct change *change, struct state_view *view, struct error *err)
+{
+    const enum status status = change->result.status;
+    (void)view;
+    if (status == STATUS_OK)
+        return STATUS_OK;
+    if (status == STATUS_CONFLICT)
+        return error_set(err, status, "the saved job has as many runs as its concurrency allows; try again later");
+    if (status == STATUS_TOO_MANY)
+        return error_set(err, status, "a job can have %d open trials, and a cluster %d jobs", TRIALS_OF_JOB_MAX,
+                         JOBS_MAX);
+    return change_retry(change, err);
+}
+
+static enum status answer_trial(struct change *change, struct state_view *unused, struct error *err)
+{
+    (void)unused;
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(change_state(change), &view, err));
+    TRY(run_answer(change, &view, &change->result.id, err));
+    if (change->out->failed)
+        return STATUS_OK;
+
+    change->out->size--; /* removes the closing brace */
+    buffer_append_string(change->out, ",\"executions\":[");
+    for (uint32_t i = 0; i < COMMAND_NODES_MAX; i++) {
+        const struct id run = set_run_id(&change->result.id, i);
+        bool is_open = false, has_ended = false;
+        TRY(row_exists(&view, KEY(&open_table, &run), &is_open, err));
+        TRY(row_exists(&view, KEY(&executions_table, &run), &has_ended, err));
+        if (!is_open && !has_ended)
+            break;
+
+        char id[ID_TEXT_SIZE];
+        id_format(EXECUTION_ID_PREFIX, &run, id);
+        buffer_appendf(change->out, "%s\"%s\"", i > 0 ? "," : "", id);
+        if (i == 0)
+            change_set_location(change, "executions", id);
+    }
+    buffer_append_string(change->out, "]}");
+    return STATUS_OK;
+}
+
+static const struct change_type trial_type = {
+    EDIT_TYPE_UNSAVED,      .size = sizeof(struct trial_request),
+    .action = "job.try",    .query = CHANGE_NAMES("dry_run", "job", "on", "all"),
+    .http_status = 202,     .level = LEVEL_EVERYDAY,
+    .read = read_trial,     .deinit = edit_deinit,
+    .applied = judge_trial, .answer = answer_trial,
+};
+
+const struct route trial_routes[] = {
+    {METHOD_POST, "/api/v1/jobs:try", change_handle, ROLE_EDITOR, &trial_type},
+    {.pattern = NULL},
+};

@@ -1,0 +1,55 @@
+// The trial of an unsaved job: it says where it will run, and then shows the run with its output.
+import {Fragment, h, useState} from "../h.js";
+import {call, useApi} from "../api.js";
+import {capital, duration, furtherError, kind, result} from "../words.js";
+import {formatJob} from "./job-file.js";
+import {Output} from "./output-box.js";
+import {Action, Button, explain, Mark} from "./parts.js";
+
+function describe(run) {
+  if (!run.completed_at) return `${capital(result(run, Date.now()))}.`;
+
+  const outcome = `It ${result({...run, duration_ms: null}, 0)}`;
+  if (!run.started_at) return `${outcome}.`;
+  return `${outcome}, after ${duration(run.duration_ms)} on ${run.host ?? run.node_id}.`;
+}
+
+function TrialRun({started}) {
+  const run = useApi(`executions/${started.id}`, {everyMs: 2000}).data ?? started;
+  const link = h("a", {href: `#/runs/${run.id}`, target: "_blank"}, "Open the run");
+  return h(
+    Fragment,
+    null,
+    h("p", null, h(Mark, {of: kind(run)}), describe(run), " ", link),
+    furtherError(run) && h("p", {className: "problem"}, `${capital(furtherError(run))}.`),
+    run.started_at && h(Output, {run}),
+  );
+}
+
+/** `saved` is the name of the job that the form edits, if any. */
+export function Trial({job, saved}) {
+  const [state, setState] = useState(null); // {isBusy}, {preview, file, of}, {run} or {error}
+  const send = (file, query) =>
+    call("POST", `jobs:try?${new URLSearchParams({...(saved && {job: saved}), ...query})}`, file);
+  const step = (next) => async () => {
+    setState({isBusy: true});
+    setState(await next().catch((error) => ({error})));
+  };
+
+  const ask = step(async () => {
+    const {file} = await formatJob({...job, name: job.name || "unnamed", schedule: job.schedule || "@manually"});
+    return {file, of: JSON.stringify(job), preview: await send(file, {dry_run: true})};
+  });
+  const start = step(async () => ({run: await send(state.file, state.preview.on ? {on: state.preview.on} : {})}));
+
+  const isAsking = state?.of === JSON.stringify(job);
+  return h(
+    "div",
+    {className: "field", role: "status"},
+    h(Action, {needs: "editor", disabled: state?.isBusy, onClick: ask}, "Try it now, without saving"),
+    state?.error && h("p", {className: "problem"}, `Not tried. ${explain(state.error)}`),
+    isAsking && h("p", null, state.preview.summary),
+    isAsking && h(Button, {onClick: start}, "Start the trial"),
+    state?.run && h(TrialRun, {key: state.run.id, started: state.run}),
+  );
+}

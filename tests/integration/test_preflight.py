@@ -1,0 +1,154 @@
+# ctest: once
+"""Checks and trials with real processes. world/test_preflight.py has their rules."""
+import json
+import os
+import random
+import re
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from agents import LISTENS, Agent, token
+from ctl import RUN_FAILED, CtlCase
+from harness import Node, TestCase, wait_for
+from members import Cluster
+
+SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 1))
+ABSOLUTE = re.compile(r"""(?<![\w/.:*~})])/(?!dev/null)""")
+PARTS = ["good", "gone", "./made", "/bin/crlf", "cd /gone", "cd /bin", "./good", "true", "echo : >made", "sh made", "good >/gone/log", "good <made", "set -e",
+         "set +e", "exit 0", "! gone", "exec gone", "gone &>log", "PATH=/gone good", "if good", "gone() { :; }", "x=$(echo : >made)", "(gone)", "trap 'exit 0' 0"]
+
+
+def check(node, **job):
+    answer = node.post("/api/v1/jobs:check", {"name": "checked", "schedule": "@daily", **job})
+    assert answer.status == 200, answer
+    return answer.json
+
+
+def stand_in(path, text="#!/bin/sh\n"):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+class Differential(CtlCase):
+    """Whenever the check says `cannot_start`, the run fails. All paths lead into an empty directory, and PATH has only stand-ins."""
+
+    def is_refused(self, command, prepare, **options):
+        with tempfile.TemporaryDirectory() as root:
+            prepare(Path(root))
+            env = {"PATH": f"{root}/bin"} | dict.fromkeys(("HOME", "LABDB", "ROOT_DIR", "PROYECTO"), root)
+            config = {"command": ABSOLUTE.sub(root + "/", command), "cwd": root, "env": env, **options}
+            files = set(Path(root).rglob("*"))
+            found = check(self.node, **config)
+            self.assertEqual(set(Path(root).rglob("*")), files, command)
+            if found["result"] != "cannot_start":
+                return False
+            run = self.node.post("/api/v1/executors/shell/test", {"config": config}).json
+            self.assertEqual(run["status"], "failed", (command, options, found))
+            return True
+
+    def test_the_commands_of_crontabs(self):
+        commands = Path(__file__).with_name("preflight_commands.txt").read_text().splitlines()
+        for seed in range(SEED, SEED + SEEDS):
+            draw, refused = random.Random(seed), 0
+            for command in commands:
+                def prepare(root, command=command, draw=draw):
+                    for word in sorted(set(re.findall(r"[\w/][\w/.-]*", command)), reverse=True):
+                        path = root / (word.lstrip("/") if "/" in word else f"bin/{word}")
+                        if draw.random() < 0.6 and not path.exists() and not any(above.is_file() for above in path.parents):
+                            stand_in(path)
+                refused += self.is_refused(command, prepare)
+            self.assertGreater(refused, len(commands) // 5, f"seed {seed}")
+
+    def test_random_lists(self):
+        def prepare(root):
+            stand_in(root / "bin/good")
+            stand_in(root / "bin/crlf", "#!/bin/sh\r\n")
+            (root / "bin/sh").symlink_to("/bin/sh")
+
+        for seed in range(SEED, SEED + SEEDS):
+            draw, refused = random.Random(seed), 0
+            for _ in range(80):
+                first = "".join(draw.choice(PARTS) + draw.choice(["; ", "\n", " && ", " &&\n", " || ", " | ", " & "]) for _ in range(draw.randrange(3)))
+                refused += self.is_refused(first + draw.choice(PARTS), prepare, strict=draw.random() < 0.3)
+            self.assertGreater(refused, 5, f"seed {seed}")
+
+
+class OneNode(CtlCase):
+    def try_job(self, code=0, **job):
+        return self.ctl("job", "try", "-f", "-", stdin=json.dumps({"name": "tried", "schedule": "@daily", **job}), code=code)
+
+    def test_a_trial_says_where_it_runs_and_prints_its_output(self):
+        out, err = self.try_job(command="echo hello; exit 3", timeout="5m", code=RUN_FAILED)
+        self.assertRegex(err, "The trial is a real run on the node .*, for at most 5m")
+        self.assertRegex(out, "^hello\n.*failed")
+        self.assertEqual(self.out("job", "list", "-o", "name"), "")
+
+    def timeout_of(self, **job):
+        return self.node.ended(self.node.post("/api/v1/jobs:try", {"name": "slow", "schedule": "@daily", **job}).json["id"])["error"]
+
+    def test_a_timeout_says_where_the_run_hung(self):
+        error = self.timeout_of(command="sleep 987 | cat", timeout="3s")
+        self.assertRegex(error, r"processes at the timeout: sh \(\w+, [\d.]+ s CPU\) > \[.*sleep \(")
+        self.assertNotIn("987", error)
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            for scheme, phase in (("http", "response"), ("https", "TLS")):
+                self.assertIn(f"phase at the timeout: {phase}", self.timeout_of(webhook=f"{scheme}://127.0.0.1:{silent.getsockname()[1]}", timeout="3s"))
+
+    def test_the_check_of_a_webhook_verifies_its_certificate_and_sends_nothing(self):
+        pem, key = str(self.file("server.pem", "")), str(self.file("server.key", ""))
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1",
+                        "-out", pem, "-keyout", key], check=True, capture_output=True)
+        context, received = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), []
+        context.load_cert_chain(pem, key)
+
+        def serve(server):
+            try:
+                with context.wrap_socket(server.accept()[0], server_side=True) as link:
+                    received.append(link.recv(100))
+            except OSError:
+                received.append(b"")
+
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            for options, result in (({}, "cannot_start"), ({"tls": {"ca_file": pem}}, "ok")):
+                threading.Thread(target=serve, args=[server], daemon=True).start()
+                found = check(self.node, webhook={"url": f"https://127.0.0.1:{server.getsockname()[1]}/", **options})
+                self.assertEqual(found["result"], result, found)
+            wait_for(lambda: len(received) == 2, "the end of both connections")
+        self.assertEqual(received, [b"", b""])
+
+
+class Elsewhere(TestCase):
+    def test_each_node_checks_and_a_trial_runs_on_the_chosen_ones(self):
+        with Cluster() as cluster:
+            node = cluster.followers()[0]
+            wait_for(lambda: check(node, command="/no/such")["counts"]["cannot_start"] == 3, "a check on all nodes")
+            job = {"name": "everywhere", "schedule": "@daily", "command": "true"}
+            for query, placement, names in (("on=chronos-2", "any", "2"), ("all=false", "all", "1"), ("all=true", "all", "123")):
+                runs = node.post(f"/api/v1/jobs:try?{query}", {**job, "placement": placement}).json["executions"]
+                self.assertEqual([node.ended(run)["node_id"] for run in runs], [f"chronos-{name}" for name in names])
+
+    def test_a_host_checks_as_the_user_of_the_job(self):
+        with Node(LISTENS) as node, tempfile.TemporaryDirectory() as private:
+            stand_in(Path(private) / "run", f"#!/bin/sh\ntouch {private}/ran\n")
+            agent = Agent("db-1").join(token(node))
+            cases = {"daemon": '"daemon"'}
+            if os.geteuid() == 0:
+                (agent.data_dir / "agent.yaml").write_text("users: [root, nobody, deleted-user]\n")
+                cases |= {"nobody": f"the user nobody may not enter {private}", "deleted-user": "has no user"}
+            with agent:
+                job = {"command": f"{private}/run", "cwd": "/", "placement": {"hosts": ["db-1"]}}
+                self.assertEqual(check(node, **job)["result"], "ok")
+                for user, message in cases.items():
+                    place, = check(node, user=user, **job)["places"]
+                    self.assertEqual((place["result"], message in place["message"]), ("cannot_start", True), place)
+            self.assertEqual(os.listdir(private), ["run"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,248 @@
+"""Early warnings, trials, and what a failure says about its cause. integration/test_preflight.py has users, TLS and several nodes."""
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from world import Node
+
+from test_differences import Hosts
+from test_problems import HOUR_S, MINUTE_S, ONCE
+
+ON_HOST = {"placement": {"hosts": ["web-1"]}}
+ON_ALL = {"placement": {"hosts": ["web-*"], "all": True}}
+
+
+def script(path, text="#!/bin/sh\n"):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+    return path
+
+
+class Warnings(Hosts):
+    def nightly(self, name, command, **fields):
+        self.node.create(name=name, command=str(command), retry_policy=ONCE, **{"schedule": "0 3 * * *"} | fields)
+
+    def warnings(self, member="job_name"):
+        return [warning[member] for warning in self.api("GET", "/attention").get("early_warnings", [])]
+
+    def test_fifteen_ways_to_break_a_job(self):
+        def write(name, text):
+            return lambda home: (home / name).write_text(text)
+
+        def remove(name):
+            return lambda home: shutil.rmtree(home / name) if (home / name).is_dir() else (home / name).unlink()
+
+        ways = {
+            "deleted": ("@/run", {}, remove("run")),
+            "mode": ("@/run", {}, lambda home: (home / "run").chmod(0o644)),
+            "crlf": ("@/run", {}, write("run", "#!/bin/sh\r\n")),
+            "interpreter": ("@/run", {}, write("run", "#!/no/python2\n")),
+            "interpreter-in-path": ("@/run", {}, write("run", "#!/usr/bin/env no-python2\n")),
+            "link": ("nice -n 5 @/link", {}, remove("run")),
+            "argument": ("sh @/run", {}, remove("run")),
+            "cd": ("cd @/sub && ../run", {}, remove("sub")),
+            "cwd": ("true", {"cwd": "@/sub"}, remove("sub")),
+            "log": ("@/run >>@/sub/$(date +%F).log 2>&1", {}, remove("sub")),
+            "input": ("@/run <@/data", {}, remove("data")),
+            "env-file": ("true", {"env_file": "@/data"}, remove("data")),
+            "secret": ("true", {"env": {"KEY": "${file:@/data}"}}, remove("data")),
+            "unforeseen-bug": ("@/run", {}, write("run", "#!/bin/sh\nexit 1\n")),
+            "unforeseen-helper": ("@/run", {}, write("run", "#!/bin/sh\n/no/helper\n")),
+        }
+        names = []
+        for way, (command, fields, _) in ways.items():
+            home = script(self.folder / way / "run").parent
+            (home / "sub").mkdir()
+            (home / "link").symlink_to("run")
+            (home / "data").write_text("A=b\n")
+
+            def fill(value, home=home):
+                return value.replace("@", str(home)) if isinstance(value, str) else {key: fill(one) for key, one in value.items()}
+            for place, placement in (("node", {}), ("host", ON_HOST)):
+                names.append(f"{way}-{place}")
+                self.nightly(names[-1], fill(command), **fill(fields), **placement)
+
+        self.node.clock.step(20)
+        index = self.node.status()["applied_index"]
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual((self.warnings(), self.node.status()["applied_index"]), ([], index))
+        self.assertEqual({self.fleet.run(name)["status"] for name in names}, {"success"})
+
+        for way, (_, _, damage) in ways.items():
+            damage(self.folder / way)
+        self.node.clock.step(HOUR_S)
+        self.assertEqual(self.warnings(), [name for name in names if "unforeseen" not in name])
+        self.assertEqual((self.problems(), self.told(), self.health(names[0])), ([], [], "ok"))
+        self.assertEqual({self.fleet.run(name)["status"] for name in names}, {"failed"})
+
+    def test_a_warning_needs_two_checks_is_sent_once_and_closes(self):
+        self.notifier("early", on=["early_warning"])
+        self.nightly("backup", self.folder / "backup.sh", timezone="Europe/Berlin", **ON_ALL)
+        self.nightly("deploying", self.folder / "late.sh")
+        self.node.clock.step(40)
+        self.assertEqual(self.warnings(), [])
+        script(self.folder / "late.sh")
+        self.node.clock.step(30)
+        summaries = [f"backup cannot start at 03:00 on {host}: {self.folder}/backup.sh does not exist; restore it, or correct the path"
+                     for host in ("web-1", "web-2")]
+        self.assertEqual(self.warnings("summary"), summaries)
+
+        self.api("PATCH", "/jobs/backup", {"placement": {"hosts": ["web-2"]}})
+        self.node.stop()
+        self.node.start()
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual(self.warnings("summary"), summaries[1:])
+        script(self.folder / "backup.sh")
+        self.node.clock.step(5 * MINUTE_S)
+        event, = self.events("early")
+        self.assertIn(event["summary"], summaries)
+        self.assertEqual(self.warnings(), [])
+
+    def test_reports_list_the_warnings_of_their_jobs(self):
+        self.notifier("daily", on=["report"], report_at="01:00")
+        self.notifier("team", on=["report"], report_at="01:00", tags={"team": "a"})
+        self.nightly("backup", "/no/such")
+        self.node.clock.step(30 * MINUTE_S)
+        self.assertIn("Will not start:\n- backup cannot start at 03:00", self.events("daily")[0]["report"])
+        self.assertEqual(self.events("team")[0]["headline"], "Daily report: all is well")
+
+    def test_no_false_alarms(self):
+        self.nightly("earlier-line", "make; ./made")
+        self.nightly("handled", "/no/such || true")
+        self.nightly("accepted", "/no/such", skip_exit_codes=[127])
+        self.nightly("opted-out", "/no/such", preflight=False)
+        self.nightly("disabled", "/no/such", enabled=False)
+        self.nightly("frequent", "/no/such", schedule="*/30 * * * *")
+        self.nightly("step", "./made", cwd="/no/such", schedule="@manually", depends_on=["handled"])
+        self.nightly("broken-step", "if true; then true", schedule="@manually", depends_on=["handled"])
+        self.nightly("hourly", "/no/such", schedule="@hourly")
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual(self.warnings(), ["broken-step", "hourly"])
+
+        self.api("PATCH", "/jobs/hourly", {"preflight": False})
+        self.node.delete("/api/v1/jobs/broken-step")
+        self.assertEqual(self.warnings(), [])
+        self.node.stop()
+        self.assertEqual(self.node.run("node", "store", "check", self.node.data_dir).wait(), 0)
+
+
+class Trials(Hosts):
+    def definition(self, rest="true", **fields):
+        return {"name": "job", "schedule": "@daily", "command": f"echo trial $CHRONOS_NODE_ID >>{self.notes}; {rest}", **fields}
+
+    def trial(self, rest="true", query="", **fields):
+        run = self.api("POST", f"/jobs:try{query}", self.definition(rest, **fields), 202)
+        self.node.clock.step(1)
+        return run["id"]
+
+    def statuses(self, *runs):
+        return [self.node.execution(run)["status"] for run in runs]
+
+    def assert_removed(self, run):
+        self.node.clock.step(1)
+        self.assertEqual([lock["name"] for lock in self.api("GET", "/locks")["locks"]], [])
+        self.assertIn("was deleted", self.api("POST", f"/executions/{run}/replay", status=409)["detail"])
+
+    def test_a_trial_changes_nothing_of_the_saved_job(self):
+        self.noting("job")
+        self.noting("below", depends_on=["job"])
+        before = self.api("GET", "/jobs"), self.api("GET", "/jobs/job/trends")
+        runs = [self.trial(rest, **place) for rest in ("true", "false") for place in ({}, ON_HOST)]
+        runs.append(self.trial("false", "?all=true", **ON_ALL))
+        self.assertEqual(self.statuses(*runs), ["success"] * 2 + ["failed"] * 3)
+        self.assertEqual((self.api("GET", "/jobs"), self.api("GET", "/jobs/job/trends")), before)
+        self.assertEqual(([start[0] for start in self.starts()], self.problems(), self.told()), (["trial"] * 6, [], []))
+        self.assert_removed(runs[0])
+
+    def test_it_runs_on_one_host_unless_more_are_confirmed(self):
+        self.assertEqual(self.api("POST", "/jobs:try?dry_run=true", self.definition(**ON_ALL))["on"], "web-1")
+        self.trial(**ON_ALL, rollout={"at_once": 1})
+        self.trial(query="?on=web-2", **ON_ALL, params={"who": "a"}, each=[{"who": "a"}, {"who": "b"}])
+        self.api("POST", "/jobs:try?on=web-2", self.definition(**ON_HOST), 409)
+        self.assertEqual(self.starts(), [["trial", "web-1"], ["trial", "web-2"]])
+
+    def test_a_trial_and_the_saved_job_wait_for_each_other(self):
+        for name, place in (("on-node", {}), ("on-host", ON_HOST)):
+            self.node.create(name=name, schedule="@manually", command="sleep 20", **place)
+            first = self.trigger(name)
+            trial = self.trial("sleep 20", name=name, concurrency="allow", **place)
+            self.assertEqual(self.statuses(first, trial), ["running", "pending"])
+            self.node.clock.step(22)
+            self.api("PATCH", f"/jobs/{name}", {"description": "edited meanwhile"})
+            second = self.trigger(name)
+            self.assertEqual(self.statuses(first, trial, second), ["success", "running", "pending"])
+            self.api("POST", f"/jobs/{self.node.execution(trial)['job_id']}/trigger", status=404)
+            self.node.clock.step(45)
+            self.assertEqual(self.statuses(trial, second), ["success", "success"])
+            self.assert_removed(trial)
+
+    def test_the_approval_of_the_saved_job_counts(self):
+        self.noting("job", approval=True)
+        approved, renamed = self.trial(), self.trial(query="?job=job", name="other")
+        self.assertEqual(self.starts(), [])
+        self.api("POST", f"/executions/{approved}/approve", {})
+        self.node.clock.step(1)
+        self.assertEqual(self.statuses(approved, renamed), ["success", "pending"])
+
+        snapshot = self.node.work / "snapshot"
+        snapshot.write_bytes(Path(self.api("POST", "/cluster/snapshots")["file"]).read_bytes())
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.node.start()
+        self.node.post(f"/api/v1/executions/{renamed}/cancel")
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual((len(self.starts()), self.problems()), (1, []))
+        self.assert_removed(renamed)
+
+
+class Rights(unittest.TestCase):
+    def test_a_check_and_a_trial_need_the_right_to_save(self):
+        with Node().require_token("root-" + "x" * 32) as node:
+            token = node.post("/api/v1/tokens", {"name": "web", "role": "editor", "tags": {"team": "web"}}).json["token"]
+            headers = {"Authorization": f"Bearer {token}"}
+            job = {"name": "own", "schedule": "@daily", "command": "/no/such", "tags": {"team": "web"}}
+            node.create(**job | {"name": "foreign", "tags": {}})
+            node.create(**job | {"name": "guarded", "approval": {"role": "administrator"}})
+            for route in ("check", "try"):
+                for fields, status in (({"tags": {}}, 403), ({"user": "root"}, 403), ({"name": "guarded"}, 403), ({"name": "foreign"}, 404)):
+                    self.assertEqual(node.post(f"/api/v1/jobs:{route}", job | fields, headers=headers).status, status, fields)
+
+            run = node.post("/api/v1/jobs:try", job, headers=headers).json["id"]
+            node.clock.step(70)
+            self.assertEqual(node.get(f"/api/v1/executions/{run}", headers=headers).json["exit_code"], 127)
+            self.assertEqual([one["job_name"] for one in node.get("/api/v1/attention", headers=headers).json["early_warnings"]], ["guarded"])
+
+
+class Changes(Hosts):
+    def test_a_failure_names_only_what_has_changed(self):
+        self.notifier("patient", group_wait="5s")
+        path = script(self.folder / "run")
+        for name in ("KEY", "SAME"):
+            self.api("PUT", f"/variables/{name}", {"value": "old"})
+        self.node.create(name="job", schedule="@manually", command=str(path), env={"A": "${var:KEY}${var:SAME}"}, timeout="1m", **ON_HOST)
+        self.trigger("job")
+
+        self.api("PATCH", "/jobs/job", {"timeout": "2m"})
+        self.api("PATCH", "/jobs/job", {"timeout": "1m", "placement": {"hosts": ["web-2"]}, "config": {"cwd": "/"}})
+        self.api("PUT", "/variables/KEY", {"value": "new"})
+        os.utime(script(path, "#!/bin/sh\nexit 1\n"), (0, self.node.clock.now()))
+        self.node.clock.step(5)
+        self.trigger("job")
+        self.node.clock.step(10)
+        changes = self.problems()[0]["changes"]
+        self.assertRegex(changes, "^cwd, placement: changed in version 3\nthe variable KEY was changed\nit ran on web-2, and had succeeded on web-1\n"
+                                  f"{path} was modified at 2035-01-01 00:3.:.. UTC$")
+        self.assertEqual(self.events("patient")[0]["changes"], changes)
+
+    def test_a_failure_without_a_change(self):
+        self.job("job")
+        self.trigger("job")
+        self.fails("job")
+        self.trigger("job")
+        self.assertNotIn("changes", self.problems()[0])
+
+
+if __name__ == "__main__":
+    unittest.main()
