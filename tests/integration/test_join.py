@@ -8,10 +8,12 @@ from pathlib import Path
 
 from harness import DEADLINE_S, wait_for
 from joining import JoinCase
-from members import free_port
+from members import QuickCluster
 from test_sign_in import hang_up, user_line
+from test_tls import Authority
 
 ANA = {"name": "ana", "password": "ana's pass phrase"}
+AGENTS = 'agents: {address: "127.0.0.1:0"}\n'
 OPS = f"chr_{7:064x}"
 USES_SECRET = {"name": "dump", "schedule": "@manually", "command": 'test "$P" = invented', "env": {"P": "${var:SHOP}"}}
 
@@ -24,13 +26,9 @@ def set_secret(machine, *flags, code=0):
     return machine.ctl("variable", "set", "SHOP", "--secret", *flags, stdin="invented", code=code)
 
 
-def agents():
-    return f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'
-
-
 class Join(JoinCase):
     def test_three_nodes_outlive_the_first(self):
-        first = self.machine('agents: {address: "127.0.0.1:0"}\n', auth="  users:\n" + user_line(*ANA.values(), "viewer"))
+        first = self.machine(AGENTS, auth="  users:\n" + user_line(*ANA.values(), "viewer"))
         first.write_tokens(admin=first.token, ops=OPS)
         set_secret(first.start())
         first.create(**USES_SECRET)
@@ -153,7 +151,7 @@ class Join(JoinCase):
         self.assertIn("unknown", self.machine().start().join(unused, code=1))
 
     def test_the_generated_key(self):
-        node = self.machine(agents()).start()
+        node = self.machine(AGENTS).start()
         key_file, backup = node.data_dir / "keys/secrets.key", node.work / "backup"
         set_secret(node, "--dry-run")
         self.assertFalse(key_file.exists())
@@ -168,7 +166,7 @@ class Join(JoinCase):
         node.ctl("host", "key", "rotate", "--seal")
         node.ctl("cluster", "snapshot", "-f", node.work / "sealed")
 
-        plain, sealed = self.machine(agents()), self.machine(agents())
+        plain, sealed = self.machine(AGENTS), self.machine(AGENTS)
         plain.arguments, sealed.arguments = ["--restore-snapshot", backup], ["--restore-snapshot", node.work / "sealed"]
         self.assertIn("lacks the key of some secrets", plain.start().log())
         sealed.start()
@@ -177,6 +175,33 @@ class Join(JoinCase):
         shutil.copytree(key_file.parent, plain.data_dir / "keys")
         hang_up(plain)
         plain.ctl("job", "trigger", "dump", "--wait")
+
+        node.stop()
+        subprocess.run([node.program, "store", "repair", "--to", node.work / "repaired", node.data_dir], env=node.full_environment(), check=True, capture_output=True)
+        self.assertEqual((node.work / "repaired/keys/secrets.key").read_text(), key_file.read_text())
+
+    def test_a_cluster_with_a_ca_generates_a_key_and_makes_no_token(self):
+        cluster = QuickCluster(2)
+        authority = Authority(cluster.nodes[0].work)
+        for serial, node in enumerate(cluster.nodes, 1):
+            node.config = node.config.replace("    heartbeat_timeout", authority.sign(node.name, serial) + "\n    heartbeat_timeout")
+        cluster.clock.set(cluster.clock.now() + 3600)  # the certificates are newer than the clock
+        with cluster:
+            follower, = cluster.followers()
+            self.assertEqual(follower.put("/api/v1/variables/SHOP", {"value": "invented", "secret": True}).status, 201)
+            self.assertEqual(len({secrets_key(node) for node in cluster.nodes}), 1)
+            self.problem(follower.post("/api/v1/node-tokens", {"address": "127.0.0.1"}), 409, "CONFLICT", "its own CA")
+
+    def test_a_node_that_was_down_learns_the_key_of_a_new_leader(self):
+        first = self.machine("secrets: {key_file: own.key}\n")
+        (first.work / "own.key").write_text("ab" * 32)
+        second, third = self.grow(first.start())
+        third.kill9()
+        fourth = self.machine().start()
+        fourth.join(second.invite())
+        self.assertEqual(secrets_key(fourth), "ab" * 32)
+        first.ctl("cluster", "transfer-leadership", "node-4")
+        self.settle(first, second, third.start(), fourth)
 
 
 if __name__ == "__main__":

@@ -55,19 +55,20 @@ class Kills(JoinCase):
         new, token = self.machine().start(), member.invite("--uses", "1")
 
         victim = new if side == "new" else member
-        with new.begin_ctl("node", "join", token, "--address", new.link, "--name", "new") as line:
-            try:
-                self.advance(member, new, step, random.Random(seed))
-                victim.kill9()
-                new.process.send_signal(signal.SIGCONT)
-            finally:
-                line.kill()
+        line = self.enterContext(new.begin_ctl("node", "join", token, "--address", new.link, "--name", "new"))
+        self.addCleanup(line.kill)
+        self.advance(member, new, step, random.Random(seed))
+        victim.kill9()
+        new.process.send_signal(signal.SIGCONT)
 
-        # Only a second node that has become a full member is needed for a majority.
+        def goes_on():
+            is_one_of_two = size == 1 and STEPS["promoted"](member, new)  # the join is complete, and two nodes need each other
+            return is_one_of_two or member.put("/api/v1/variables/DURING", {"value": "1"}).status < 300
         if victim is new:
-            wait_for(lambda: member.put("/api/v1/variables/DURING", {"value": "1"}).status < 300 if size > 1 or not STEPS["promoted"](member, new) else True,
-                     "a write without the new node")
+            line.kill()
+            wait_for(goes_on, "a write without the new node")
         victim.spawn()
+        line.communicate(timeout=3 * DEADLINE_S)
         wait_for(lambda: victim.peek("cluster/status"), "the node to start")
         wait_for(lambda: member.voters() and new.peek("cluster/status?consistent=true"), "both nodes to have a leader")
         new.join(token, "--name", "new")

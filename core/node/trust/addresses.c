@@ -71,16 +71,16 @@ void addresses_find_own(struct address *ret)
     uv_free_interface_addresses(list, count);
 }
 
-static struct address listener_of(const struct address *public)
+static struct address listener_of(const struct address *advertised)
 {
-    const bool is_loopback = strncmp(public->host, "127.", 4) == 0 || strcmp(public->host, "::1") == 0;
-    if (is_loopback && public->kind != ADDRESS_NAME)
-        return *public;
-    if (strcmp(public->host, "localhost") == 0)
-        return (struct address){ADDRESS_IPV4, public->port, "127.0.0.1"};
-    if (public->kind == ADDRESS_IPV6)
-        return (struct address){ADDRESS_IPV6, public->port, "::"};
-    return (struct address){ADDRESS_IPV4, public->port, "0.0.0.0"};
+    const bool is_loopback = strncmp(advertised->host, "127.", 4) == 0 || strcmp(advertised->host, "::1") == 0;
+    if (is_loopback && advertised->kind != ADDRESS_NAME)
+        return *advertised;
+    if (strcmp(advertised->host, "localhost") == 0)
+        return (struct address){ADDRESS_IPV4, advertised->port, "127.0.0.1"};
+    if (advertised->kind == ADDRESS_IPV6)
+        return (struct address){ADDRESS_IPV6, advertised->port, "::"};
+    return (struct address){ADDRESS_IPV4, advertised->port, "0.0.0.0"};
 }
 
 /* Returns 0 or an errno. */
@@ -100,9 +100,10 @@ static int try_bind(const struct address *address)
     return failure;
 }
 
-enum status addresses_choose(struct address *public, bool may_move, char out[NODE_ADDRESS_MAX + 1], struct error *err)
+enum status addresses_choose(struct address *advertised, bool may_move, char out[NODE_ADDRESS_MAX + 1],
+                             struct error *err)
 {
-    struct address listener = listener_of(public);
+    struct address listener = listener_of(advertised);
     int failure = try_bind(&listener);
     for (int left = may_move ? PORTS_TRIED : 0; left > 0 && listener.port < UINT16_MAX; left--) {
         if (failure != EADDRINUSE)
@@ -113,7 +114,7 @@ enum status addresses_choose(struct address *public, bool may_move, char out[NOD
     if (failure != 0)
         return error_set_errno(err, STATUS_CONFLICT, failure, "this node cannot listen on port %u", listener.port);
 
-    public->port = listener.port;
+    advertised->port = listener.port;
     addresses_format(&listener, out);
     return STATUS_OK;
 }

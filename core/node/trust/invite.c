@@ -24,8 +24,8 @@ static enum status choose_addresses(struct trust *trust, const char *given, stru
 {
     const struct config *config = trust->config.config;
     struct member_file *file = &trust->file;
-    struct address public;
-    TRY(choose_public(config, given, &public, err));
+    struct address advertised;
+    TRY(choose_public(config, given, &advertised, err));
 
     if (config->cluster_raft.address != NULL)
         (void)snprintf(file->address, sizeof file->address, "%s", config->cluster_raft.address);
@@ -34,20 +34,21 @@ static enum status choose_addresses(struct trust *trust, const char *given, stru
     if (listens)
         (void)address_split(file->address, &listener); /* the node listens there, so it is valid */
 
-    const bool may_move = public.port == 0;
+    const bool may_move = advertised.port == 0;
     if (may_move)
-    public.port = listener.port;
+        advertised.port = listener.port;
     if (!listens)
-        TRY(addresses_choose(&public, may_move, file->address, err));
+        TRY(addresses_choose(&advertised, may_move, file->address, err));
 
     const bool is_everywhere = strcmp(listener.host, "0.0.0.0") == 0 || strcmp(listener.host, "::") == 0;
-    const bool is_served = public.port == listener.port && (is_everywhere || strcmp(listener.host, public.host) == 0);
+    const bool is_served =
+        advertised.port == listener.port && (is_everywhere || strcmp(listener.host, advertised.host) == 0);
     const bool would_move = listens && given != NULL && !is_served;
     if (would_move)
         return error_set(err, STATUS_CONFLICT,
                          "this node already listens on %s; to change that, set cluster.raft.address and restart it",
                          file->address);
-    addresses_format(&public, file->advertise);
+    addresses_format(&advertised, file->advertise);
     return STATUS_OK;
 }
 

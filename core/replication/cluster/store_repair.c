@@ -153,15 +153,21 @@ static enum status continue_log(const struct repair *repair, const struct snapsh
     return log_create(log, &hard, err);
 }
 
-static enum status copy_output(const struct repair *repair, const struct data_dir *to, struct error *err)
+static enum status copy_if_there(const struct repair *repair, const char *name, const struct data_dir *to,
+                                 struct error *err)
 {
     char old[DATA_DIR_PATH_SIZE], made[DATA_DIR_PATH_SIZE];
-    enum status status = path_join(old, sizeof old, repair->config->from.data_dir, "local", err);
-    if (status != STATUS_OK || access(old, F_OK) != 0)
-        return status;
-    status = data_dir_make(to, "local", made, err);
-    if (status == STATUS_OK)
-        status = directory_copy(old, made, err);
+    TRY(path_join(old, sizeof old, repair->config->from.data_dir, name, err));
+    if (access(old, F_OK) != 0)
+        return STATUS_OK;
+
+    TRY(data_dir_make(to, name, made, err));
+    return directory_copy(old, made, err);
+}
+
+static enum status copy_output(const struct repair *repair, const struct data_dir *to, struct error *err)
+{
+    const enum status status = copy_if_there(repair, "local", to, err);
     return status == STATUS_OK ? status : error_wrap(err, "copy the output of runs (to do without it, move it away)");
 }
 
@@ -246,6 +252,8 @@ static enum status publish(const struct repair *repair, const struct state *stat
     result->is_restored = repair->config->as_restore || result->index < result->lost_until || !result->is_end_known ||
                           result->members > 1 || !is_alone(repair);
     status = open_new_directory(repair, &dirs, err);
+    if (status == STATUS_OK)
+        status = copy_if_there(repair, "keys", &dirs.data, err);
     if (status == STATUS_OK)
         status =
             result->is_restored ? restore(repair, &info, file, &dirs, err) : go_on(repair, &info, state, &dirs, err);
