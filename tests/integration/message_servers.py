@@ -11,11 +11,13 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
+from aiosmtpd.controller import Controller
+from aiosmtpd.handlers import Mailbox
+
 from ctl import DONE, RUN_FAILED, CtlCase
 from harness import wait_for
 from members import free_port
 from postfix import is_listening
-from test_notifications import MAIL_SERVER
 
 DOVECOT = """protocols = submission
 listen = 127.0.0.1
@@ -93,13 +95,9 @@ class Servers(CtlCase):
         self.port = free_port("127.0.0.1")
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 5, "the feature level to rise")
 
-    def spawn(self, *words, **more):
-        process = self.enterContext(subprocess.Popen(words, **more))
-        self.addCleanup(process.terminate)
-        return process
-
     def serve(self, *words):
-        process = self.spawn(*words)
+        process = self.enterContext(subprocess.Popen(words))
+        self.addCleanup(process.terminate)
         wait_for(lambda: process.poll() is not None or is_listening(self.port), "the server to listen")
         self.assertIsNone(process.poll())
 
@@ -143,12 +141,13 @@ class Servers(CtlCase):
     def start_dovecot(self, provider):
         """It has fixed paths below /usr, so its files lie over /usr in a mount namespace of its own."""
         work = self.work
-        for name in ("relay", "home"):
-            (work / name).mkdir()
+        (work / "home").mkdir()
         work.chmod(0o755)
         (work / "home").chmod(0o777)
-        relay = self.spawn("/usr/bin/python3", MAIL_SERVER, work / "relay", "plain", stdout=subprocess.PIPE)
-        (work / "dovecot.conf").write_text(DOVECOT.format(work=work, port=self.port, relay=int(relay.stdout.readline())))
+        relay = Controller(Mailbox(work / "relay"), "127.0.0.1", free_port("127.0.0.1"), server_hostname="relay.example.com")
+        relay.start()
+        self.addCleanup(relay.stop)
+        (work / "dovecot.conf").write_text(DOVECOT.format(work=work, port=self.port, relay=relay.port))
         (work / "oauth2.conf").write_text(f"tokeninfo_url = {provider.url}/info?token=\ntls_ca_cert_file = {work}/cert.pem\n")
         self.serve("unshare", "--mount", "sh", "-c", 'mount -t overlay -o "lowerdir=$0/usr:/usr" overlay /usr && exec /usr/sbin/dovecot -F -c "$1"',
                    self.home, work / "dovecot.conf")
@@ -170,7 +169,7 @@ class Servers(CtlCase):
             send(refresh_token="refresh-0")
             self.assertEqual(provider.issued, issued)
         send()
-        self.assertIn("sample failed", (self.work / "relay/mail").read_text())
+        self.assertEqual(["sample failed" in mail.read_text() for mail in self.work.glob("relay/new/*")], [True] * 5)
         self.assertIn("method=XOAUTH2", (self.work / "log").read_text())
         self.assertIn("oauth.client_secret", send(RUN_FAILED, client_secret="mistaken"))
         self.assertIn("oauth.refresh_token", send(RUN_FAILED, refresh_token="outdated"))

@@ -92,7 +92,7 @@ static void links_down(struct sim *sim, const struct node *of)
 {
     for (uint32_t i = 0; i < sim->node_count; i++)
         if (sim->nodes[i].up && &sim->nodes[i] != of && sim_chance(sim, sim->options.link_down))
-            event_push(sim, sim->now + sim_below(sim, 2 * TICK), EVENT_REPORT, &sim->nodes[i], NULL, of->id,
+            event_push(sim, sim->now + sim_below(sim, 2 * TICK), EVENT_PEER_REPORT, &sim->nodes[i], NULL, of->id,
                        RAFT_LINK_DOWN);
 }
 
@@ -166,7 +166,7 @@ static void fault_link_down(struct sim *sim)
     struct node *of = random_node(sim);
     for (uint32_t i = 0; i < sim->node_count; i++)
         if (sim->nodes[i].up && &sim->nodes[i] != of)
-            event_push(sim, sim->now + sim_below(sim, TICK), EVENT_REPORT, &sim->nodes[i], NULL, of->id,
+            event_push(sim, sim->now + sim_below(sim, TICK), EVENT_PEER_REPORT, &sim->nodes[i], NULL, of->id,
                        RAFT_LINK_DOWN);
 }
 

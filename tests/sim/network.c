@@ -84,7 +84,7 @@ static uint64_t arrival(struct sim *sim, uint32_t from, uint32_t to)
 static void dropped(struct sim *sim, struct node *from, uint64_t to)
 {
     if (sim_chance(sim, sim->options.unreachable))
-        event_push(sim, sim->now + sim_below(sim, TICK), EVENT_REPORT, from, NULL, to, RAFT_UNREACHABLE);
+        event_push(sim, sim->now + sim_below(sim, TICK), EVENT_PEER_REPORT, from, NULL, to, RAFT_UNREACHABLE);
 }
 
 static void put(struct sim *sim, struct packet *packet, uint32_t from, uint32_t to, uint64_t at)

@@ -249,7 +249,7 @@ static void act_files(struct sim *sim, struct node *node, const struct raft_outp
     for (uint32_t i = 0; i < out->chunk_wanted_count; i++) {
         struct raft_chunk_wanted wanted = out->chunks_wanted[i];
         if (!sim->calm && sim_below(sim, 50) == 0) /* a read error */
-            event_push(sim, sim->now + 1, EVENT_REPORT, node, NULL, wanted.peer, RAFT_SNAPSHOT_FAILED);
+            event_push(sim, sim->now + 1, EVENT_PEER_REPORT, node, NULL, wanted.peer, RAFT_SNAPSHOT_FAILED);
         else
             send_chunk(sim, node, &wanted);
     }
@@ -443,7 +443,7 @@ static void on_input(struct sim *sim, const struct event *event, struct node *no
     case EVENT_STACK:
         stack_event(sim, node);
         break;
-    case EVENT_REPORT:
+    case EVENT_PEER_REPORT:
         raft_report(node->raft, event->a, (enum raft_report)event->b);
         sim->stats.events++;
         node_settle_later(sim, node);

@@ -131,6 +131,8 @@ class Mutes(Case):
         self.assertEqual([event["job"] for event in self.events()], ["all"])
         self.out("mute", "delete", "--host", "web-1")
         self.assertEqual({event["job"] for event in self.events()}, {"all", "one", "hosts"})
+        self.dismiss(next(problem for problem in self.problems() if problem["kind"] == "hosts_lost"))
+        self.assertRegex(self.events()[-1]["summary"], "closed: 1 of them is still lost; a user has dismissed the problem: known")
 
     def test_refusals_and_the_limit(self):
         self.job("sync")

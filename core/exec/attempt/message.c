@@ -293,7 +293,7 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     if (is_about_hosts(event)) {
         const bool is_dismissed = strcmp(json_get_text(event, "reason"), reason_name(REASON_USER)) == 0;
         buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost"
-                                  : is_dismissed                  ? "A user has dismissed the lost hosts"
+                                  : is_dismissed                  ? "The alert about lost hosts is closed"
                                                                   : "The hosts are back");
         return;
     }

@@ -75,7 +75,11 @@ void mutes_select(const struct mutes *mutes, struct state_view *view, uint64_t s
     struct job_label label = {.tags = NULL};
     struct error ignored;
     ret->count = 0;
-    if (mutes->count == 0)
+
+    bool has_any = false;
+    for (uint32_t i = 0; i < mutes->count && !has_any; i++)
+        has_any = mutes->items[i].until_ms > at_ms;
+    if (!has_any)
         return;
 
     const bool is_job = problem_serial_is_job(serial);

@@ -157,6 +157,11 @@ static enum status tell(struct apply *a, const struct survey *s, bool is_back, u
     if (s->dismissed > 0)
         (void)snprintf(text, sizeof text, "%" PRId64 " of them %s still lost", s->dismissed,
                        s->dismissed == 1 ? "is" : "are");
+    if (a->dismissal != NULL) {
+        const size_t size = strlen(text),
+                     fitting = utf8_cut(a->dismissal, strlen(a->dismissal), sizeof text - size - sizeof "; ");
+        (void)snprintf(text + size, sizeof text - size, "; %.*s", (int)fitting, a->dismissal);
+    }
     if (!is_back)
         (void)snprintf(text, sizeof text, "%" PRId64 " of %" PRId64 " hosts %s lost: %s", s->newly_lost,
                        s->census.hosts, s->newly_lost == 1 ? "was" : "were", s->names.text);

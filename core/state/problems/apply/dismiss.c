@@ -116,8 +116,10 @@ static enum status dismiss(struct apply *a, const struct id *id, int64_t due_ms,
         return status;
     if (problem.key.kind == PROBLEM_BACKFILL)
         return forget_backfill(a, serial, &problem.backfill);
-    if (problem.key.kind == PROBLEM_HOSTS_LOST)
-        return survey_by(a, a->now_ms);
+    if (problem.key.kind == PROBLEM_HOSTS_LOST) {
+        TRY(survey_by(a, a->now_ms));
+        return a->dismissal != NULL ? survey_hosts(a) : STATUS_OK; /* a later survey would not know the comment */
+    }
     if (!problem_is_work(problem.key.kind) || serial == 0)
         return STATUS_OK;
     if (problem.key.kind == PROBLEM_CALLS)
