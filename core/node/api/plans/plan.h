@@ -224,6 +224,8 @@ void plan_refuse(struct plan *plan, struct plan_item *item, const struct error *
 
 /* Differs if the item's document has changed in the state, or the item deletes it. It tells nothing of its content. */
 uint64_t plan_stamp(const struct plan_item *item);
+void plan_check_recorded(struct plan *plan, const struct outcome *outcome); /* stops the plan after a failure */
+struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item);
 
 /* --- read.c, prune.c: scans --- */
 
@@ -270,8 +272,6 @@ bool plan_write_begin(struct plan_step *step, struct plan_request *ret);
 void plan_write_end(struct plan_step *step, const struct http_response *response);
 /* Records the source of the documents that were not written, and then calls `done`. */
 void plan_record_source(struct plan *plan, void (*done)(struct plan *plan));
-void plan_check_recorded(struct plan *plan, const struct outcome *outcome); /* stops the plan after a failure */
-struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item);
 /* Keeps what the answer says about a job or resource, from its JSON in an answer. */
 void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes shown, bool with_document);
 

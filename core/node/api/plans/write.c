@@ -74,26 +74,6 @@ void plan_write_end(struct plan_step *step, const struct http_response *response
 
 static void record_next(struct operation *operation);
 
-struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item)
-{
-    struct source_row source = plan->source;
-    if (item->stays_unmanaged || source.source[0] == '\0')
-        return (struct source_row){.source = ""};
-    source.disables = item->disables;
-    source.declares = plan->has_record && item->declares;
-    source.fingerprint = item->fingerprint;
-    return source;
-}
-
-void plan_check_recorded(struct plan *plan, const struct outcome *outcome)
-{
-    struct error err;
-    if (outcome->status == STATUS_OK && outcome->result.status == STATUS_CANCELLED)
-        plan_stop(plan, STATUS_CONFLICT, PLAN_LOST_LOCK);
-    else if (operation_check(outcome, "the token has ended", &err) != STATUS_OK)
-        plan_stop(plan, err.code, "the source was not recorded: %s", err.message);
-}
-
 static void on_recorded(struct operation *operation, const struct outcome *outcome)
 {
     plan_check_recorded(operation->data, outcome);
