@@ -408,16 +408,16 @@ def team(world, job, exists):
         unless_refused((404,), world, "DELETE", f"/teams/{job.key}")
 
 
-@operation(0.5, 0.5, a_job())
+@operation(0)  # draw_sequence puts it in the place of some triggers
 def trigger_while_drained(world, job):
     """The leader is drained last and comes back first, so that it keeps its role."""
-    if "ping" in job.fields:
-        raise NothingToDo
+    if "ping" in job.fields or job.fields.get("placement") == "all":  # the laws expect a run on each node
+        trigger(world, job)
+        return
     nodes = sorted(world.get("/cluster/nodes")["nodes"], key=lambda node: node["state"] == "Leader")
     for node in nodes:
         world.api("PATCH", f"/cluster/nodes/{node['id']}", {"drained": True})
-    if job.fields.get("placement") != "all":  # the laws expect its run on each node
-        trigger(world, job)
+    trigger(world, job)
     for node in reversed(nodes):
         world.api("PATCH", f"/cluster/nodes/{node['id']}", {"drained": False})
 

@@ -50,6 +50,7 @@ class Failure:
 def draw_sequence(seed):
     """The options have random numbers of their own, so that a kept seed keeps its steps when an option is added."""
     steps, numbers = draw_steps(seed), random.Random(f"options {seed}")
+    steps = [{**step, "do": "trigger_while_drained"} if step["do"] == "trigger" and seed % 6 in (0, 5) else step for step in steps]
     return [{**step, "fields": step["fields"] | draw_options(numbers)} if step["do"] == "create" else step for step in steps]
 
 
