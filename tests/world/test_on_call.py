@@ -160,7 +160,9 @@ class MutesWithTokens(test_watched.Lines):
         self.assertEqual([who(f"/mutes/{mute}", "DELETE").status for who, mute in ((other, own), (other, shared), (a, own))], [404, 403, 204])
 
     def test_a_watched_line(self):
-        job = self.line("exit 1")
+        job = self.line("/opt/sync")
+        self.minutes()
+        self.swarm.order("result 1;;/opt/sync")
         mute = self.api("POST", "/mutes", {"job": job, **self.terms})["id"]
         self.api("PATCH", f"/jobs/{job}", {"notify_after_failures": 3})
         self.minutes(4)
@@ -254,6 +256,13 @@ class ManyAtOnce(Case):
         self.assertRegex(self.out("retry", "--tag", "team=billing", "--yes"), r"2 of 2 problems retried\n\Z")
         self.assertRegex(self.out("retry", "d", "e", "d", "--wait", code=RUN_FAILED), r"1 of 2 problems solved\n\Z")
         self.assertEqual(self.left(), "ce")
+
+    def test_one_due_time(self):
+        self.job("export", schedule=EACH_MINUTE, every_run_counts=True)
+        self.fails("export")
+        self.minutes(2)
+        self.out("problem", "dismiss", "export", "--due", rfc3339(START + MINUTE_S), "-m", "no orders")
+        self.assertIn(("export", 1), self.problems("job_name", "count"))
 
     def test_dismiss(self):
         self.assertEqual(len(self.out("problem", "list", "--tag", "team=billing", "-o", "name").split()), 2)
