@@ -36,7 +36,7 @@ def main() -> None:
             assert other.peek(f"jobs/job-{options.jobs - 1}?consistent=true")
             print(f"node {number} joins {options.jobs} jobs in {time.monotonic() - began:.2f} s [10 s]")
 
-        time.sleep(2)  # for the session of the last node
+        time.sleep(10)  # the last entries of the joins
         before = first.peek("cluster/status")["commit_index"]
         time.sleep(options.idle)
         print(f"log entries in {options.idle:g} idle seconds: {first.peek('cluster/status')['commit_index'] - before}")

@@ -222,7 +222,7 @@ static enum status rotate(struct trust *trust, const struct cluster_status *stat
 static enum status build_step(struct trust *trust, const struct cluster_status *status, struct state_view *view,
                               struct buffer *command, struct error *err)
 {
-    struct roster roster;
+    struct roster roster = {.version = 0};
     TRY(trust_edit_roster(trust, view, &roster, err));
     const bool is_state_behind =
         id_compare(&roster.cluster, &trust->file.roster.cluster) == 0 && roster.version <= trust->file.roster.version;
