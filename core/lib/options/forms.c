@@ -40,7 +40,7 @@ const struct notifier_form notifier_forms[] = {
      .member = "url",
      .address_label = "URL of sendMessage, with chat_id",
      .flag_value = "URL",
-     .flag_help = "https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT"},
+     .flag_help = "sendMessage URL of a Telegram bot, with ?chat_id=CHAT"},
 };
 const size_t notifier_form_count = sizeof notifier_forms / sizeof *notifier_forms;
 static_assert(sizeof notifier_forms / sizeof *notifier_forms <= NOTIFIER_FORMS_MAX, "chronosctl has a flag for each");
