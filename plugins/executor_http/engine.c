@@ -389,7 +389,7 @@ static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const
     }
 
     char phase[MESSAGE_SIZE];
-    (void)snprintf(phase, sizeof(phase), "phase at the timeout: %s", transfer_phase(t));
+    (void)snprintf(phase, sizeof(phase), "cancelled; phase at the timeout: %s", transfer_phase(t));
     struct chronos_result result = {.struct_size = sizeof(result),
                                     .outcome = outcome,
                                     .exit_code = -1,

@@ -193,7 +193,7 @@ class Trials(Hosts):
         self.node.start()
         self.node.post(f"/api/v1/executions/{renamed}/cancel")
         self.node.clock.step(MINUTE_S)
-        self.assertEqual((len(self.starts()), self.problems()), (1, []))
+        self.assertEqual((len(self.starts()), [problem["kind"] for problem in self.problems()]), (1, ["restore"]))
         self.assert_removed(renamed)
 
 

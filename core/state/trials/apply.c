@@ -164,7 +164,7 @@ enum status apply_trial(struct apply *a)
     if (put.spec.rules.trial_of != 0)
         TRY(judge_saved_job(a, &put.spec));
     if (a->result->status == STATUS_OK)
-        TRY(create_job(a, &put));
+        TRY(add_new_job(a, &put));
     if (a->result->status != STATUS_OK)
         return STATUS_OK;
 

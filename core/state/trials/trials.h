@@ -31,7 +31,7 @@ must_use enum status trials_follow_edit(struct apply *a, uint64_t serial);
 must_use enum status trials_forget_job(struct apply *a, const struct job_spec *spec);
 
 /* The parts of JOB_PUT and TRIGGER that a trial uses. Both may refuse the entry. */
-must_use enum status create_job(struct apply *a, struct job_put *put);
+must_use enum status add_new_job(struct apply *a, struct job_put *put);
 must_use enum status trigger_job(struct apply *a, const struct trigger_run *command);
 
 #endif

@@ -331,7 +331,7 @@ static void test_pagerduty_cancelled(void **state)
     job_set(&job, "routing_key", "R0123456789");
     uint64_t token = fake_start(w->host, &job);
     fake_cancel(w->host, token, CHRONOS_CANCEL_TIMEOUT, 0);
-    expect_text(fake_wait(w->host, token)->message, "[progress: delivered 1 of 2] phase at the timeout");
+    expect_text(fake_wait(w->host, token)->message, "[progress: delivered 1 of 2] cancelled");
 }
 
 static void test_placeholders(void **state)

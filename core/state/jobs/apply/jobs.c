@@ -297,7 +297,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     return status || !brings_depends(a) ? status : set_depends(a, row.serial);
 }
 
-enum status create_job(struct apply *a, struct job_put *put)
+enum status add_new_job(struct apply *a, struct job_put *put)
 {
     struct job_row row;
     bool taken;
@@ -584,7 +584,7 @@ enum status apply_job_put(struct apply *a)
         a->shown = put.document;
         a->is_shown_enabled = put.spec.enabled;
     }
-    return put.expected_version == 0 ? create_job(a, &put) : replace_job(a, &put, &due);
+    return put.expected_version == 0 ? add_new_job(a, &put) : replace_job(a, &put, &due);
 }
 
 /* --- JOB_DELETE --- */
