@@ -424,6 +424,7 @@ struct patrol *patrol_new(struct api *api)
     patrol->api = api;
     (void)uv_timer_init(api->config.loop, &patrol->timer);
     patrol->timer.data = patrol;
+    uv_unref((uv_handle_t *)&patrol->timer); /* it is always set, and must not keep the loop alive */
     patrol->wakes_ms = UINT64_MAX;
     patrol->pass_ms = now_of(patrol) + FIRST_PASS_MS;
     wake_by(patrol, patrol->pass_ms);

@@ -169,6 +169,8 @@ static const struct sample {
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL}, /* tests/world/test_routes.py */
     /* world/test_routes.py for these */
+    {"/api/v1/jobs:check", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs:try", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/mutes", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/mutes/:mute", METHOD_DELETE, NULL, NULL, NULL},
     /* world/test_routes.py and test_join.py for these */
