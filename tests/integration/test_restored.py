@@ -121,7 +121,7 @@ class DueTimes(RestoreCase):
         self.stage.clock.move_to(at(MONDAY, 3))
         wait_for(lambda: self.commands.attempts("a"), "a run")
 
-    def test_notifiers_hear_of_later_troubles_only(self):
+    def test_notifiers_hear_only_of_the_restore_and_of_later_troubles(self):
         self.api("PUT", "/notifiers/pager", self.inbox.notifier("pager", form="pagerduty"))
         self.job("a", schedule=HOURLY)
         self.job("b", schedule=HOURLY)
@@ -129,8 +129,8 @@ class DueTimes(RestoreCase):
         self.restore(self.stage.snapshot(), at(MONDAY, 2, 30))
         self.assertEqual([self.health(name) for name in ("a", "b", "child")], ["missed", "missed", "blocked"])
         self.fail_once("b")
-        wait_for(lambda: self.inbox.accepted and not self.stage.is_sending("pager"), "a message")
-        self.assertEqual([notice.job for notice in self.inbox.accepted], ["b"])
+        wait_for(lambda: len(self.inbox.accepted) > 1 and not self.stage.is_sending("pager"), "two messages")
+        self.assertCountEqual([notice.job.partition(" of ")[0] for notice in self.inbox.accepted], ["the restore", "b"])
 
 
 class OlderSnapshots(RestoreCase):

@@ -148,7 +148,7 @@ class OneNode(DeadlineCase):
         self.go_to(at(MONDAY, 2, 1))
         self.told(*((name, event) for name in late for event in (RISK, MISSED)))
         self.assertEqual(self.error("paused", MISSED), "it was due by 02:00 UTC, and a step was paused")
-        self.assertRegex(self.stage.ctl("status").stdout, "end .*missed its deadline: .*, and end-2 was disabled")
+        self.eventually(lambda: [one["job_name"] for one in self.stage.get("/problems")["problems"]], ["paused-3"])  # the others have done their own work
 
     def test_repeats_are_held_back_for_12_hours(self):
         self.api("PUT", "/notifiers/all", self.inbox.notifier("all", on=[MISSED], repeat=True))

@@ -103,14 +103,14 @@ class Repair(RetryCase):
         self.node.post("/api/v1/jobs/job/enable")
         self.node.clock.step(1)
         [problem] = self.problems()
-        self.assertEqual([one["count"] for one in problem["due_times"]], [1, 4])
+        self.assertEqual([one["count"] for one in problem["due_times"]], [1, 3])
         self.assertIn(f"chronosctl retry {problem['id']}", self.say("job", "trigger", "job"))
         answers = [self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "no orders", "scheduled_time": rfc3339(START + at_s)})
                    for at_s in (60, 180, 180, 181)]
         self.assertEqual([answer.status for answer in answers], [200, 200, 404, 404])
         self.did()
         self.follow_advice()
-        self.assertEqual((len(self.did()), self.problems()), (3, []))
+        self.assertEqual((len(self.did()), self.problems()), (2, []))
 
     def test_a_job_deletes_itself_only_after_its_work(self):
         self.node.create(name="job", schedule=f"@at {rfc3339(START + 5)}", after_last="delete", command=self.command("x"))

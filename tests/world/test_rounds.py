@@ -437,7 +437,7 @@ class AlertTest(StageCase):
         wait_for(lambda: self.inbox.refused, "an attempt to send")
         self.stage.restore(self.stage.snapshot())
         self.receiver_works()
-        self.receives(("a", "failed"))
+        self.eventually(lambda: sorted((notice.job.partition(" of ")[0], notice.event) for notice in self.inbox.accepted), [("a", "failed"), ("the restore", "held")])
 
     def test_a_change_that_on_leaves_out_counts_as_delivered(self):
         self.notifier(on=["failed"])

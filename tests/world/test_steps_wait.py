@@ -161,7 +161,7 @@ class EarlierRun(Steps):
         self.node.arguments = ["--restore-snapshot", str(snapshot)]
         self.node.start()
         self.wait(1)
-        self.assertEqual((self.statuses(rounds), self.subjects()), (["failed"] * 4, [("load", "failing")]))
+        self.assertEqual((self.statuses(rounds), self.subjects()), (["failed"] * 4, [(None, None), ("load", "failing")]))  # the restore, too
 
     def test_ten_waiting_steps_are_a_problem(self):
         self.hosts()

@@ -175,7 +175,7 @@ class Jobs(Lines):
         self.node.start()
         self.minutes(3)
         self.assertEqual((self.get(later["name"])["id"], self.last(later["name"])["status"], self.get(known)["enabled"]), (later["id"], "success", False))
-        self.assertEqual((self.problems(), self.api("GET", "/host-jobs")["copies"]), ([], []))
+        self.assertEqual(([one["kind"] for one in self.api("GET", "/problems")["problems"]], self.api("GET", "/host-jobs")["copies"]), (["restore"], []))
 
     def test_a_forecast_has_the_line_only_once(self):
         job = self.line("/opt/sync")

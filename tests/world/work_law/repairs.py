@@ -6,7 +6,7 @@ from work_law.law import ABOUT_WORK
 from work_law.ledger import Job
 from work_law.story import BEAT_S, OPERATE_AT_S
 
-SEEDS = range(600_000, 700_000)
+SEEDS = range(400_000, 500_000)
 RETENTION = "storage: {executions_per_job: 2, executions_kept: 2}\n"
 COUNTS = {"every_run_counts": True}
 FAILS, SUCCEEDS, FAILS_LATE, SUCCEEDS_LATE = ("always", False), ("none", False), ("always", True), ("none", True)

@@ -7,7 +7,7 @@ enum status suspect_edit_find(struct state_view *view, const struct id *job, int
 {
     TRY(state_get_job(view, job, ret, err));
     ret->document = (struct bytes){NULL, 0};
-    if (ret->version == 1 || ret->updated_ms > failed_ms)
+    if (ret->version == 1 || ret->updated_ms >= failed_ms)
         return STATUS_NOT_FOUND;
 
     struct job_marks marks;

@@ -97,7 +97,7 @@ static bool keeps_alerts(struct bytes notifier)
         return false;
 
     const struct bytes form = document_member_text(config, "form");
-    return form.size == 0 || text_is(form, "pagerduty");
+    return form.size == 0 || text_is(form, "json") || text_is(form, "pagerduty");
 }
 
 static enum status close_lost_alert(struct apply *a, uint64_t serial, const struct id *id)

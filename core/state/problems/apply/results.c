@@ -69,6 +69,8 @@ static enum status is_covered(struct job_problems *p, const struct work *work, c
 {
     struct owing_hosts hosts;
     bool is_timed = work->is_backfill || (work->counts_each_time && work->trigger != TRIGGER_REPLAY);
+    const bool is_retry = (result->flags & (ROUND_IS_REPAIR | STEP_IS_RESUMED)) != 0;
+    is_timed |= work->counts_each_time && is_retry && has_rule(p->a, RULE_ONLY_WORK_CLOSES);
     enum status status = is_timed ? STATUS_OK : times_has(p, work->values, result->scheduled_ms, &is_timed);
     *ret = false;
     if (status || is_timed)
@@ -192,7 +194,8 @@ static enum status follow_early_failure(struct job_problems *p, const struct wor
     if (status || rollout.listed_failures == 0)
         return or_absent(status);
 
-    TRY(is_listed(p, work->values, gap->part.due_ms, &gap->is_known));
+    if ((p->health.troubles & TROUBLE_FAILED) != 0)
+        TRY(is_listed(p, work->values, gap->part.due_ms, &gap->is_known));
     const bool has_missed =
         rollout.counts[RUN_SKIPPED] > 0 && reason_class((enum reason)rollout.skipped_for) == CLASS_PROBLEM;
     if (gap->is_known || rollout_failed(&rollout) > rollout.listed_failures)
@@ -426,8 +429,11 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
         status = work_of(p->a, p->serial, &result->failure.execution, &work);
     if (!status && result->failure.scheduled_ms != 0) {
         struct gap gap = gap_of_result(EVENT_FAILED, &work, &result->failure);
+        bool is_over = false;
         gap.in_a_row = undone.failed;
-        status = problems_add(p, &work, &gap);
+        status = follow_early_failure(p, &work, &gap, &is_over);
+        if (!status && !is_over)
+            status = problems_add(p, &work, &gap);
     }
     if (!status)
         status = problem_load(p, &key, &problem);

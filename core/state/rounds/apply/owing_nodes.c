@@ -47,8 +47,11 @@ enum status owing_nodes_take_end(struct apply *a, struct step *step, const struc
     const bool is_whole = run->trigger != TRIGGER_REPLAY && !run_has_own_work(run);
     if (is_whole && row->end.status == RUN_PENDING)
         TRY(inherit(a, step, run));
-    node_list_remove(row->owing_nodes, run->node);
-    if (!reason_is_overlap(end->reason))
+    const bool is_dropped = reason_is_overlap(end->reason);
+    const bool is_idle = end->reason == REASON_SKIPS_REST && is_whole;
+    if (!is_dropped && !is_idle)
+        node_list_remove(row->owing_nodes, run->node);
+    if (!is_dropped)
         return STATUS_OK;
 
     struct job_spec spec;
