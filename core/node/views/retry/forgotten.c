@@ -28,7 +28,7 @@ static enum status had_scheduled_run(const struct forgotten_times *times, const 
     if (!was_due && timetable_era(timetable, work->due_ms) != NULL)
         return STATUS_OK;
 
-    struct dropped_range range;
+    struct dropped_range range = {.last_ms = 0};
     struct rows rows = rows_backward(timetable->view, KEY(&ranges_table, work->serial),
                                      KEY(&ranges_table, work->serial, work->due_ms), err);
     const enum status status = rows_first(&rows, &range);
