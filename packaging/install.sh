@@ -397,7 +397,7 @@ if [ "$role" = uninstall ]; then
         purge
         echo "Chronos and its data are removed."
     else
-        echo "Chronos is removed. Its data stays in /var/lib/chronos*, its configuration in $etc; \`sh install.sh uninstall --purge\` deletes both."
+        echo "Chronos is removed. Its data stays in /var/lib/chronos*, its configuration in $etc. To delete both, run \`sh install.sh uninstall --purge\` with the install.sh of a release; the installed copy is gone."
     fi
     exit
 fi

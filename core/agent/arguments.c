@@ -13,6 +13,7 @@ const char agent_usage[] =
     "    --allow-executor NAME   jobs may use this executor besides shell; repeatable\n"
     "    --allow-adopt           the cluster may take over the crontab lines of the allowed users\n"
     "    --replace-cron          as the command replace-cron\n"
+    "    --share-cron-output     the cluster gets the output of all crontab lines, with secrets masked\n"
     "    --proxy URL             an HTTP proxy that allows CONNECT; default: $https_proxy\n"
     "    --local                 join the node on this machine, without a token\n"
     "    --socket PATH           its agents.socket; default: /run/chronos/agents.sock\n"
@@ -24,12 +25,14 @@ const char agent_usage[] =
     "  pause         start no new runs\n"
     "  resume        end the pause\n"
     "  release --all give all adopted crontab lines back to cron; needs no cluster\n"
+    "  run-line LINE run a crontab line now, as cron would; LINE is FILE:NUMBER, or an id from status\n"
+    "  output LINE   print the output of the last failure of a crontab line\n"
     "  replace-cron  run all crontabs in place of cron, and report each run; changes no crontab\n"
     "    --undo                  give them back to the real cron\n\n"
     "With --data-dir, all files are in DIR, and the agent works as any user. See chronos-agent(8).\n";
 
-static const char *const commands[] = {"help",   "version", "join",   "run",          "status", "pause",
-                                       "resume", "release", "reload", "replace-cron", NULL};
+static const char *const commands[] = {"help",    "version", "join",     "run",    "status",       "pause", "resume",
+                                       "release", "reload",  "run-line", "output", "replace-cron", NULL};
 
 /* Flags up to FLAG_SOCKET have a value. */
 enum flag {
@@ -46,23 +49,17 @@ enum flag {
     FLAG_JSON,
     FLAG_CRONTAB_USERS,
     FLAG_REPLACE_CRON,
+    FLAG_CRON_OUTPUT,
     FLAG_UNDO
 };
-static const char *const flags[] = {"--data-dir",
-                                    "--name",
-                                    "--allow-user",
-                                    "--allow-executor",
-                                    "--proxy",
-                                    "--socket",
-                                    "--local",
-                                    "--no-start",
-                                    "--allow-adopt",
-                                    "--all",
-                                    "--json",
-                                    "--allow-crontab-users",
-                                    "--replace-cron",
-                                    "--undo",
-                                    NULL};
+static const char *const flags[] = {"--data-dir",     "--name",
+                                    "--allow-user",   "--allow-executor",
+                                    "--proxy",        "--socket",
+                                    "--local",        "--no-start",
+                                    "--allow-adopt",  "--all",
+                                    "--json",         "--allow-crontab-users",
+                                    "--replace-cron", "--share-cron-output",
+                                    "--undo",         NULL};
 
 enum { WORD_SHOWN_SIZE = 24 }; /* too short for the secret of a token */
 
@@ -115,6 +112,8 @@ static enum status take_flag(enum flag flag, char *value, struct agent_arguments
                    : err->code;
     if (flag <= FLAG_SOCKET)
         *(flag == FLAG_DATA_DIR ? &ret->data_dir : flag == FLAG_NAME ? &ret->name : &ret->socket) = value;
+    else if (flag == FLAG_CRON_OUTPUT)
+        ret->shares_cron_output = true;
     else if (flag == FLAG_CRONTAB_USERS)
         ret->allow_crontab_users = true;
     else if (flag == FLAG_REPLACE_CRON || flag == FLAG_UNDO)
@@ -150,8 +149,19 @@ static enum status parse_flag(char ***at, struct agent_arguments *ret, struct er
     return take_flag(flag, value, ret, err) == STATUS_OK ? STATUS_OK : error_wrap(err, "%s", flags[flag]);
 }
 
+static bool takes_line(enum agent_command command)
+{
+    return command == AGENT_RUN_LINE || command == AGENT_OUTPUT;
+}
+
 static enum status parse_operand(char *argument, struct agent_arguments *ret, struct error *err)
 {
+    if (takes_line(ret->command) && ret->line != NULL)
+        return error_set(err, STATUS_INVALID, "%s takes one line", commands[ret->command]);
+    if (takes_line(ret->command)) {
+        ret->line = argument;
+        return STATUS_OK;
+    }
     if (ret->command != AGENT_JOIN)
         return error_set(err, STATUS_INVALID, "%s takes no operand; only join takes a token", commands[ret->command]);
     if (ret->token[0] != '\0')
@@ -197,6 +207,8 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
         if ((is_flag ? parse_flag(&at, ret, err) : parse_operand(*at, ret, err)) != STATUS_OK)
             return err->code;
     }
+    if (takes_line(ret->command) && ret->line == NULL)
+        return error_set(err, STATUS_INVALID, "%s needs a line, such as /etc/cron.d/backup:3", commands[ret->command]);
     if (ret->command == AGENT_RELEASE && !ret->is_all)
         return error_set(err, STATUS_INVALID, "release needs --all; for one job, use `chronosctl cron release`");
     return ret->command == AGENT_JOIN ? check_join(ret, err) : STATUS_OK;

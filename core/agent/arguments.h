@@ -15,15 +15,18 @@ enum agent_command {
     AGENT_RESUME,
     AGENT_RELEASE,
     AGENT_RELOAD,
+    AGENT_RUN_LINE,
+    AGENT_OUTPUT,
     AGENT_REPLACE_CRON
 };
 
 struct agent_arguments {
     enum agent_command command;
-    const char *data_dir, *name, *socket;                        /* borrowed; NULL: not given */
+    const char *data_dir, *name, *socket, *line;                 /* borrowed; NULL: not given */
     char token[PROTOCOL_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
-    bool is_local, is_json, no_start, allow_adopt, allow_crontab_users, is_all, replaces_cron, is_undo;
+    bool is_local, is_json, no_start, allow_adopt, allow_crontab_users, is_all, replaces_cron, is_undo,
+        shares_cron_output;
 };
 
 extern const char agent_usage[];

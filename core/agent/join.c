@@ -70,6 +70,7 @@ static enum status take_arguments(struct join *join, struct error *err)
     for (uint32_t i = 0; i < arguments->executors.count; i++)
         if (allow_executor(join, arguments->executors.names[i], err) != STATUS_OK)
             return error_wrap(err, "--allow-executor");
+    join->settings.shares_all_output |= arguments->shares_cron_output;
     join->settings.allows_adopt |= arguments->allow_adopt;
     join->settings.allows_crontab_users |= arguments->allow_crontab_users;
     if (arguments->proxy[0] != '\0')

@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "agent/exit.h"
+#include "agent/image.h"
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "lib/base/process/service_manager.h"
+#include "lib/base/process/start.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/time_order.h"
 
@@ -130,6 +132,32 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
     return fds[AT_SIGNALS].revents == 0 || take_signals(keeper);
 }
 
+/* A restart waits while the stand-in asks for a minute, because the real cron could get that minute. */
+static bool must_restart(struct keeper *keeper)
+{
+    enum { TRY_EVERY_MS = 5000 };
+    const struct takeover *takeover = &keeper->takeover;
+    if (!image_is_outdated() || clock_boot_ms() < keeper->restart_ms)
+        return false;
+    if (takeover->client >= 0 || takeover_owes_minute(takeover))
+        return false;
+
+    keeper->restart_ms = clock_boot_ms() + TRY_EVERY_MS;
+    return image_can_start(takeover->program);
+}
+
+/* Keeps the process id, so that the service manager notices nothing. Returns only after a failure. */
+static int restart(const struct keeper *keeper)
+{
+    const char *program = keeper->takeover.program;
+    process_start_restore();
+    if (keeper->paths->is_default)
+        (void)execl(program, program, "run", (char *)NULL);
+    else
+        (void)execl(program, program, "run", "--data-dir", keeper->paths->data, (char *)NULL);
+    return complain(AGENT_EXIT_FAILED, "cannot restart %s: %s", program, strerror(errno));
+}
+
 static void loop(struct keeper *keeper)
 {
     int64_t watchdog_ms = service_manager_feed_ms(), feed_ms = watchdog_ms > 0 ? 0 : INT64_MAX;
@@ -138,7 +166,8 @@ static void loop(struct keeper *keeper)
             (void)service_manager_tell("WATCHDOG=1");
             feed_ms = clock_boot_ms() + watchdog_ms;
         }
-    } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
+        keeper->restarts = must_restart(keeper);
+    } while (!keeper->restarts && wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
 }
 
 static void finish_minute(struct keeper *keeper)
@@ -212,6 +241,10 @@ static int run(struct keeper *keeper)
     (void)service_manager_open();
     (void)service_manager_tell("READY=1\nSTATUS=connecting");
     loop(keeper);
+    if (keeper->restarts) {
+        LOG_INFO("the agent restarts, because libraries of the system were upgraded; running commands continue");
+        return AGENT_EXIT_OK;
+    }
     (void)service_manager_tell("STOPPING=1");
     finish_minute(keeper);
     service_manager_close();
@@ -226,6 +259,7 @@ int keeper_main(const struct paths *paths)
         free(keeper);
         return complain(AGENT_EXIT_FAILED, "cannot start: %s", strerror(errno));
     }
+    (void)image_is_outdated(); /* notes the present libraries */
     keeper->paths = paths;
     keeper->umask = umask(077);
     keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->assigned.folder = -1;
@@ -247,6 +281,8 @@ int keeper_main(const struct paths *paths)
     differences_deinit(&keeper->differences);
     fd_close(&keeper->signals);
     fd_close(&keeper->lock);
+    if (keeper->restarts)
+        code = restart(keeper);
     free(keeper);
     return code;
 }

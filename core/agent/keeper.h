@@ -32,6 +32,9 @@ struct keeper {
     uint8_t boot_id[BOOT_ID_SIZE];
     uint32_t umask; /* at the start, for jobs */
     int lock, signals;
+    bool is_by_hand;    /* it only lends its settings to `chronos agent run-line` */
+    bool restarts;      /* in a new process image; see image.h */
+    int64_t restart_ms; /* the earliest time of the next try */
     struct journal journal;
     struct inventory inventory;
     struct adoptions *adoptions;

@@ -8,7 +8,9 @@
 #include "agent/join.h"
 #include "agent/keeper.h"
 #include "agent/status.h"
+#include "agent/takeover/by_hand.h"
 #include "agent/takeover/command.h"
+#include "agent/takeover/errands.h"
 #include "agent/takeover/stand_in.h"
 #include "lib/base/process/start.h"
 
@@ -38,6 +40,10 @@ static int run_command(const struct agent_arguments *arguments)
         return release_main(&paths);
     if (arguments->command == AGENT_REPLACE_CRON)
         return arguments->is_undo ? replace_cron_undo_main(&paths) : replace_cron_main(&paths, false);
+    if (arguments->command == AGENT_RUN_LINE)
+        return run_line_main(&paths, arguments->line);
+    if (arguments->command == AGENT_OUTPUT)
+        return line_output_main(&paths, arguments->line);
     return pause_main(&paths, arguments->command == AGENT_PAUSE);
 }
 
@@ -51,8 +57,12 @@ int main(int argc, char **argv)
     (void)signal(SIGCHLD, SIG_DFL);
     if (argc == 2 && strcmp(argv[1], "network") == 0)
         return network_main();
+    if (argc == 2 && strcmp(argv[1], SUPERVISOR_ROLE) == 0)
+        supervisor_main();
+    if (argc == 2 && strcmp(argv[1], SURVEY_ROLE) == 0)
+        errands_survey_main();
     if (argc == 3 && strcmp(argv[1], "stand-in") == 0)
-        return stand_in_main(argv[2]);
+        return stand_in_main(argv);
     /* In the agent's archive, bin/chronos is this program. */
     const int skipped = argc > 1 && strcmp(argv[1], "agent") == 0;
     if (agent_arguments_parse(argc - skipped, argv + skipped, &arguments, &err) != STATUS_OK)

@@ -72,7 +72,7 @@ enum status paths_init(const char *data_dir, struct paths *ret, struct error *er
         !join(ret->identity, ret->data, "identity") || !join(ret->journal, ret->data, "journal") ||
         !join(ret->runs, ret->data, "runs") || !join(ret->lock, ret->data, "lock") ||
         !join(ret->replace_cron, ret->data, "replace-cron") || !join(ret->lines, ret->data, "lines") ||
-        !join(ret->good_settings, ret->data, "settings.good"))
+        !join(ret->failed_output, ret->data, "failed-output") || !join(ret->good_settings, ret->data, "settings.good"))
         return error_set(err, STATUS_TOO_LARGE, "a path is longer than %d bytes", AGENT_PATH_SIZE - 1);
     return check_owner(ret, err);
 }

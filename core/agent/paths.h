@@ -12,6 +12,7 @@ struct paths {
     char data[AGENT_PATH_SIZE], settings[AGENT_PATH_SIZE], identity[AGENT_PATH_SIZE], journal[AGENT_PATH_SIZE];
     char runs[AGENT_PATH_SIZE], lock[AGENT_PATH_SIZE], plugins[AGENT_PATH_SIZE];
     char replace_cron[AGENT_PATH_SIZE], lines[AGENT_PATH_SIZE]; /* see agent/takeover/takeover.h */
+    char failed_output[AGENT_PATH_SIZE];                        /* see agent/supervisor/failed_output.h */
     char good_settings[AGENT_PATH_SIZE];                        /* a copy of the last valid `settings` */
 };
 

@@ -73,7 +73,7 @@ bool settings_allow_user(const struct settings *settings, const char *name)
 
 bool settings_share_output(const struct settings *settings, const char *user)
 {
-    return protocol_list_has(settings->cron_output, user);
+    return settings->shares_all_output || protocol_list_has(settings->cron_output, user);
 }
 
 /* --- reading --- */
@@ -105,6 +105,12 @@ static enum status read_executors(const struct tree *value, struct settings *set
 
 static enum status read_cron_output(const struct tree *value, struct settings *settings, struct error *err)
 {
+    const struct tree *only =
+        value->kind == TREE_SEQUENCE && value->first != NULL && value->first->next == NULL ? value->first : value;
+    settings->shares_all_output = only->kind == TREE_SCALAR && strcmp(only->text, "*") == 0;
+    if (settings->shares_all_output)
+        return STATUS_OK;
+
     struct allowed users;
     if (read_names(value, &users, err) != STATUS_OK)
         return err->code;
@@ -468,6 +474,7 @@ static bool edit(struct buffer *text, const struct settings *stored, const struc
         {is_new || !are_equal(&stored->executors, &wanted->executors), "executors", &wanted->executors, NULL},
         {strcmp(stored->proxy, wanted->proxy) != 0, "proxy", NULL, wanted->proxy},
         {strcmp(stored->no_proxy, wanted->no_proxy) != 0, "no_proxy", NULL, wanted->no_proxy},
+        {wanted->shares_all_output && !stored->shares_all_output, "cron_output", NULL, "*"},
         {stored->allows_adopt != wanted->allows_adopt, "allow_adopt", NULL, wanted->allows_adopt ? "true" : "false"},
         {stored->allows_crontab_users != wanted->allows_crontab_users, "allow_crontab_users", NULL,
          wanted->allows_crontab_users ? "true" : "false"},

@@ -39,6 +39,7 @@ struct settings {
     uint32_t max_runs;
     enum log_level log_level;
     bool has_inventory;        /* `inventory` */
+    bool shares_all_output;    /* `cron_output: "*"` */
     bool allows_adopt;         /* `allow_adopt` */
     bool allows_crontab_users; /* `allow_crontab_users` */
 };

@@ -14,6 +14,7 @@
 #include "agent/text.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "lib/crontab/entry.h"
 
 enum { CLOCK_SKEW_SHOWN_MS = 5000 };
 
@@ -116,10 +117,36 @@ static void print_cron(const cJSON *cron)
         (void)puts("The real cron runs the hour that the clock repeats. The agent takes over after it.");
     else if (json_get(cron, "cause") == NULL)
         (void)puts("The real cron runs. The agent takes over soon, or after five healthy minutes if it has failed.");
+    if (number(cron, "stand_in") > 0)
+        (void)printf("The real cron does not run. Process %d has its name, and starts it if the agent fails.\n",
+                     (int)number(cron, "stand_in"));
     if (json_get(cron, "cause") != NULL)
         (void)printf("The agent takes no minute from cron: %s.\n", json_get_text(cron, "message"));
     cJSON_ArrayForEach(file, json_get(cron, "ignored"))
         (void)printf("%s.\n", cJSON_IsString(file) ? file->valuestring : "");
+}
+
+static void print_lines(const cJSON *cron)
+{
+    const cJSON *line, *lines = json_get(cron, "list");
+    if (cJSON_GetArraySize(lines) == 0)
+        return;
+
+    (void)printf("\n%-8s  %-8s  %-17s  %-10s  %s\n", "LINE", "STATUS", "DUE", "USER", "COMMAND");
+    cJSON_ArrayForEach(line, lines) {
+        char row[ERROR_MESSAGE_SIZE];
+        const char *id = json_get_text(line, "id");
+        (void)snprintf(row, sizeof row, "%-8.8s  %-8s  %-16.16sZ  %-10s  %s",
+                       id + strnlen(id, strlen(CRON_ENTRY_PREFIX)), json_get_text(line, "status"),
+                       json_get_text(line, "due_at"), json_get_text(line, "user"), json_get_text(line, "command"));
+        text_make_printable(row);
+        (void)puts(row);
+    }
+
+    if (number(cron, "unlisted") > 0)
+        (void)printf("... and %d more\n", (int)number(cron, "unlisted"));
+    (void)puts(
+        "`chronos agent output LINE` shows the last failure, and `chronos agent run-line LINE` runs a line now.");
 }
 
 static void print_answer(const cJSON *answer)
@@ -149,6 +176,7 @@ static void print_answer(const cJSON *answer)
         (void)printf("\n%-20s  %-31s  %-9s  %s\n", "STARTED", "RUN", "STATUS", "JOB");
     cJSON_ArrayForEach(run, runs)
         print_run(run);
+    print_lines(json_get(answer, "cron"));
 }
 
 static void print_json(const cJSON *answer)

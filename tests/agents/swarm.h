@@ -64,6 +64,7 @@ void swarm_offer_inventory(const struct swarm *swarm, struct swarm_host *host);
 
 struct cron_inventory_writer;
 void swarm_lines_list(struct swarm_host *host);
+void swarm_lines_repeat_starts(struct swarm_host *host);
 void swarm_lines_run(struct swarm_host *host); /* reports the due times up to now */
 void swarm_lines_add_to_inventory(const struct swarm_host *host, struct cron_inventory_writer *writer);
 void swarm_lines_receive(struct swarm_host *host, const struct protocol_message *message);

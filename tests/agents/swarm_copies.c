@@ -227,6 +227,7 @@ void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const st
         protocol_encode(PROTOCOL_LISTED, NULL, &host->plain);
         swarm_offer_inventory(swarm, host);
         host->unanswered = 0;
+        swarm_lines_repeat_starts(host);
         swarm_lines_run(host);
         send_backlog(swarm, host);
     } else if (m->type == PROTOCOL_JOB) {

@@ -9,6 +9,7 @@
 #include "lib/crontab/inventory.h"
 #include "state/differences/differences.h"
 #include "state/results/report.h"
+#include "state/watched/decline.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, FILLER_SIZE = 6000, STREAM_HEADER_SIZE = 13 };
 
@@ -129,10 +130,23 @@ static void report(struct swarm_host *host, const struct swarm_line *line, int64
         message.report.output_truncated = is_long;
         message.stream_bytes = is_long ? STREAM_HEADER_SIZE + output_size(line) : 0;
     }
+    if (strcmp(line->output, "declined") == 0) {
+        message.report.outcome = RUN_SUCCESS;
+        message.report.reason = REASON_SKIPS_REST;
+        message.report.error.size = message.report.output_bytes = 0;
+        message.report.cause = (struct bytes){WATCHED_CAUSE_DECLINED, strlen(WATCHED_CAUSE_DECLINED)};
+    }
     if (line->exit_code < 0)
         message.report = (struct run_report){
             .execution = message.report.execution, .attempt = 1, .kind = REPORT_STARTED, .started_ms = due_ms};
     protocol_encode(PROTOCOL_REPORT, &message, &host->plain);
+}
+
+void swarm_lines_repeat_starts(struct swarm_host *host)
+{
+    EACH_LINE(line, host)
+    if (line->hung_ms != 0 && host->cron == CRON_IS_AGENT)
+        report(host, line, line->hung_ms, line->hung_after_ms);
 }
 
 void swarm_lines_run(struct swarm_host *host)

@@ -53,8 +53,8 @@ def install_clock(layer, clock, unit):
 
 
 class CronGuest(Guest):
-    def __init__(self, name, work, services, zone="Europe/Berlin"):
-        super().__init__(name, work, services)
+    def __init__(self, name, work, services, zone="Europe/Berlin", system="/"):
+        super().__init__(name, work, services, system)
         self.lingering = 0  # commands that the test holds
         for path in (*self.path("/etc/cron.d").iterdir(), *self.path(SPOOL).iterdir(), self.path("/etc/localtime"), self.path("/usr/sbin/sendmail")):
             path.unlink(missing_ok=True)
@@ -74,11 +74,13 @@ class CronGuest(Guest):
         return Path(f"/proc/{init}/root{path}")
 
     def processes(self):
-        """For the id of each living process, its name."""
+        """For the id of each living process, its name. The stand-in, which has the name of cron, is "cron-stand-in" here."""
         found = {}
         for folder in self.inside("/proc").glob("[0-9]*"):
             try:
                 name, rest = (folder / "stat").read_text().split("(", 1)[1].rsplit(") ", 1)
+                if name in CRONS and b"(stand-in" in (folder / "cmdline").read_bytes():
+                    name = "cron-stand-in"
             except (OSError, IndexError):
                 continue
             if not rest.startswith("Z"):

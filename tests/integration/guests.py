@@ -30,14 +30,14 @@ class Guest(threading.Thread):
     """start() boots it with these services. It boots again after each reboot, while `returns` is true. `downs` has the end of each boot."""
     namespaces = ("--mount", "--uts", "--ipc")
 
-    def __init__(self, name, work, services):
+    def __init__(self, name, work, services, system="/"):
         super().__init__(name=name, daemon=True)
         self.folder, self.returns, self.downs, self.process = work / name, True, [], None
         self.root = self.folder / "root"
         self.cgroups = [parent / f"{work.name}-{name}" for parent in own_cgroups()]
         for part in ("root", "upper", "work"):
             (self.folder / part).mkdir(parents=True)
-        subprocess.run(["mount", "-t", "overlay", "-o", f"lowerdir={work}/layer:/,upperdir={self.folder}/upper,workdir={self.folder}/work", name, self.root], check=True)
+        subprocess.run(["mount", "-t", "overlay", "-o", f"lowerdir={work}/layer:{system},upperdir={self.folder}/upper,workdir={self.folder}/work", name, self.root], check=True)
         self.path("/etc/machine-id").write_text(os.urandom(16).hex() + "\n")
         self.path("/etc/systemd/system/guest.target").write_text(f"[Unit]\nWants={' '.join(services)}\n")
 

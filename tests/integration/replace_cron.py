@@ -14,6 +14,7 @@ import re
 import shutil
 import signal
 import time
+import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
@@ -23,6 +24,7 @@ from agents import token
 from clock import Clock
 from cron_guests import DATA, SPOOL, CronGuest, install_clock, install_cronie, write
 from cron_hosts import fetch_cron
+from debian_root import make_debian_12
 from guests import AGENT, BareGuestCase, install_agent, main
 from harness import BUILD, ROOT, Node, wait_for
 
@@ -30,6 +32,17 @@ IS_FULL = os.environ.get("CHRONOS_TEST_SCALE") == "full"
 IS_CRONIE = os.environ.get("CHRONOS_TEST_CRON") == "cronie"
 UNIT = "cronie.service" if IS_CRONIE else "cron.service"
 FETCHED = BUILD / "tests/cronie"
+DEBIAN_12 = BUILD / "tests/debian-12"
+LXC_DROP_IN = """[Service]
+ProcSubset=all
+ProtectProc=default
+ProtectControlGroups=no
+ProtectKernelTunables=no
+NoNewPrivileges=no
+LoadCredential=
+PrivateNetwork=no
+ImportCredential=
+"""
 FOLDERS = [Path(__file__).parent / "adoption_crontabs", *map(Path, filter(None, [os.environ.get("CHRONOS_TEST_CRONTABS")]))]
 ENTRY = re.compile(rb"^([ \t]*(?:@\w+|[0-9*]\S*(?:[ \t]+\S+){4})[ \t]+)(.*)$", re.MULTILINE)
 OWN = {"tick": "* * * * * root /srv/probe tick $$; :\n@reboot root /srv/probe boot $$; :\n",
@@ -56,7 +69,7 @@ def line(name, user="root"):
 class Differential(BareGuestCase):
     maxDiff = None
 
-    def begin(self, moment, has_all_crontabs):
+    def begin(self, moment, has_all_crontabs, system="/"):
         """Boots both guests at second 2 of a minute. The agent has joined, and does not replace cron yet."""
         layer = self.work / "layer"
         (layer / "srv").mkdir()
@@ -68,7 +81,7 @@ class Differential(BareGuestCase):
         if IS_CRONIE:
             install_cronie(layer, FETCHED / "files")
         self.node = self.enterContext(Node('agents: {address: "127.0.0.1:22200"}\n', clock=self.clock))
-        self.real, self.ours = self.both = [CronGuest(name, self.work, services) for name, services in
+        self.real, self.ours = self.both = [CronGuest(name, self.work, services, system=system) for name, services in
                                             (("real", [UNIT]), ("ours", [UNIT, "chronos-agent.service"]))]
         for guest in self.both:
             self.addCleanup(guest.close)
@@ -149,7 +162,7 @@ class Differential(BareGuestCase):
     def compare(self, minute):
         for guest in self.both:
             wait_for(lambda: self.has_run(guest, minute) and guest.is_idle(), f"the commands of {guest.name}")
-        starts = self.real.take_starts()
+        self.starts = starts = self.real.take_starts()
         self.assertEqual(self.ours.take_starts(), starts)
         self.assertEqual(self.ours.take_mails(), self.real.take_mails())
         self.names = {name for _, name, _ in starts}
@@ -334,12 +347,67 @@ class Differential(BareGuestCase):
         self.on_both("rm /etc/cron.d/new")
         self.minute("agent", lambda: self.on_both(f"echo '{line('linked')}' >/srv/linked"))
         self.on_both("ln -s /srv/linked /etc/cron.d/linked")
-        self.minute("cron")
+        self.minute("agent")
         self.assertIn("linked", self.names)
-        self.await_problem("/etc/cron.d/linked: it is a symbolic link")
-        self.on_both("rm /etc/cron.d/linked")
-        self.recover()
         self.await_problem("")
+
+    def test_an_ordinary_container(self):
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        for guest in self.both:
+            write(guest.inside("/run/systemd/system/service.d/zzz-lxc-service.conf"), LXC_DROP_IN)
+            write(guest.path("/srv/linked"), line("linked") + "\n")
+            write(guest.path("/etc/cron.d/latin"), b'MAILTO=""\n' + line("latin").encode() + b" # \xe4\n")
+            write(guest.path("/etc/cron.d/ann"), f"{line('of-ann', 'ann')}\n* * * * * ann flock -n /tmp/lock sh -c 'echo no space; exit 1'\n"
+                                                 "* * * * * ann test -e /absent && echo never\n")
+        self.with_time_held(lambda: self.on_both("systemctl daemon-reload; ln -s /srv/linked /etc/cron.d/linked; "
+                                                 "cp --remove-destination /usr/share/zoneinfo/Europe/Berlin /etc/localtime"))
+        self.turn_on()
+        self.minute("agent")
+        self.assertLessEqual({"linked", "latin"}, self.names)
+        self.ours.shell("pgrep -x crond" if IS_CRONIE else "pgrep -x cron; pidof cron")
+        self.assertIn("no space", self.agent("output /etc/cron.d/ann:2"))
+        self.assertRegex(self.agent("status || true"), "declined")
+        self.assertIn("output of of-ann", self.agent("run-line /etc/cron.d/ann:1"))
+        self.assertEqual(self.ours.take_starts(), [start for start in self.starts if start[1] == "of-ann"])
+
+    def test_pam_cannot_be_loaded(self):
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        self.turn_on()
+        self.minute("agent")
+        self.ours.shell("mkdir /srv/broken; echo damaged >/srv/broken/libpam.so.0")
+        write(self.ours.path("/etc/systemd/system/chronos-agent.service.d/pam.conf"), "[Service]\nEnvironment=LD_LIBRARY_PATH=/srv/broken\n")
+        self.with_time_held(lambda: self.ours.shell("systemctl daemon-reload; systemctl restart chronos-agent"))
+        self.minute("cron")
+        self.await_problem("PAM")
+
+    def upgrade_system(self, words):
+        def upgrade():
+            self.on_both("(set +e; PATH=$PATH:/sbin:/bin DEBIAN_FRONTEND=noninteractive apt-get -y --no-download --no-install-recommends "
+                         f"-oDpkg::Options::=--force-confold {words}; echo $? >/srv/code; mv /srv/code /srv/upgraded) >/srv/apt.log 2>&1 &")
+            for guest in self.both:
+                wait_for(guest.path("/srv/upgraded").exists, "the upgrade", 900)
+                self.assertEqual(guest.path("/srv/upgraded").read_text(), "0\n", guest.path("/srv/apt.log").read_text()[-3000:])
+            self.real.await_boot()
+
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False, system=DEBIAN_12)
+        self.on_both(f"echo FROM_PAM=yes >>/etc/environment; echo 'ann soft nofile 777' >>/etc/security/limits.conf; chage -E 1 bob; "
+                     f"echo '{line('of-ann', 'ann')}' >/etc/cron.d/ann; echo '{line('expired', 'bob')}' >/etc/cron.d/bob")
+        self.turn_on()
+        self.minute("agent")
+        self.with_time_held(upgrade)
+        self.assertNotIn("2.36", self.ours.shell("getconf GNU_LIBC_VERSION"))
+        for _ in range(4):
+            self.minute("agent")
+            self.assertEqual(self.names & {"of-ann", "expired"}, {"of-ann"})
+            self.assertTrue(all(b"FROM_PAM=yes" in surroundings for _, _, surroundings in self.starts))
+
+    @unittest.skipIf(IS_CRONIE, "it upgrades Debian's cron")
+    def test_debian_12_becomes_13(self):
+        self.upgrade_system("dist-upgrade")
+
+    @unittest.skipIf(IS_CRONIE, "it upgrades Debian's cron")
+    def test_only_libc_is_upgraded(self):
+        self.upgrade_system("install libc6")
 
     def with_time_held(self, work):
         now = self.clock.now()
@@ -501,4 +569,6 @@ if __name__ == "__main__":
     if IS_CRONIE and not (FETCHED / "files/usr/sbin/crond").exists():  # the test itself has no network
         shutil.rmtree(FETCHED, ignore_errors=True)
         fetch_cron("cronie", FETCHED)
+    if not IS_CRONIE:
+        make_debian_12(DEBIAN_12)
     main()

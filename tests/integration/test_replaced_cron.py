@@ -68,9 +68,19 @@ class Words(TestCase):
         self.expect([], jobs=2)
         self.tab.rename(self.host.work / "linked")
         self.tab.symlink_to(self.host.work / "linked")
-        self.expect(["/etc/cron.d/app: it is a symbolic link"], jobs=2)
+        self.expect([], jobs=2)
         self.tab.unlink()
         self.expect(["is deleted"] * 2, jobs=0)
+
+    def test_the_cluster_knows_who_would_refuse_the_takeover(self):
+        def notes(query):
+            self.clock.step(5)
+            return [(note["kind"], "equal lines" in note["detail"]) for note in self.node.get("/api/v1/cron/notes" + query).json["notes"]]
+        wait_for(lambda: notes("?takeover=true") == [], "the inventory")
+        self.host.call("replace-cron", "--undo")
+        self.tab.write_text(LINES * 40)
+        wait_for(lambda: notes("?takeover=true") == [("takeover_refused", True)], "the refusal")
+        self.assertEqual(notes(""), [])
 
     def test_a_line_that_cron_ignores_says_so_and_misses_its_deadline(self):
         self.tab.write_text(LINES.replace("0 0 1 6", "5 0 1 1", 1))

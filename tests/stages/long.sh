@@ -79,6 +79,7 @@ part_adoption() { # twenty hosts under Debian's cron and under cronie; each chan
 
 part_replace_cron() { # the agent in place of Debian's cron, against that cron: two days with changes of the clock, and each disturbance
     check "Ansible" sh packaging/install-dependencies.sh ansible-test &&
+        check "debootstrap" sh packaging/install-dependencies.sh package-test &&
         check "in place of Debian's cron" full python3 -B tests/integration/replace_cron.py
 }
 

@@ -92,10 +92,10 @@ class Jobs(Lines):
         other = self.line("/opt/sync --all", "7 * * * *", kind="changed")
         self.assertEqual((self.get(other)["former_job"], self.get(other)["tags"], self.get(other)["deadline"]), (new, {"team": "web"}, "10m"))
 
-    def test_a_changed_command_is_guarded_by_its_own_text(self):
+    def test_a_changed_command_gets_no_guessed_guard(self):
         self.api("PATCH", f"/jobs/{self.line('test -e /x && /opt/sync')}", {"tags": {"team": "web"}})
         jobs = [self.get(self.line(command, kind="changed")) for command in ("/opt/sync", "test -e /y && /opt/sync")]
-        self.assertEqual([(job["tags"], job.get("guarded", False)) for job in jobs], [({"team": "web"}, False), ({"team": "web"}, True)])
+        self.assertEqual([(job["tags"], job.get("guarded", False)) for job in jobs], [({"team": "web"}, False), ({"team": "web"}, False)])
         self.check_store()
 
     def test_without_a_word_of_the_host_user_and_command_find_the_former_job(self):
@@ -211,11 +211,30 @@ class Results(Lines):
 
     def test_exit_codes(self):
         job, guarded = self.line("/opt/sync"), self.line("test -e /x && /opt/sync")
-        self.assertEqual([self.result(guarded, 1)[0], self.result(guarded, 1, "oops")[0], self.result(job, 3)[0]], ["success", "failed", "failed"])
+        self.assertEqual([self.result(guarded, 1)[0], self.result(guarded, 1, "oops")[0], self.result(job, 3)[0]], ["failed", "failed", "failed"])
         self.assertIn("use skip_exit_codes", json.dumps(self.api("PATCH", f"/jobs/{job}", {"config": {"success_exit_codes": [0, 3]}}, 422)))
         self.api("PATCH", f"/jobs/{job}", {"skip_exit_codes": [3]})
-        self.api("PATCH", f"/jobs/{guarded}", {"guarded": False})
-        self.assertEqual([self.result(job, 3)[0], self.last(job)["reason"], self.result(guarded, 1)[0]], ["success", "skips_rest", "failed"])
+        self.api("PATCH", f"/jobs/{guarded}", {"guarded": True})
+        self.assertEqual([self.result(job, 3)[0], self.last(job)["reason"], self.result(guarded, 1)[0]], ["success", "skips_rest", "success"])
+        self.assertEqual(self.problems(), [])
+
+    def test_a_decline_is_neither_a_failure_nor_work(self):
+        job = self.line("flock -n /lock /opt/sync")
+        self.api("PATCH", f"/jobs/{job}", {"max_silence": "3m"})
+        self.result(job, 1, "declined")
+        self.assertEqual((self.last(job)["reason"], self.groups()[0][2], self.problems()), ("declined", "declined", []))
+        self.minutes(4)
+        self.assertEqual(self.problems("kind"), [("silent",)])
+        self.result(job, 0)
+        self.assertEqual(self.problems(), [])
+        self.result(job, 1)
+        self.result(job, 1, "declined")
+        self.assertEqual((self.problems("kind"), self.groups()[0][2]), ([("work",)], "failed"))
+        self.check_store()
+
+    def test_work_of_anacron_shows_no_success(self):
+        self.result(self.line("test -x /usr/sbin/anacron || run-parts /etc/cron.daily"), 0, "declined")
+        self.assertEqual(self.groups()[0][2], "left_to_anacron")
 
     def test_expect(self):
         job = self.line("/opt/sync")
@@ -255,34 +274,48 @@ class Problems(Lines):
         self.minutes()
         self.assertEqual((self.problems(), self.told(), self.groups("?failing=true")), ([], ["failed", "recovered"], []))
 
-    def test_lines_that_fail_from_the_takeover_on_share_a_problem(self):
-        jobs = [self.line(f"/opt/{name}", kind="old") for name in "abc"]
+    def test_a_line_that_never_succeeded_is_reported_with_its_place(self):
         for name in "ab":
-            self.swarm.order(f"result 1;;/opt/{name}")
-        self.minutes(2)
-        problem, = self.problems()
-        self.assertEqual((problem["kind"], problem["count"], self.health(jobs[0]), len(self.events())), ("failing_lines", 2, "failing", 1))
-        self.assertIn(jobs[1], problem["cause"])
-        self.assertEqual(problem["subject"], "failing cron lines")
-        self.dismiss(problem)
-        self.swarm.order("result 0;;/opt/a", on="web-1")
-        self.minutes(2)
-        self.assertEqual((self.problems(), len(self.events())), ([], 2))
-        self.swarm.order("result 1;;/opt/a", on="web-1")  # it has worked there
-        self.minutes()
-        self.assertEqual((self.problems("job_name"), self.told()[2:]), ([(jobs[0],)], ["failed"]))
-        for name in "ab":
-            self.swarm.order(f"result 0;;/opt/{name}")
-        self.minutes()
-        self.assertEqual((self.problems(), self.told()[2:]), ([], ["failed", "recovered"]))
+            job = self.line(f"/opt/{name}", kind="old", on="web-1")
+            self.swarm.order(f"result 3;;/opt/{name}")
+            self.minutes(2)
+        self.assertEqual((self.problems("kind"), self.told()), ([("work",)] * 2, ["failed"] * 2))
+        self.assertEqual([self.events()[1][f"line_{name}"] for name in ("command", "user", "place", "accept")],
+                         ["/opt/b", "root", "/etc/cron.d/lines:2 on web-1", f"chronosctl job update {job} --skip-exit-code 3"])
+
+    def failing_hosts(self):
+        return [sorted(hosts) for hosts, in self.problems("hosts")]
+
+    def fail_in_spread_minutes(self):
+        for n in (1, 2, 3):
+            self.line("/opt/sync", f"{35 + n} * * * *", on=f"web-{n}")
+        self.swarm.order("result 1;;/opt/sync")
+        self.minutes(6)
+        self.assertEqual((self.failing_hosts(), self.told()), ([["web-1", "web-2", "web-3"]], ["failed"]))
+
+    def test_one_command_is_one_alert_until_its_last_host_recovers(self):
+        self.fail_in_spread_minutes()
+        self.swarm.order("result 0;;/opt/sync", on="web-1")
+        self.minutes(60)
+        self.assertEqual((self.failing_hosts(), set(self.told())), ([["web-2", "web-3"]], {"failed"}))
+        self.swarm.order("result 0;;/opt/sync")
+        self.minutes(60)
+        self.assertEqual((self.problems(), self.told()[-2:], len({event["alert_key"] for event in self.events()})), ([], ["failed", "recovered"], 1))
         self.check_store()
 
-    def test_the_shared_problem_ends_with_its_last_line(self):
+    def test_one_command_is_dismissed_at_once(self):
+        self.fail_in_spread_minutes()
+        self.dismiss(self.problems()[0])
+        self.minutes()
+        self.assertEqual((self.problems(), len(self.told())), ([], 2))
+        self.check_store()
+
+    def test_the_problem_of_an_old_line_ends_with_it(self):
         self.line("/opt/a", kind="old")
         self.swarm.order("result 1;;/opt/a")
         self.minutes()
         self.swarm.order("gone replaced;/opt/a")
-        self.assertEqual((self.problems(), [event["event"] for event in self.events()]), ([], ["held", "recovered"]))
+        self.assertEqual((self.problems(), [event["event"] for event in self.events()]), ([], ["failed", "recovered"]))
         self.assertIn("no longer watched", self.events()[-1]["summary"])
 
     def test_a_failing_line_that_is_no_longer_watched_has_not_recovered(self):
@@ -331,6 +364,38 @@ class Problems(Lines):
         self.assertEqual((self.problems("job_name", "kind"), self.told()), ([(job, "slow")], ["running_too_long"]))
         self.assertIn("seems to hang on web-1", self.events()[0]["summary"])
 
+    def test_a_reconnect_reopens_what_still_runs(self):
+        job = self.line("/opt/sync", "36 * * * *", on="web-1")
+        self.api("PATCH", f"/jobs/{job}", {"warn_after": "1m"})
+        self.swarm.order("result -1;;/opt/sync")
+        self.minutes(3)
+        self.swarm.order("away", on="web-1")
+        self.minutes(6)
+        self.assertEqual(self.last(job)["reason"], "host_silent")
+        self.swarm.order("back", on="web-1")
+        self.minutes()
+        self.assertEqual((self.last(job)["status"], self.problems("kind")), ("running", [("slow",)]))
+        self.swarm.order("result 1;;/opt/sync")
+        self.minutes()
+        self.assertEqual((self.last(job)["status"], self.told().count("failed")), ("failed", 1))
+        self.check_store()
+
+    def test_a_reconnect_reopens_a_packed_round(self):
+        job = self.line("/opt/sync")
+        self.swarm.order("result -1;;/opt/sync", on="web-1")
+        self.minutes()
+        run = self.last(job)["id"]
+        self.swarm.order("away", on="web-1")
+        self.minutes(15)
+        self.assertEqual(self.api("GET", f"/executions/{run}")["status"], "success")
+        self.swarm.order("back", on="web-1")
+        self.minutes()
+        self.assertEqual(self.api("GET", f"/executions/{run}")["status"], "running")
+        self.swarm.order("away", on="web-1")
+        self.minutes(6)
+        self.assertEqual(len(self.api("GET", f"/executions/{run}/hosts")["hosts"]), self.hosts)
+        self.check_store()
+
     def test_a_hanging_host_does_not_hold_back_a_failure(self):
         job, slow = (self.line(command, "36 * * * *") for command in ("/opt/sync", "/opt/slow"))
         for command in ("/opt/sync", "/opt/slow"):
@@ -365,6 +430,9 @@ class Problems(Lines):
         self.minutes(3)
         self.assertEqual((self.problems("kind", "hosts", "cause"), len(self.events())), ([("cron_daemon", ["web-1"], "cron is stopped")], 1))
         self.assertEqual(self.events()[0]["summary"], "Cron has a problem (stopped) on web-1: cron is stopped")
+        self.swarm.order("cause ", on="web-1")
+        self.minutes()
+        self.assertEqual(self.told(), ["failed stopped", "recovered stopped"])
         self.assertEqual({(self.last(job)["status"], self.last(job)["reason"]) for job in jobs}, {("skipped", "with_cron")})
 
     def test_a_lost_host_is_no_problem_of_its_lines_and_its_results_follow(self):
@@ -504,7 +572,7 @@ class Chronosctl(CtlCase):
         listed = self.out("cron", "list")
         self.assertRegex(listed, r"watched +later-\w+ +/opt/later\n.* 1 failed, 2 success +sync-\w+ +/opt/sync\n")
         self.assertNotIn("/opt/later", self.out("cron", "list", "--failing"))
-        entry, command = listed.splitlines()[-1].split(": chronosctl ")
+        entry, command = listed.splitlines()[-2].split(": chronosctl ")
         self.assertIn("no space left", self.out(*command.split()))
         self.assertRegex(self.out("cron", "get", entry), f"watched on web-2: .*\n  result: failed, due .*\n  output: chronosctl {command}\n")
 

@@ -63,7 +63,7 @@ class Story(Lines):
             for _ in range(4):
                 self.act()
             self.minute()
-            self.assertLessEqual({kind for kind, in self.problems("kind")}, {"work", "failing_lines", "hosts_lost"})
+            self.assertLessEqual({kind for kind, in self.problems("kind")}, {"work", "hosts_lost"})
         for host in sorted(self.away):
             self.order("back", host)
         for host in sorted(self.with_cron):
@@ -82,7 +82,8 @@ class Story(Lines):
                          {line: "failed" if code else "success" for line, code in self.codes.items()})
         failing = {command for (_, command), code in self.codes.items() if code}
         self.assertEqual({command for command, job in jobs.items() if self.health(job["name"]) == "failing"}, failing)
-        self.assertEqual(sum(count if kind == "failing_lines" else 1 for kind, count in self.problems("kind", "count")), len(failing))
+        self.assertEqual(self.problems("kind"), [("work",)] * len(failing))
+        self.assertNotIn("held", self.told())
         shown = {(command, int(instant(run["scheduled_time"])) // 60, one["host"]): one["status"]
                  for command, job in jobs.items() for run in self.node.executions(job["name"])
                  for one in self.api("GET", f"/executions/{run['id']}/hosts")["hosts"] if one["status"] != "skipped"}

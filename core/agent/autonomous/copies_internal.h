@@ -84,6 +84,11 @@ struct line {
     /* Why an active line that the files lack does not run; NONE: they have it. `doubt`: while lines_put decides. */
     enum reason absence, doubt;
     uint64_t work, place; /* hashes of its user with its command, and with its place */
+    /* Its last run since the agent started: */
+    uint32_t ended_minute; /* the due time, in minutes since 1970; 0: none */
+    int16_t exit_code;
+    uint8_t outcome;
+    bool is_declined;
     uint32_t size;
     char entry[];
 };
@@ -192,6 +197,9 @@ void copy_changed(struct copies *copies, struct copy *copy); /* its record must 
 must_use enum status lines_load(struct copies *copies, struct error *err); /* after the records */
 struct cron_entry line_entry(const struct line *line);
 void line_add_runs(struct copies *copies, struct copy *copy, struct due_run run); /* all of that due time */
+
+/* --- line_status.c --- */
+void line_note_end(struct line *line, int64_t due_ms, const struct run_report *report);
 
 /* --- timetable.c --- */
 void timetable_compile(struct copies *copies, struct copy *copy); /* sets `problem` and `next_ms` */

@@ -67,7 +67,7 @@ static bool attach(struct copy *copy, struct bytes encoded)
     memcpy(copy->line->entry, encoded.data, encoded.size);
     copy->line->reading = reading_of(&entry);
     copy->line->work = hash64(hash64(0, entry.user, strlen(entry.user)), entry.command, strlen(entry.command));
-    cron_job_name(&entry, &copy->kept.id, copy->name);
+    cron_line_name(&entry, &copy->kept.id, copy->name);
     return true;
 }
 

@@ -51,6 +51,8 @@ void lines_give(struct copies *copies, const struct minutes *minutes);
 bool lines_have_started(const struct copies *copies);     /* all that was given is on the disk, and no run waits */
 bool lines_have_room(const struct copies *copies);        /* for the runs of another minute */
 uint32_t lines_count_broken(const struct copies *copies); /* runs that have failed by a fault of the agent */
+/* Writes the member "list" of `status --json`: up to 100 lines, first those that run or have failed. */
+void lines_describe(const struct copies *copies, struct json_writer *w);
 
 /* The second pass of the local times that the end of daylight saving time repeats. */
 struct second_pass {

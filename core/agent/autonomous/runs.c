@@ -151,6 +151,8 @@ static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index
     result.count = result.retry_at_ms == 0;
     if (report->outcome == RUN_SUCCESS && copy->line == NULL)
         copy->success_ms = run->due_ms;
+    if (copy->line != NULL)
+        line_note_end(copy->line, run->due_ms, report);
     if (!leaves_result_to_twin(copy, run, report)) {
         details_keep(copies, copy, &result, report, &slot, stream_bytes);
         backlog_add(copies, copy, result);

@@ -5,8 +5,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "agent/autonomous/copies_internal.h"
 #include "agent/child.h"
 #include "agent/cron/adoptions.h"
+#include "agent/image.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "lib/base/fd.h"
@@ -79,6 +81,48 @@ static bool allows_user(const void *arg, const char *user)
             cron_system_has_user(&(struct cron_system){.root = settings->cron_root}, user, &uid) && uid != 0);
 }
 
+static bool has_too_many_twins(struct bytes lines)
+{
+    static struct id seen[PROTOCOL_LINES_MAX];
+    struct reader reader = reader_of(lines.data, lines.size);
+    struct surveyed_line line;
+    for (uint32_t count = 0; count < PROTOCOL_LINES_MAX && survey_next(&reader, &line); count++) {
+        uint32_t twins = 1;
+        for (uint32_t i = 0; i < count; i++)
+            twins += id_compare(&seen[i], &line.id) == 0;
+        if (twins > LINE_TWINS_MAX)
+            return true;
+        seen[count] = line.id;
+    }
+    return false;
+}
+
+/* Why `replace-cron` would leave the lines to cron; NULL: it would not. */
+static const char *find_refusal(const struct keeper *keeper)
+{
+    static struct survey survey;
+    const struct survey_order order = {keeper->settings.cron_root, keeper->takeover.program, keeper->paths->plugins,
+                                       buffer_bytes(&keeper->takeover.errands.lines)};
+    if (order.root[0] == '\0' && geteuid() != 0)
+        return "the agent does not run as root";
+    if (order.root[0] != '\0' && keeper->settings.is_cron_stopped)
+        return "cron is stopped";
+
+    const int64_t free_bytes = disk_free_bytes(keeper->paths->data);
+    if (free_bytes >= 0 && free_bytes < TAKEOVER_FREE_BYTES_MIN)
+        return "the disk of the agent is full";
+
+    struct buffer lines = {.limit = SURVEY_SIZE_MAX};
+    const bool is_whole = survey_make(&order, &survey, &lines);
+    const bool has_many_twins = lines.size > 0 && has_too_many_twins(buffer_bytes(&lines));
+    buffer_erase(&lines);
+    if (has_many_twins)
+        return "the crontabs have too many equal lines";
+    if (!is_whole)
+        return "the crontabs are too large";
+    return survey.cause.word[0] != '\0' ? survey.cause.text : NULL;
+}
+
 static bool look(const struct keeper *keeper, bool must_read)
 {
     const struct settings *settings = &keeper->settings;
@@ -94,6 +138,8 @@ static bool look(const struct keeper *keeper, bool must_read)
     buffer_init(&bytes, CRON_INVENTORY_SIZE_MAX);
     inventory_key(keeper, options.key);
     answer.has_read = must_read || answer.stamp != keeper->inventory.stamp;
+    if (answer.has_read)
+        options.refusal = find_refusal(keeper);
     if (answer.has_read && cron_scan(&options, &bytes) != STATUS_OK)
         return false;
     answer.size = bytes.size;
@@ -177,6 +223,8 @@ static void start_look(struct keeper *keeper, int64_t now_ms)
 {
     struct inventory *inventory = &keeper->inventory;
     inventory->look_ms = now_ms + INVENTORY_LOOK_MS;
+    if (image_is_outdated())
+        return; /* The keeper restarts soon. */
     if (keeper->settings.has_inventory) {
         start_child(keeper, now_ms);
         return;

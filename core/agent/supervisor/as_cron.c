@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agent/supervisor/cron_log.h"
+#include "agent/supervisor/guards.h"
 #include "agent/supervisor/session.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
@@ -41,7 +42,7 @@ static struct {
 static bool is_cronie(void)
 {
     if (cron.system.root == NULL) {
-        cron_system_read("", &cron.system);
+        cron_system_read_program("", &cron.system);
         cron_daemon_read("", &cron.daemon);
     }
     return cron.system.flavour == CRON_FLAVOUR_CRONIE;
@@ -59,6 +60,14 @@ static const char *pam_service(const struct supervisor_host *host, const struct 
         if (access(files[i], F_OK) == 0)
             return strrchr(files[i], '/') + 1;
     return host->uses_pam ? "chronos" : NULL;
+}
+
+enum status as_cron_check_pam(struct error *err)
+{
+    const char *service = pam_service(&(struct supervisor_host){.uses_pam = false}, &(struct account){.uid = 0});
+    if (service == NULL || geteuid() != 0)
+        return STATUS_OK;
+    return session_load(service, err);
 }
 
 static void inherit_locale(char *entry)
@@ -114,6 +123,8 @@ static bool remove_own_variables(cJSON *argv)
     return true;
 }
 
+static void append_plain(const char *text, struct buffer *out);
+
 /* The executor always sets LANG and USER, and LANG changes what sort(1) and many others do. So env(1) removes those
  * that cron does not give. `command` also loses each CR at the end of a line, which cron keeps. */
 static bool wrap_command(cJSON *config)
@@ -134,6 +145,8 @@ static bool wrap_command(cJSON *config)
     if (!cJSON_IsArray(argv) || argv->child == NULL)
         return true;
     mail.command = cJSON_GetStringValue(cJSON_GetArrayItem(argv, cJSON_GetArraySize(argv) - 1));
+    if (mail.replaces_cron)
+        guards_observe(argv, &mail.account, append_plain);
     return prepend(argv, "--") && (!mail.replaces_cron || remove_own_variables(argv)) &&
            (variable("LANG") != NULL || prepend(argv, "-uLANG")) &&
            (variable("USER") != NULL || is_cronie() || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");

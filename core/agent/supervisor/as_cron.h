@@ -9,6 +9,9 @@
 must_use enum status as_cron_open_session(const struct supervisor_host *host, const struct account *account,
                                           const cJSON *config, char **inherited, struct error *err);
 
+/* Fails if that session needs PAM, and this process cannot load it. */
+must_use enum status as_cron_check_pam(struct error *err);
+
 /* Changes the config of a shell job, which has the variables of its session already, and keeps what the mail needs.
  * Call it once, before threads start. False: out of memory. */
 must_use bool as_cron_prepare(const struct supervisor_host *host, cJSON *config, const struct account *account,

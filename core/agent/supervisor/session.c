@@ -16,6 +16,7 @@ enum {
     PAM_DELETE_CRED = 4,
     PAM_PERM_DENIED = 6,
     PAM_CONV_ERR = 19,
+    PAM_MODULE_UNKNOWN = 28,
     PAM_SILENT = 0x8000
 };
 struct pam_handle;
@@ -96,15 +97,31 @@ static int open_in_own_cgroup(pam_handle_t *handle)
     return code;
 }
 
+/* The agent's package brings the file of the service "chronos" also to machines without PAM. */
+static bool is_installed(const char *service)
+{
+    if (strcmp(service, "chronos") != 0)
+        return true;
+    return access("/etc/pam.d/other", F_OK) == 0 || access("/usr/lib/pam.d/other", F_OK) == 0;
+}
+
+enum status session_load(const char *service, struct error *err)
+{
+    void *library = dlopen("libpam.so.0", RTLD_NOW | RTLD_GLOBAL);
+    if (library == NULL && is_installed(service))
+        return error_set(err, STATUS_IO, "PAM is installed, but cannot be loaded: %s", dlerror());
+    if (library != NULL && !find_all(library))
+        return error_set(err, STATUS_IO, "libpam.so.0 of this host is not Linux-PAM");
+    return STATUS_OK;
+}
+
 enum status session_open(const char *service, const char *user, struct error *err)
 {
     static const struct pam_conv conversation = {.conv = refuse_conversation};
     pam_handle_t *handle = NULL;
-    void *library = dlopen("libpam.so.0", RTLD_LAZY | RTLD_GLOBAL);
-    if (library == NULL)
+    TRY(session_load(service, err));
+    if (pam.start == NULL)
         return STATUS_OK;
-    if (!find_all(library))
-        return error_set(err, STATUS_IO, "libpam.so.0 of this host is not Linux-PAM");
     int code = pam.start(service, user, &conversation, &handle);
     if (code == PAM_SUCCESS)
         code = pam.set_item(handle, PAM_TTY, "cron"); /* rules of pam_access and pam_systemd know this name */
@@ -118,6 +135,9 @@ enum status session_open(const char *service, const char *user, struct error *er
         (void)refuse(service, user, pam.strerror(handle, code), code == PAM_PERM_DENIED, err);
         if (handle != NULL)
             (void)pam.end(handle, code);
+        if (code == PAM_MODULE_UNKNOWN)
+            return error_set(err, STATUS_IO, "PAM cannot load a module of /etc/pam.d/%s; see the host's syslog",
+                             service);
         return STATUS_FORBIDDEN;
     }
     session = handle;

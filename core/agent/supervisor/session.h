@@ -6,8 +6,10 @@
 #include "lib/base/error.h"
 
 /* Checks the account, opens the session, and adds its variables to the environment of this process. Does nothing on a
- * machine without libpam. FORBIDDEN, with the reason of PAM. */
+ * machine without PAM. FORBIDDEN, with the reason of PAM. IO: PAM is installed, and cannot be loaded. */
 must_use enum status session_open(const char *service, const char *user, struct error *err);
+/* Only the first step of session_open, which loads the library. */
+must_use enum status session_load(const char *service, struct error *err);
 void session_close(void); /* no effect without a session */
 
 #endif

@@ -1,4 +1,5 @@
-/* Starts a supervisor: a grandchild of the keeper, in a session and a cgroup of its own. */
+/* Starts a supervisor: a new process image (agent/image.h) that is no child of the keeper, in a session and a cgroup of
+ * its own. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/sched.h>
@@ -10,12 +11,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agent/image.h"
 #include "agent/supervisor/cgroup.h"
+#include "agent/supervisor/order.h"
 #include "agent/supervisor/supervise.h"
+#include "lib/base/fd.h"
 #include "lib/base/logging.h"
 #include "lib/base/process/start.h"
+#include "lib/base/system_clock.h"
 
-enum { FIRST_FILE = 3, FILE_COUNT = 3 };
+enum { FIRST_FILE = 3, FILE_COUNT = 3, LOADED_FD = FIRST_FILE + FILE_COUNT + 1, LOAD_TRIES = 50, LOAD_PAUSE_MS = 1000 };
 
 /* The C library does not know a child of clone3, so that child only calls fork(). */
 static pid_t fork_into(int cgroup)
@@ -53,7 +58,7 @@ static bool leave_descriptors(struct slot_files *files)
     if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0)
         return false;
     for (int i = 0; i < FILE_COUNT; i++)
-        if ((*kept[i] = dup3(*kept[i], FIRST_FILE + i, O_CLOEXEC)) < 0)
+        if ((*kept[i] = dup2(*kept[i], FIRST_FILE + i)) < 0)
             return false;
     close_from(FIRST_FILE + FILE_COUNT);
     return true;
@@ -73,6 +78,66 @@ static void reset_process(const struct supervisor_host *host)
     log_setup(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, STDERR_FILENO); /* executors describe their setup at each start */
 }
 
+_Noreturn void supervisor_main(void)
+{
+    static struct buffer order = {.limit = SUPERVISION_SIZE_MAX};
+    if (!image_read_order(&order))
+        _exit(1);
+    const struct supervision *supervision = supervision_decode(buffer_bytes(&order));
+    if (supervision == NULL)
+        _exit(1);
+
+    for (int i = 0; i < FILE_COUNT; i++)
+        (void)fcntl(FIRST_FILE + i, F_SETFD, FD_CLOEXEC);
+    reset_process(supervision->host);
+
+    /* Without this byte the parent tries again, so nothing may start before it is written. */
+    if (!fd_write_all(LOADED_FD, (struct bytes){"y", 1}))
+        _exit(1);
+    (void)close(LOADED_FD);
+
+    supervise(supervision);
+    _exit(0);
+}
+
+/* False: the new image has certainly started nothing. */
+static bool try_to_load(struct bytes order)
+{
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return false;
+
+    const pid_t pid = fork();
+    if (pid == 0) {
+        (void)dup2(ends[1], LOADED_FD);
+        (void)fcntl(LOADED_FD, F_SETFD, 0);
+        image_execute(SUPERVISOR_ROLE, order);
+        _exit(1);
+    }
+    (void)close(ends[1]);
+
+    char byte;
+    const bool has_failed = fd_read_full(ends[0], &byte, 1) == 0;
+    (void)close(ends[0]);
+    if (has_failed && pid > 0)
+        (void)waitpid(pid, NULL, 0);
+    return !has_failed;
+}
+
+/* A package manager may remove a library of the agent some seconds before it unpacks the successor. */
+static void load_supervisor(const struct supervision *supervision)
+{
+    static struct buffer order = {.limit = SUPERVISION_SIZE_MAX};
+    reset_process(supervision->host);
+    supervision_encode(supervision, &order);
+
+    for (int tries = 0; tries < LOAD_TRIES && order.failed == STATUS_OK; tries++) {
+        if (try_to_load(buffer_bytes(&order)))
+            return;
+        (void)clock_poll(NULL, 0, LOAD_PAUSE_MS);
+    }
+}
+
 /* All that can fail happens before the second fork, so that the exit code says whether a supervisor runs. */
 static _Noreturn void run_child(struct supervision *supervision)
 {
@@ -81,8 +146,7 @@ static _Noreturn void run_child(struct supervision *supervision)
     const pid_t pid = fork();
     if (pid != 0)
         _exit(pid < 0 ? errno : 0);
-    reset_process(supervision->host);
-    supervise(supervision);
+    load_supervisor(supervision);
     _exit(0);
 }
 

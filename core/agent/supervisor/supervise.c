@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "agent/supervisor/as_cron.h"
+#include "agent/supervisor/failed_output.h"
+#include "agent/supervisor/guards.h"
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
@@ -80,7 +82,7 @@ static enum status add_attempt(struct supervisor *s, struct error *err)
     memcpy(run.job_name, a->job_name, sizeof run.job_name);
     s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
     attempts_init(&s->attempts, &s->clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
-    if (s->given.host->replaces_cron && !s->keeps_output &&
+    if (s->given.host->replaces_cron && !s->keeps_output && !s->given.host->is_by_hand &&
         capture_new(&s->budget, CAPTURED_OUTPUT_MAX, 0, &s->attempts.unmasked, err) != STATUS_OK)
         return err->code;
     if (attempts_add(&s->attempts, &run, &s->attempt, err) != STATUS_OK)
@@ -312,7 +314,9 @@ static void start(struct supervisor *s)
     const enum status status = prepare(s, &err);
     (void)alarm(0);
     if (status != STATUS_OK) {
-        give_up(s, RUN_FAILED, REASON_NONE, err.message);
+        /* With this reason, the real cron gets the next minute. */
+        const bool is_own_fault = s->given.host->replaces_cron && status == STATUS_IO;
+        give_up(s, RUN_FAILED, is_own_fault ? REASON_EXECUTOR_FAILED : REASON_NONE, err.message);
         s->attempt->report.retry =
             status == STATUS_FORBIDDEN || status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME;
         if (s->attempt->check != 0 && status == STATUS_NOT_FOUND) /* the account is missing */
@@ -334,7 +338,8 @@ static bool report_output(struct supervisor *s)
     struct capture *capture = attempts_close_capture(&s->attempts, s->attempt);
     if (capture == NULL)
         return false;
-    const bool needs_store = capture_exceeds(capture, replicated_bytes(s)) || !capture_is_text(capture) ||
+    const bool needs_store = s->given.host->is_by_hand || capture_exceeds(capture, replicated_bytes(s)) ||
+                             !capture_is_text(capture) ||
                              (report->outcome != RUN_SUCCESS && capture_total(capture) > 0);
     const bool is_stored =
         needs_store && !s->keeps_output && spool_write(&s->spool, capture) && fdatasync(s->spool.fd) == 0;
@@ -359,6 +364,9 @@ static void write_result(struct supervisor *s)
     }
     report->error = (struct bytes){attempt->message, strlen(attempt->message)};
     const bool needs_store = report_output(s);
+    guards_judge(report);
+    if (s->given.host->failed_output != NULL && report->outcome != RUN_SUCCESS)
+        failed_output_keep(s->given.host->failed_output, &s->given.assignment->job_id, report, s->output);
     for (int tries = 1; !slot_write_report(&s->given.files, report, needs_store) && tries < RESULT_TRIES; tries++) {
         if (tries == 1)
             LOG_ERROR("cannot write the result of a run; retrying", LOG_STRING("job", attempt->job_name));
@@ -384,6 +392,6 @@ void supervise(const struct supervision *supervision)
     write_result(s);
     slot_close(&s->given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s->dispatcher);
-    as_cron_end(s->output);
+    as_cron_end(s->given.host->is_by_hand ? (struct bytes){"", 0} : s->output);
     session_close();
 }

@@ -60,7 +60,7 @@ struct supervisor_host {
     /* Not NULL: commands may also run as a user who has a crontab below this folder, unless the user's number is 0.
      * `default_user` may then be "": there is none. */
     const char *crontabs_root;
-    bool uses_pam; /* commands get a session of the PAM service "chronos". Only for root; skipped without libpam. */
+    bool uses_pam; /* commands get a session of the PAM service "chronos". Only for root; skipped without PAM. */
     /* An existing cgroup (v2) outside that of the service, below which supervisors start: an absolute folder, or a path
      * relative to the keeper's cgroup, as in CHRONOS_RUNS_CGROUP. NULL, or not usable: they stay in the keeper's. */
     const char *cgroup;
@@ -71,10 +71,12 @@ struct supervisor_host {
      * of Chronos. */
     bool replaces_cron, is_quiet; /* `is_quiet`: no such entries */
     bool keeps_output;            /* only the mail has it; the report has its size */
+    bool is_by_hand;              /* of such a line: a person reads the output, so it gets no mail */
+    const char *failed_output;    /* of such a line: see failed_output.h. NULL: the host keeps none */
 };
 
 /* Starts the supervisor of the attempt in a prepared slot; write "started" to the journal first. It copies all
- * arguments by fork(), closes the keeper's descriptors but standard error, and resets signals. Waits only for its
+ * arguments, closes the keeper's descriptors but standard error, and resets signals. Waits only for its
  * own short-lived child.
  *
  * lease_until_ms: CLOCK_BOOTTIME; 0: the attempt needs no lease. *ret_watch: as from supervisor_watch.
@@ -83,6 +85,10 @@ struct supervisor_host {
 must_use enum status supervisor_start(struct supervisor_slot slot, const struct supervisor_host *host,
                                       const struct run_assignment *assignment, int64_t lease_until_ms, int *ret_watch,
                                       struct error *err);
+
+/* A program that calls supervisor_start must call this if its only argument is SUPERVISOR_ROLE. */
+#define SUPERVISOR_ROLE "supervisor"
+_Noreturn void supervisor_main(void);
 
 /* A descriptor for the slot's supervisor, which the caller closes; -1: it has ended. poll() with no events reports
  * POLLERR as soon as the supervisor has ended, with or without a result (epoll: EPOLLERR; libuv: a status below 0). */

@@ -1,12 +1,14 @@
 #include "agent/takeover/errands.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "agent/child.h"
+#include "agent/image.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "agent/takeover/service.h"
@@ -72,13 +74,43 @@ static struct survey_order order_of(const struct keeper *keeper)
                                  buffer_bytes(&keeper->takeover.errands.lines)};
 }
 
+/* The survey must find the users and the PAM that a supervisor will find, so it gets a new image, too. */
 static bool make_survey(const struct keeper *keeper)
 {
     const struct survey_order order = order_of(keeper);
+    struct buffer encoded = {.limit = 2 * SURVEY_SIZE_MAX};
+    put_blob(&encoded, order.root, strlen(order.root) + 1);
+    put_blob(&encoded, order.program, strlen(order.program) + 1);
+    put_blob(&encoded, order.plugins, strlen(order.plugins) + 1);
+    put_blob(&encoded, order.earlier.data, order.earlier.size);
+
+    (void)fcntl(CHILD_ANSWER_FD, F_SETFD, 0);
+    if (encoded.failed == STATUS_OK)
+        image_execute(SURVEY_ROLE, buffer_bytes(&encoded));
+    return false;
+}
+
+_Noreturn void errands_survey_main(void)
+{
+    struct buffer encoded = {.limit = 2 * SURVEY_SIZE_MAX};
+    (void)fcntl(CHILD_ANSWER_FD, F_SETFD, FD_CLOEXEC);
+    log_set_lowest(LOG_LEVEL_ERROR);
+    if (!image_read_order(&encoded))
+        _exit(1);
+
+    struct reader r = reader_of(encoded.data, encoded.size);
+    struct survey_order order = {.root = take_blob(&r).data};
+    order.program = take_blob(&r).data;
+    order.plugins = take_blob(&r).data;
+    order.earlier = take_blob(&r);
+    if (!reader_done(&r))
+        _exit(1);
+
     struct survey survey;
-    struct buffer lines;
-    buffer_init(&lines, SURVEY_SIZE_MAX);
-    return survey_make(&order, &survey, &lines) && write_answer(&survey, buffer_bytes(&lines));
+    struct buffer lines = {.limit = SURVEY_SIZE_MAX};
+    if (!survey_make(&order, &survey, &lines))
+        _exit(1);
+    _exit(write_answer(&survey, buffer_bytes(&lines)) ? 0 : 1);
 }
 
 static bool answer_with(enum status status, const struct error *err)

@@ -14,6 +14,9 @@ void errands_handle(struct keeper *keeper); /* `pipe` has an event */
 void errands_look(struct errands *errands);
 bool errands_have_looked(const struct errands *errands); /* since the last such call */
 
+#define SURVEY_ROLE "survey" /* the only argument of the process that makes a survey */
+_Noreturn void errands_survey_main(void);
+
 /* Both need idle errands. A failure is logged, and becomes `latest` of the takeover. */
 void errands_take_over(struct keeper *keeper);
 void errands_restore(struct keeper *keeper);

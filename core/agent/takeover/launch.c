@@ -7,15 +7,17 @@
 #include "agent/sockets.h"
 #include "agent/takeover/survey.h"
 #include "agent/text.h"
-#include "exec/attempt/run_values.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/base/secret_reference.h"
 #include "lib/crontab/job.h"
+#include "lib/crontab/script.h"
 
 enum { GRACE_MS = 10 * 1000, REPORTED_BYTES = 2048, SHARED_OUTPUT_MAX = 1 << 20 };
 
 /* All of it has secrets. */
 struct launch {
-    struct buffer command, input, environment, config, values, filled;
+    struct buffer command, input, environment, config, filled;
 };
 
 /* `twin`: which of equal lines. */
@@ -48,14 +50,40 @@ static bool unmask(struct launch *launch, struct bytes secrets, struct cron_entr
     return is_whole && !launch->environment.failed;
 }
 
-static bool write_config(const struct cron_entry *entry, const struct id *id, struct buffer *out)
+/* For a line that no job can describe. The script has secrets, so it travels in a variable. The last argument and the
+ * other variables only serve the mail and syslog. */
+static bool use_script(cJSON *config, const struct cron_entry *entry, const char *script)
+{
+    static const char *const replaced[] = {"command", "argv", "stdin", "cwd"};
+    for (size_t i = 0; i < sizeof replaced / sizeof *replaced; i++)
+        cJSON_DeleteItemFromObjectCaseSensitive(config, replaced[i]);
+
+    cJSON *variables = json_get(config, "env");
+    for (cJSON *one = variables->child, *next; one != NULL; one = next) {
+        next = one->next;
+        const bool is_of_mail = strncmp(one->string, "MAIL", 4) == 0 || strncmp(one->string, "CONTENT_T", 9) == 0;
+        if (!is_of_mail)
+            cJSON_Delete(cJSON_DetachItemViaPointer(variables, one));
+    }
+    if (cJSON_AddStringToObject(variables, CRON_SCRIPT_VARIABLE, script) == NULL)
+        return false;
+
+    auto_buffer struct buffer shown = {.limit = RUN_ASSIGNMENT_MAX};
+    secret_text_escape(&shown, entry->command);
+    const char *const argv[] = {"/bin/sh", "-c", CRON_SCRIPT_STARTER, text_of(&shown)};
+    return cJSON_AddItemToObject(config, "argv", cJSON_CreateStringArray(argv, sizeof argv / sizeof *argv));
+}
+
+static bool write_config(const struct cron_entry *entry, const struct surveyed_line *line, struct buffer *out)
 {
     static const char *const keys[] = {"user", "command", "argv", "stdin", "cwd", "env"};
-    cJSON *document = cron_job_document(entry, id, ""), *config = cJSON_CreateObject();
+    cJSON *document = cron_job_document(entry, &line->id, ""), *config = cJSON_CreateObject();
     bool is_whole = document != NULL && config != NULL;
     for (size_t i = 0; is_whole && i < sizeof keys / sizeof *keys; i++)
         is_whole = json_get(document, keys[i]) == NULL ||
                    cJSON_AddItemToObjectCS(config, keys[i], cJSON_DetachItemFromObjectCaseSensitive(document, keys[i]));
+    if (is_whole && line->script.size > 0)
+        is_whole = use_script(config, entry, line->script.data);
     if (is_whole)
         json_print(out, config);
     cJSON_Delete(document);
@@ -67,18 +95,14 @@ static bool write_config(const struct cron_entry *entry, const struct id *id, st
 static enum status assign(struct launch *launch, const struct surveyed_line *line, struct cron_entry entry,
                           bool keeps_output, struct run_assignment *run, struct error *err)
 {
-    cron_job_name(&entry, &line->id, run->job_name);
+    cron_line_name(&entry, &line->id, run->job_name);
     TEXT_COPY(run->executor, "shell");
     run->job_version = run->max_attempts = 1;
     run->grace_ms = GRACE_MS;
     run->replicated_output_bytes = REPORTED_BYTES;
     run->captured_output_bytes = keeps_output ? CAPTURED_OUTPUT_MAX : SHARED_OUTPUT_MAX;
-    if (cron_command_is_guarded(entry.command))
-        run_values_encode(&(struct run_values){.is_guarded = true}, &launch->values);
-    if ((keeps_output && !unmask(launch, line->secrets, &entry)) || !write_config(&entry, &line->id, &launch->config) ||
-        launch->values.failed)
+    if ((keeps_output && !unmask(launch, line->secrets, &entry)) || !write_config(&entry, line, &launch->config))
         return error_no_memory(err);
-    run->values = buffer_bytes(&launch->values);
     run->config = buffer_bytes(&launch->config);
     return keeps_output ? STATUS_OK : cron_secrets_fill(line->secrets, false, run, &launch->filled, err);
 }
@@ -90,28 +114,36 @@ enum status line_launch(const struct keeper *keeper, struct bytes lines, struct 
     struct cron_entry entry;
     if (!find_line(lines, &run->job_id, run->job_version, &line) || !cron_entry_decode(line.entry, &entry))
         return error_set(err, STATUS_NOT_FOUND, "the line was deleted before it could start");
-    const struct supervisor_host host = {.name = keeper->identity.name,
-                                         .config_path = "the crontab",
-                                         .plugin_directory = keeper->paths->plugins,
-                                         .executors = &(struct supervisor_executor){.name = "shell"},
-                                         .executor_count = 1,
-                                         .units = "",
-                                         .default_user = entry.user,
-                                         .cgroup = getenv("CHRONOS_RUNS_CGROUP"),
-                                         .umask = keeper->umask,
-                                         .acts_as_cron = true,
-                                         .is_system_line = line.is_system_line,
-                                         .replaces_cron = true,
-                                         .is_quiet = line.is_quiet,
-                                         .keeps_output = run->check == 0 && /* a result needs masks */
-                                                         !settings_share_output(&keeper->settings, entry.user)};
+    if (run->check != 0 && line.script.size > 0)
+        return error_set(err, STATUS_NOT_FOUND, "no job describes the line, so it has no check");
+
+    const bool is_by_hand = keeper->is_by_hand;
+    const bool can_mask = line.script.size == 0;
+    const bool shares_output = can_mask && settings_share_output(&keeper->settings, entry.user);
+    const struct supervisor_host host = {
+        .name = keeper->identity.name,
+        .config_path = "the crontab",
+        .plugin_directory = keeper->paths->plugins,
+        .executors = &(struct supervisor_executor){.name = "shell"},
+        .executor_count = 1,
+        .units = "",
+        .default_user = entry.user,
+        .cgroup = getenv("CHRONOS_RUNS_CGROUP"),
+        .umask = keeper->umask,
+        .acts_as_cron = true,
+        .is_system_line = line.is_system_line,
+        .replaces_cron = true,
+        .is_quiet = line.is_quiet,
+        .is_by_hand = is_by_hand,
+        .failed_output = is_by_hand || run->check != 0 ? NULL : keeper->paths->failed_output,
+        .keeps_output = !shares_output && !is_by_hand && run->check == 0}; /* a result needs masks */
     struct run_assignment assignment = *run;
     struct launch launch;
-    struct buffer *const buffers[] = {&launch.command, &launch.input,  &launch.environment,
-                                      &launch.config,  &launch.values, &launch.filled};
+    struct buffer *const buffers[] = {&launch.command, &launch.input, &launch.environment, &launch.config,
+                                      &launch.filled};
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
         buffer_init(buffers[i], RUN_ASSIGNMENT_MAX);
-    enum status status = assign(&launch, &line, entry, host.keeps_output, &assignment, err);
+    enum status status = assign(&launch, &line, entry, host.keeps_output || is_by_hand, &assignment, err);
     if (status == STATUS_OK)
         status = supervisor_start(slot, &host, &assignment, 0, ret_watch, err);
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)

@@ -1,6 +1,7 @@
 #include "agent/takeover/service.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,14 +52,49 @@ static bool is_harmless(const char *key, const char *value)
     return false;
 }
 
+static bool matches_any(const char *text, const char *const *patterns)
+{
+    for (; *patterns != NULL; patterns++)
+        if (fnmatch(*patterns, text, 0) == 0)
+            return true;
+    return false;
+}
+
+/* The images of LXC and Incus turn the sandbox of each service off, and so set many keys to their defaults. */
+static bool has_default(const struct unit *unit, const char *key)
+{
+    static const char *const switches[] = {"*.Protect*",
+                                           "*.Private*",
+                                           "*.Restrict*",
+                                           "*.NoNewPrivileges",
+                                           "*.DynamicUser",
+                                           "*.LockPersonality",
+                                           "*.MemoryDenyWriteExecute",
+                                           "*.RemoveIPC",
+                                           NULL};
+    static const char *const offs[] = {"no", "false", "off", "0", NULL};
+    static const char *const defaults[] = {"*.ProcSubset=all", "*.ProtectProc=default", "*.KeyringMode=private",
+                                           "*.Nice=0",         "*.UMask=022",           NULL};
+    const char *value = unit_value(unit, key);
+    if (value == NULL) /* An empty value resets a key, but an empty set of capabilities is a limit. */
+        return strcmp(key, "Service.CapabilityBoundingSet") != 0;
+    if (matches_any(key, switches) && matches_any(value, offs))
+        return true;
+
+    char setting[PATH_SIZE];
+    (void)snprintf(setting, sizeof setting, "%s=%s", key, value);
+    return matches_any(setting, defaults);
+}
+
 enum status cron_service_plan(const struct unit *unit, const char *program, struct buffer *out, struct error *err)
 {
     static const char section[] = "Service.";
     const char *command = "", *kill_mode = unit_value(unit, "Service.KillMode");
     for (struct unit_setting one = {NULL, NULL}; unit_next(unit, &one);) {
         const char *key = strncmp(one.key, section, strlen(section)) == 0 ? one.key + strlen(section) : NULL;
-        if (key != NULL && !is_harmless(key, one.value))
-            return error_set(err, STATUS_INVALID, "%s has %.60s=, which would not apply to the lines", unit->name, key);
+        if (key != NULL && !is_harmless(key, one.value) && !has_default(unit, one.key))
+            return error_set(err, STATUS_INVALID, "%.140s has %.60s=, which would not apply to the lines",
+                             unit_file_of(unit, &one), key);
         if (key != NULL && strcmp(key, "ExecStart") == 0 && one.value[0] != '\0' &&
             strncmp(one.value, SHELL_COMMAND, strlen(SHELL_COMMAND)) != 0)
             command = one.value;

@@ -13,6 +13,7 @@
 #include "agent/exit.h"
 #include "agent/sockets.h"
 #include "agent/takeover/minutes.h"
+#include "agent/takeover/service.h"
 #include "lib/base/system_clock.h"
 #include "lib/crontab/daemon.h"
 
@@ -75,14 +76,27 @@ static const char *serve(struct stand_in *stand_in, int minutes)
     }
 }
 
-int stand_in_main(const char *parent)
+/* Process monitors look for the name of cron: pgrep in the name of the process, and pidof in its first argument. */
+static void take_name_of_cron(char **argv)
 {
+    const char *service = cron_service_of(getpid());
+    const char *name = service == NULL || strcmp(service, "cron.service") == 0 ? "cron" : "crond";
+    (void)prctl(PR_SET_NAME, name);
+
+    const size_t size = (size_t)(argv[2] - argv[0]) + strlen(argv[2]) + 1;
+    memset(argv[0], 0, size);
+    (void)snprintf(argv[0], size, "%s%c(stand-in of chronos-agent)", name, '\0');
+}
+
+int stand_in_main(char **argv)
+{
+    const long parent = strtol(argv[2], NULL, 10);
     struct stand_in stand_in = stand_in_begin(clock_wall_ms());
     struct error err;
     int minutes = -1;
     (void)signal(SIGHUP, SIG_IGN);
-    (void)prctl(PR_SET_NAME, "cron-stand-in");
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != strtol(parent, NULL, 10))
+    take_name_of_cron(argv);
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
         return complain(AGENT_EXIT_USAGE, "only the service of cron starts the stand-in");
     const char *reason = begin(&minutes, &err) == STATUS_OK ? serve(&stand_in, minutes) : err.message;
     return complain(AGENT_EXIT_FAILED, "%s; the real cron starts", reason);

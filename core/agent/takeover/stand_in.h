@@ -3,6 +3,6 @@
 #ifndef CHRONOS_AGENT_TAKEOVER_STAND_IN_H
 #define CHRONOS_AGENT_TAKEOVER_STAND_IN_H
 
-int stand_in_main(const char *parent); /* returns the exit code */
+int stand_in_main(char **argv); /* overwrites the arguments; returns the exit code */
 
 #endif

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "agent/image.h"
+#include "agent/supervisor/as_cron.h"
 #include "agent/takeover/selinux.h"
 #include "agent/takeover/service.h"
 #include "agent/text.h"
@@ -57,6 +59,7 @@ bool survey_next(struct reader *lines, struct surveyed_line *ret)
     ret->is_quiet = take_u8(lines) != 0;
     ret->entry = take_blob(lines);
     ret->secrets = take_blob(lines);
+    ret->script = take_blob(lines);
     return !lines->failed;
 }
 
@@ -86,6 +89,7 @@ static void put_line(void *arg, const struct cron_timed_line *timed)
     put_u8(s->lines, timed->is_quiet);
     put_blob(s->lines, line->encoded.data, line->encoded.size);
     put_blob(s->lines, line->masks->values.data, line->masks->values.size);
+    put_blob(s->lines, timed->script.data, timed->script.size);
 }
 
 static void add_ignored(struct survey *survey, const char *path, struct ignored_file found)
@@ -136,7 +140,8 @@ static uint64_t stamp_of_plugin(const struct survey_order *order, const char *na
 
 uint64_t survey_stamp(const struct survey_order *order)
 {
-    return cron_scan_stamp(order->root) + stamp_of_plugin(order, SHELL_PLUGIN) + stamp_of_plugin(order, SHELL_GUARDIAN);
+    return cron_scan_stamp(order->root) + image_stamp_of_system() + stamp_of_plugin(order, SHELL_PLUGIN) +
+           stamp_of_plugin(order, SHELL_GUARDIAN);
 }
 
 static void judge_executor(const struct survey_order *order, struct survey *survey)
@@ -197,6 +202,8 @@ bool survey_make(const struct survey_order *order, struct survey *ret, struct bu
     *ret = (struct survey){.cron = 0};
     cron_system_read(order->root, &system);
     judge_cron(order, &system, ret);
+    if (as_cron_check_pam(&err) != STATUS_OK)
+        cause_set(&ret->cause, "pam", "%s", err.message);
     const enum status status = cron_timed_read(&system, &reading, &err);
     if (status != STATUS_OK)
         cause_set(&ret->cause, status == STATUS_IO ? "file" : "line", "%s", err.message);

@@ -19,6 +19,7 @@ struct cause {
 void cause_set(struct cause *cause, const char *word, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 enum { SURVEY_SIZE_MAX = 48 << 20, SURVEY_IGNORED_MAX = 32 };
+enum { TAKEOVER_FREE_BYTES_MIN = 16 << 20 }; /* for the slots of all runs of a minute */
 
 /* A crontab with lines that cron ignores. */
 struct ignored_file {
@@ -45,6 +46,7 @@ struct surveyed_line {
     uint64_t place, file, file_stamp;
     bool is_system_line, is_quiet;
     struct bytes entry, secrets; /* `secrets`: as the values of struct cron_masks */
+    struct bytes script;         /* as in struct cron_timed_line */
 };
 /* `lines` is a reader_of the lines. False at their end. */
 bool survey_next(struct reader *lines, struct surveyed_line *ret);

@@ -28,7 +28,6 @@ enum {
     JUMP_MS = 5000, /* a smaller one cannot move a minute of cron into the handover */
     SILENT_MS = 3 * HANDOVER_MINUTE_MS,
     HEALTHY_MS = 5 * HANDOVER_MINUTE_MS,
-    FREE_BYTES_MIN = 16 << 20, /* for the slots of all runs of a minute */
 };
 
 static bool has_service(const struct keeper *keeper)
@@ -329,14 +328,14 @@ static void judge(struct keeper *keeper, int64_t now_ms)
         cause_set(&cause, "agent", "%s", err.message);
     if (keeper->settings.is_cron_stopped && !has_service(keeper))
         cause_set(&cause, CAUSE_STOPPED, "cron is stopped");
-    if (free_bytes >= 0 && free_bytes < FREE_BYTES_MIN)
+    if (free_bytes >= 0 && free_bytes < TAKEOVER_FREE_BYTES_MIN)
         cause_set(&cause, "disk", "the disk of %.100s is full", keeper->paths->data);
     if (survey->cause.word[0] != '\0')
         cause_set(&cause, survey->cause.word, "%s", survey->cause.text);
     if (takeover->stand_in == 0 || !has_service(keeper))
         takeover->broken = lines_count_broken(takeover->lines);
     if (takeover->broken != lines_count_broken(takeover->lines))
-        cause_set(&cause, "agent", "the supervisor of a line could not start, or was killed");
+        cause_set(&cause, "agent", "the supervisor of a line could not start or load PAM, or was killed");
     if (!lines_have_started(takeover->lines) || !lines_have_room(takeover->lines))
         cause_set(&cause, "busy", "too many commands of lines are running, or the agent cannot record their start");
     if (strcmp(cause.text, takeover->cause.text) != 0 && cause.word[0] != '\0')
@@ -602,6 +601,8 @@ void takeover_describe(const struct keeper *keeper, struct json_writer *w)
     json_object_begin(w);
     json_member_string(w, "runner", find_runner(keeper));
     json_member_int(w, "lines", count);
+    if (has_service(keeper) && takeover->stand_in != 0)
+        json_member_int(w, "stand_in", takeover->stand_in);
     json_member_int(w, "running", takeover->lines != NULL ? copies_running(takeover->lines) : 0);
     json_member_bool(w, "accepted", takeover->is_promised);
     if (takeover->record.number != 0 && !has_minute(takeover))
@@ -613,5 +614,7 @@ void takeover_describe(const struct keeper *keeper, struct json_writer *w)
         json_member_string(w, "message", takeover->cause.text);
     }
     describe_ignored_files(&takeover->errands.survey, w);
+    if (takeover->lines != NULL)
+        lines_describe(takeover->lines, w);
     json_object_end(w);
 }

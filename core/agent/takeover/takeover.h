@@ -5,6 +5,7 @@
  *   stand_in.c   the process in cron's unit  errands.c    its child process, and the lines that it reads
  *   service.c    cron's unit, the drop-in    survey.c     reads cron and its lines; selinux.c helps
  *   command.c    `replace-cron`              launch.c     starts a line
+ *   by_hand.c    `run-line` and `output`
  *   output_users.c  warns of unknown users in `cron_output`
  *
  * The lines are copies (agent/autonomous/lines.h). With `cron_root` there is no service, and the keeper is its own

@@ -1,6 +1,7 @@
 #include "agent/unit/output.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "agent/text.h"
 #include "lib/base/json.h"
@@ -8,6 +9,7 @@
 #include "lib/base/logging.h"
 
 enum { ARGUMENT_SIZE = 32 + UNIT_NAME_SIZE };
+enum { JOURNAL_BURST = 10000, JOURNAL_INTERVAL_US = 30 * 1000 * 1000 }; /* the defaults of journald.conf(5) */
 
 #define AS_JSON "journalctl", "--quiet", "--all", "--output=json"
 #define FIELDS "--output-fields=MESSAGE,_SYSTEMD_INVOCATION_ID,INVOCATION_ID,JOB_TYPE,_PID"
@@ -45,6 +47,17 @@ static void write_message(const struct unit_output *output, const cJSON *message
     buffer_deinit(&line);
 }
 
+static void count_entry(struct unit_output *output, const cJSON *entry)
+{
+    const int64_t at_us = strtoll(json_get_text(entry, "__MONOTONIC_TIMESTAMP"), NULL, 10);
+    if (at_us - output->interval_us > JOURNAL_INTERVAL_US) {
+        output->interval_us = at_us;
+        output->in_interval = 0;
+    }
+    if (++output->in_interval > output->most_in_interval)
+        output->most_in_interval = output->in_interval;
+}
+
 /* False: the entry is of an invocation that is not known as the run's, so the reading ends before it. The journal has
  * no invocation for a line that it gets after the end of the service. */
 static bool take_entry(struct unit_output *output, const cJSON *entry, const struct unit_invocations *invocations)
@@ -61,6 +74,7 @@ static bool take_entry(struct unit_output *output, const cJSON *entry, const str
         (!invocations->has_restarts || strcmp(id, invocations->later) == 0))
         return false;
     write_message(output, json_get(entry, "MESSAGE"));
+    count_entry(output, entry);
     return true;
 }
 
@@ -162,6 +176,17 @@ void unit_output_continue(struct unit_output *output, const struct service *serv
         LOG_DEBUG("cannot read the journal", LOG_ERROR_FIELD(&err));
 }
 
+static void say_if_elsewhere(const struct unit_output *output, const char *key, const char *value)
+{
+    static const char *const files[] = {"file", "append", "truncate"};
+    char line[ARGUMENT_SIZE];
+    (void)snprintf(line, sizeof line, "[output is missing, because %s= of the unit names a file; see systemctl cat]",
+                   key);
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        if (strncmp(value, files[i], strlen(files[i])) == 0)
+            unit_output_say(output, line);
+}
+
 void unit_output_end(struct unit_output *output, const struct service *service,
                      const struct unit_invocations *invocations)
 {
@@ -169,4 +194,12 @@ void unit_output_end(struct unit_output *output, const struct service *service,
     if (!output->is_lost &&
         (flush(service, &err) != STATUS_OK || read_new(output, service, invocations, -1, &err) != STATUS_OK))
         lose(output, &err);
+
+    say_if_elsewhere(output, "StandardOutput", service->output);
+    say_if_elsewhere(output, "StandardError", service->errors);
+
+    /* journald reports what it has dropped only when the unit writes again, after its interval. */
+    if (output->most_in_interval >= JOURNAL_BURST)
+        unit_output_say(output, "[output may be missing, because the unit has reached journald's default rate limit; "
+                                "LogRateLimitIntervalSec=0 turns that off]");
 }

@@ -10,8 +10,10 @@ struct unit_output {
     const struct chronos_host *host;
     uint64_t token;
     char cursor[JOURNAL_CURSOR_SIZE]; /* of the last entry that was read, or that is older than the run; "": none */
-    bool is_lost;                     /* the journal could not be read */
-    bool has_seen_stop;               /* systemd has logged a request to stop the run's invocation */
+    int64_t interval_us;              /* when journald's present rate interval began */
+    uint32_t in_interval, most_in_interval; /* entries */
+    bool is_lost;                           /* the journal could not be read */
+    bool has_seen_stop;                     /* systemd has logged a request to stop the run's invocation */
 };
 
 /* Whose entries belong to the run. */

@@ -238,6 +238,11 @@ static void judge_failure(struct run *run)
 /* systemd calls an orderly stop a success, but the work is not done. The journal may lack the request. */
 static bool was_stopped(const struct run *run)
 {
+    /* systemd itself stops such a service as soon as its start has succeeded. */
+    const bool stops_itself = is(run->own.stops_unneeded, "yes") && is(run->own.remains, "yes");
+    if (stops_itself && !run->has_start_failed && run->result.exit_code >= 0)
+        return false;
+
     return run->output.has_seen_stop ||
            (is(run->own.result, "success") && run->result.term_signal == number(run->own.kill_signal)) ||
            (run->has_start_failed && strstr(run->start.complaint, " canceled") != NULL);

@@ -29,6 +29,10 @@
     X("Result", result)                                                                                                \
     X("ExecMainCode", main_code)                                                                                       \
     X("ExecMainStatus", main_status)                                                                                   \
+    X("StandardOutput", output)                                                                                        \
+    X("StandardError", errors)                                                                                         \
+    X("StopWhenUnneeded", stops_unneeded)                                                                              \
+    X("RemainAfterExit", remains)                                                                                      \
     X("KillSignal", kill_signal)                                                                                       \
     X("CPUUsageNSec", cpu_ns)
 #define AS_ARGUMENT(name, member) "--property=" name,

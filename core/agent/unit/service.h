@@ -18,6 +18,8 @@ struct service {
     char condition_result[SERVICE_WORD_SIZE], condition_time[SERVICE_WORD_SIZE];
     char result[SERVICE_WORD_SIZE];
     char main_code[SERVICE_WORD_SIZE], main_status[SERVICE_WORD_SIZE]; /* si_code and si_status of the main process */
+    char output[SERVICE_WORD_SIZE], errors[SERVICE_WORD_SIZE];         /* such as "journal" or "append" */
+    char stops_unneeded[SERVICE_WORD_SIZE], remains[SERVICE_WORD_SIZE];
     char kill_signal[SERVICE_WORD_SIZE];
     char cpu_ns[SERVICE_WORD_SIZE];
 };

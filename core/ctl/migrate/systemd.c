@@ -256,6 +256,10 @@ static void start_unit(struct timer *t, const char *causes, cJSON *json)
     (void)cJSON_AddStringToObject(json, "timeout", "365d"); /* the unit has its own */
     buffer_appendf(&t->remarks, "\nthe job starts %s, so keep that file; a command would differ in:%s", t->service.name,
                    causes + 1);
+    const char *restart = unit_value(&t->service, "Service.Restart");
+    if (restart != NULL && strcmp(restart, "no") != 0)
+        buffer_append_string(&t->remarks,
+                             "\nsystemd restarts the service within one run, so the job needs no retry_policy");
     if (unit_pulls_in(&t->service, "*.timer", other))
         buffer_appendf(&t->remarks, "\nthe service starts %s, even if that is disabled; if a job replaces it, mask it",
                        other);

@@ -280,7 +280,7 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         const int hosts = number_of(event, "host_count");
         if (is_unwatched(event))
             buffer_append_string(out, "The failing cron lines are no longer watched");
-        else if (strcmp(kind, "held") != 0)
+        else if (strcmp(kind, "held") != 0 && strcmp(kind, "failed") != 0)
             buffer_append_string(out, "The problems of hosts have ended");
         else if (is_about_cron(event))
             append_cron_problem(out, event);
@@ -493,6 +493,24 @@ static void append_due_time(struct buffer *out, const cJSON *event, const char *
         buffer_appendf(out, "%s%.10s %.8s %s\n", name, local, local + 11, json_get_text(event, "timezone"));
 }
 
+/* What a watched line is. */
+static void append_cron_line(struct buffer *out, const cJSON *event, const char *indent)
+{
+    static const struct {
+        const char *name, *member;
+    } facts[] = {{"Command: ", "line_command"},
+                 {"User: ", "line_user"},
+                 {"Line: ", "line_place"},
+                 {"Fails on: ", "line_hosts"},
+                 {"Output, on the host: ", "line_output"},
+                 {"If that is expected: ", "line_accept"}};
+    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
+        if (json_get_text(event, facts[i].member)[0] != '\0')
+            buffer_append_string(out, indent);
+        append_fact(out, facts[i].name, event, facts[i].member);
+    }
+}
+
 static void write_single(struct run_message *message, const cJSON *event)
 {
     struct buffer *out = &message->text;
@@ -514,6 +532,7 @@ static void write_single(struct run_message *message, const cJSON *event)
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Cause: ", event, "cause");
+    append_cron_line(out, event, "");
     append_fact(out, "Execution: ", event, "execution");
     append_fact(out, "Problem: ", event, "problem");
     if (json_get_text(event, "problem_list")[0] != '\0')
@@ -590,6 +609,7 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         buffer_append_char(&message->text, '\n');
         if (json_get_text(event, "url")[0] != '\0')
             buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
+        append_cron_line(&message->text, event, "  ");
         append_lines(&message->text, json_get_text(event, "output"), "    ");
         append_lines(&message->text, json_get_text(event, "inputs"), "    ");
         if (json_get_string(event, "command") != NULL) { /* the others need no action */

@@ -165,3 +165,25 @@ void command_name(const char *command, struct buffer *out)
     if (out->size == 0)
         append_name(command, true, out);
 }
+
+void command_work_name(const char *command, struct buffer *out)
+{
+    static const char *const lockers[] = {"flock", NULL}, *const runners[] = {"run-parts", NULL};
+    const char *work = command;
+    bool awaits_lock = false;
+    struct word word;
+    for (const char *at = command; next_word(&at, &word) && word.at[0] != '#';) {
+        const struct word base = base_of(word);
+        const bool is_lock = awaits_lock && strchr("-0123456789", word.at[0]) == NULL;
+        if (is_lock || is_one_of(base.at, base.size, runners))
+            work = at;
+        awaits_lock = (awaits_lock && !is_lock && !word.ends_command) || is_one_of(base.at, base.size, lockers);
+    }
+
+    /* The script of `flock -c` is one quoted word. */
+    if (work != command && strncmp(work, " -c ", strlen(" -c ")) == 0)
+        work += strlen(" -c") + strspn(work + strlen(" -c"), " '\"");
+    command_name(work, out);
+    if (out->size == 0)
+        command_name(command, out);
+}

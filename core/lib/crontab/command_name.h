@@ -6,5 +6,7 @@
 
 /* "/usr/bin/mail_log.pl >/dev/null" gives "mail_log", "cd /srv && git pull" gives "git-pull". May be empty. */
 void command_name(const char *command, struct buffer *out);
+/* The same, but after what flock and run-parts start. Migrated and adopted jobs must keep the names of the first. */
+void command_work_name(const char *command, struct buffer *out);
 
 #endif

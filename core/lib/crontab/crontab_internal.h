@@ -74,6 +74,12 @@ bool cron_name_is_lsb(const char *name);
 /* As cron_path_is_passed_over, with the options of this cron. */
 bool cron_system_passes_over(const struct cron_system *system, const char *path);
 
+/* --- copied_zone.c --- */
+
+/* Finds a zone with the rules of /etc/localtime, if that is a regular file. `name` has a guess or "", which is tried
+ * first. It becomes "" if no zone fits. */
+void cron_find_copied_zone(const char *root, char name[CRON_ZONE_MAX + 1]);
+
 /* --- packages.c --- */
 
 /* The N of the version 3.0pl1-N of dpkg's package cron; 0: unknown. */
@@ -105,6 +111,8 @@ void cron_scan_note(struct cron_scan *scan, enum cron_note_kind kind, const char
 void cron_scan_list(struct cron_scan *scan, const char *folder, struct buffer *out);
 /* False, with a note unless the file is missing. Deinit *ret in any case. */
 bool cron_scan_read(struct cron_scan *scan, const char *path, struct cron_file *ret);
+/* The same, but it follows a symbolic link in /etc, as cron does. */
+bool cron_scan_read_crontab(struct cron_scan *scan, const char *path, struct cron_file *ret);
 /* Scripts, anacron's table and timers. */
 void cron_scan_others(struct cron_scan *scan);
 

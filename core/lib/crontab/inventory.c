@@ -15,16 +15,20 @@ static void put_path(struct buffer *out, const char *path)
 }
 
 /* A node of 0.3.0 refuses the whole inventory for an obstacle that it does not know. So CLUSTERED is DIALECT without
- * the digest, which only an adoption needs. */
+ * the digest, which only an adoption needs. LINK is PACKAGE in the same way. */
 static const uint8_t no_digest[CRON_DIGEST_SIZE];
 
 void cron_place_encode(const struct cron_place *place, struct buffer *out)
 {
-    const bool is_clustered = place->obstacle == CRON_OBSTACLE_CLUSTERED;
+    enum cron_obstacle known = place->obstacle;
+    if (known == CRON_OBSTACLE_CLUSTERED)
+        known = CRON_OBSTACLE_DIALECT;
+    if (known == CRON_OBSTACLE_LINK)
+        known = CRON_OBSTACLE_PACKAGE;
     put_path(out, place->path);
     put_u32(out, place->line);
-    put_u8(out, (uint8_t)(is_clustered ? CRON_OBSTACLE_DIALECT : place->obstacle));
-    buffer_append(out, is_clustered ? no_digest : place->file_digest, CRON_DIGEST_SIZE);
+    put_u8(out, (uint8_t)known);
+    buffer_append(out, known != place->obstacle ? no_digest : place->file_digest, CRON_DIGEST_SIZE);
     if (!id_is_zero(&place->job))
         buffer_append(out, &place->job, sizeof place->job);
 }
@@ -42,6 +46,8 @@ bool cron_place_decode(struct bytes bytes, struct cron_place *ret)
         return false;
     if (place.obstacle == CRON_OBSTACLE_DIALECT && memcmp(place.file_digest, no_digest, sizeof no_digest) == 0)
         place.obstacle = CRON_OBSTACLE_CLUSTERED;
+    if (place.obstacle == CRON_OBSTACLE_PACKAGE && memcmp(place.file_digest, no_digest, sizeof no_digest) == 0)
+        place.obstacle = CRON_OBSTACLE_LINK;
     *ret = place;
     return true;
 }
@@ -56,6 +62,8 @@ bool cron_note_next(struct reader *notes, struct cron_note *ret)
     notes->failed |= note.kind >= CRON_NOTE_COUNT;
     if (note.kind == CRON_NOTE_UNREADABLE && strcmp(note.path, CRON_PID_FILE) == 0)
         note.kind = CRON_NOTE_STOPPED;
+    if (note.kind == CRON_NOTE_UNREADABLE && note.line == CRON_REFUSAL_LINE)
+        note.kind = CRON_NOTE_REFUSAL;
     if (!notes->failed)
         *ret = note;
     return !notes->failed;

@@ -30,6 +30,9 @@ struct cron_place {
 void cron_place_encode(const struct cron_place *place, struct buffer *out);
 must_use bool cron_place_decode(struct bytes bytes, struct cron_place *ret);
 
+/* A REFUSAL has its cause in `path`. It travels as UNREADABLE with this line, because old nodes refuse new kinds. */
+#define CRON_REFUSAL_LINE UINT32_MAX
+
 struct cron_note {
     enum cron_note_kind kind;
     const char *path;

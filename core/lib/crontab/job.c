@@ -9,13 +9,14 @@
 
 enum { WORDS_MAX = 48, SUFFIX_SIZE = 6 };
 
-void cron_job_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE])
+static void make_name(void (*find_words)(const char *command, struct buffer *out), const struct cron_entry *entry,
+                      const struct id *id, char out[CRON_JOB_NAME_SIZE])
 {
     char text[ID_TEXT_SIZE];
     struct buffer words;
     size_t size = 0;
     buffer_init(&words, CRON_ENTRY_SIZE_MAX);
-    command_name(entry->command, &words);
+    find_words(entry->command, &words);
     for (const char *at = cron_text_of(&words); *at != '\0' && size < WORDS_MAX; at++) {
         const bool is_letter = (*at | 0x20) >= 'a' && (*at | 0x20) <= 'z';
         if (is_letter || (size > 0 && *at >= '0' && *at <= '9'))
@@ -28,6 +29,16 @@ void cron_job_name(const struct cron_entry *entry, const struct id *id, char out
     id_format(CRON_ENTRY_PREFIX, id, text);
     (void)snprintf(out + size, CRON_JOB_NAME_SIZE - size, "%s-%.*s", size == 0 ? "cron" : "", SUFFIX_SIZE,
                    text + strlen(CRON_ENTRY_PREFIX));
+}
+
+void cron_job_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE])
+{
+    make_name(command_name, entry, id, out);
+}
+
+void cron_line_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE])
+{
+    make_name(command_work_name, entry, id, out);
 }
 
 /* Cron has no references, so text that looks like one must stay literal. `key` NULL: an element of an array. */

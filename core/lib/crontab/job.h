@@ -10,6 +10,8 @@ enum { CRON_JOB_NAME_SIZE = 64 };
 
 /* A valid name of a job from the command and the id, such as "backup-7k2m9q". */
 void cron_job_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE]);
+/* The same for a watched job. */
+void cron_line_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE]);
 
 /* The document as a client would send it, with `name`, `cron_entry`, `autonomous` and `placement`, and with the masks
  * of the entry. It has `cwd` only if the file sets HOME: the host starts it in the user's home. NULL: out of memory, or

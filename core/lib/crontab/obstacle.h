@@ -24,12 +24,13 @@
     X(RANDOM, "inexact", "cronie chooses its times at random")                                                         \
     X(OPTION, "inexact", "the command begins with \"-\"")                                                              \
     X(VARIABLE, "inexact", "a job cannot have one of its variables, or SHELL or HOME is not an absolute path")         \
-    X(ZONE, "inexact", "the time zone has no known name")                                                              \
+    X(ZONE, "inexact", "the time zone has no known name; check TZ and CRON_TZ, or run timedatectl set-timezone")       \
     X(DUPLICATE, "duplicate", "the host has another line that is equal, apart from secrets")                           \
     X(USER_NOT_ALLOWED, "user_not_allowed", "agent.yaml does not allow the user")                                      \
     X(HOST_NOT_ALLOWED, "host_not_allowed", "agent.yaml does not have allow_adopt: true")                              \
     X(DIALECT, "inexact", "versions of cronie read this schedule differently")                                         \
-    X(CLUSTERED, "inexact", "cronie has the option -c, so the host that runs this crontab can change")
+    X(CLUSTERED, "inexact", "cronie has the option -c, so the host that runs this crontab can change")                 \
+    X(LINK, "link", "the file is a symbolic link")
 
 enum cron_obstacle {
 #define X(name, word, text) CRON_OBSTACLE_##name,
@@ -50,7 +51,8 @@ const char *cron_obstacle_text(enum cron_obstacle obstacle);
     X(SPECIAL, "special", "it is not a regular file, and was not read")                                                \
     X(LINE, "line", "cron refuses this line")                                                                          \
     X(LIMIT, "limit", "the inventory has no room for the entries or notes from here on")                               \
-    X(STOPPED, "cron_stopped", "cron is not running")
+    X(STOPPED, "cron_stopped", "cron is not running")                                                                  \
+    X(REFUSAL, "takeover_refused", "the agent cannot replace cron")
 
 enum cron_note_kind {
 #define X(name, word, text) CRON_NOTE_##name,

@@ -71,13 +71,37 @@ bool cron_scan_read(struct cron_scan *scan, const char *path, struct cron_file *
     return status == STATUS_OK;
 }
 
+bool cron_scan_read_crontab(struct cron_scan *scan, const char *path, struct cron_file *ret)
+{
+    char full[FILE_PATH_SIZE], target[FILE_PATH_SIZE];
+    struct stat link = {.st_mode = 0};
+    if (cron_path_owner(path) == NULL && cron_rooted(scan->system.root, path, full))
+        (void)lstat(full, &link);
+    if (!S_ISLNK(link.st_mode))
+        return cron_scan_read(scan, path, ret);
+
+    struct error ignored;
+    *ret = (struct cron_file){.note = CRON_NOTE_SPECIAL}; /* for a link without a target */
+    enum status status = STATUS_NOT_FOUND;
+    if (realpath(full, target) != NULL)
+        status = cron_file_read("", target, ret, &ignored);
+    if (status != STATUS_OK)
+        cron_scan_note(scan, ret->note, path, 0);
+
+    /* Debian's cron wants root to own the link, too. */
+    ret->is_linked = true;
+    if (scan->system.flavour == CRON_FLAVOUR_DEBIAN && link.st_uid != 0)
+        ret->status.st_uid = link.st_uid;
+    return status == STATUS_OK;
+}
+
 /* --- crontabs --- */
 
 struct crontab {
     struct cron_scan *scan;
     struct cron_place place;
     enum cron_obstacle ignored;
-    bool is_packaged;
+    bool is_packaged, is_linked;
     size_t count_max, size_max; /* of the writer, after this file */
     uint32_t refused;
     char known[CRON_USER_MAX + 1]; /* the last user that was found */
@@ -103,6 +127,8 @@ static enum cron_obstacle judge(struct crontab *tab, const struct cron_line *lin
         return line->obstacle;
     if (tab->scan->system.is_clustered && cron_path_owner(tab->place.path) != NULL)
         return CRON_OBSTACLE_CLUSTERED;
+    if (tab->is_linked)
+        return CRON_OBSTACLE_LINK;
     if (tab->is_packaged && cron_package_has_line(tab->place.path, line->entry.command))
         return CRON_OBSTACLE_PACKAGE;
     if (!options->allows_adoption)
@@ -178,7 +204,8 @@ static void scan_crontab(struct cron_scan *scan, const char *path, size_t later)
                           .size_max = share(scan->writer.items.size, scan->writer.items.limit, later * RESERVED_SIZE)};
     struct cron_file file;
     uint32_t line;
-    if (cron_scan_read(scan, path, &file)) {
+    if (cron_scan_read_crontab(scan, path, &file)) {
+        tab.is_linked = file.is_linked;
         tab.ignored = cron_file_obstacle(&scan->system, path, &file, &line);
         if (line != 0)
             cron_scan_note(scan, CRON_NOTE_LINE, path, line);
@@ -277,6 +304,8 @@ enum status cron_scan(const struct cron_scan_options *options, struct buffer *ou
     cron_inventory_writer_init(&scan.writer);
     buffer_init(&scan.twins, PATHS_SIZE_MAX);
     buffer_init(&scan.packaged, PATHS_SIZE_MAX);
+    if (options->refusal != NULL)
+        cron_scan_note(&scan, CRON_NOTE_UNREADABLE, options->refusal, CRON_REFUSAL_LINE);
     scan_system_crontabs(&scan);
     cron_scan_others(&scan);
     scan_crontabs_of_users(&scan); /* last, so that they take no room from what root has scheduled */

@@ -15,6 +15,7 @@ struct cron_scan_options {
     const void *jobs;
     bool (*allows_user)(const void *arg, const char *user);
     const void *arg;
+    const char *refusal; /* why the agent cannot replace cron; NULL: it can */
 };
 
 /* Appends the inventory (lib/crontab/inventory.h) to the empty `out`. A file that cannot be read gives a note. Fails

@@ -15,6 +15,11 @@ static uint64_t stamp_at(int folder, const char *name, int depth)
     struct stat s;
     if (fstatat(folder, name, &s, folder == AT_FDCWD && depth > 0 ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
         return 0;
+    struct stat target;
+    if (S_ISLNK(s.st_mode) && fstatat(folder, name, &target, 0) == 0 && S_ISREG(target.st_mode)) {
+        s.st_ino += target.st_ino;
+        s.st_ctim = target.st_ctim;
+    }
     const uint64_t facts[] = {
         s.st_ino, s.st_mode, s.st_uid, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec};
     uint64_t sum = hash64(hash64(0, name, strlen(name)), facts, sizeof facts);

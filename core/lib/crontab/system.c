@@ -241,21 +241,40 @@ static void take_options(const struct cron_daemon *daemon, struct cron_system *s
     system->has_random_delay = is_cronie && delay != NULL && delay[strspn(delay, "0")] != '\0';
 }
 
-void cron_system_read(const char *root, struct cron_system *ret)
+static void find_zones(const struct cron_daemon *daemon, struct cron_system *system)
+{
+    char *zone = system->machine_zone;
+    const bool has_name = cron_machine_zone(system->root, zone, sizeof system->machine_zone);
+    if (!utf8_valid(zone, strlen(zone), NULL))
+        zone[0] = '\0';
+    if (!has_name || !is_zone_of_cron(system->root, zone))
+        cron_find_copied_zone(system->root, zone);
+
+    take_zone(cron_daemon_variable(daemon, "TZ"), system);
+}
+
+static void read_system(const char *root, bool wants_zones, struct cron_system *ret)
 {
     struct cron_daemon daemon;
     *ret = (struct cron_system){
         .root = root, .flavour = CRON_FLAVOUR_DEBIAN, .spool = cron_spools[0], .default_path = "/usr/bin:/bin"};
-    char *zone = ret->machine_zone;
-    if (!cron_machine_zone(root, zone, sizeof ret->machine_zone) || !utf8_valid(zone, strlen(zone), NULL) ||
-        !is_zone_of_cron(root, zone))
-        zone[0] = '\0';
     cron_daemon_read(root, &daemon);
     ret->is_running = daemon.pid != 0 || *root != '\0';
     find_program(&daemon, ret);
-    take_zone(cron_daemon_variable(&daemon, "TZ"), ret);
+    if (wants_zones)
+        find_zones(&daemon, ret);
     take_options(&daemon, ret);
     cron_daemon_deinit(&daemon);
+}
+
+void cron_system_read(const char *root, struct cron_system *ret)
+{
+    read_system(root, true, ret);
+}
+
+void cron_system_read_program(const char *root, struct cron_system *ret)
+{
+    read_system(root, false, ret);
 }
 
 bool cron_user_has_crontab(const char *root, const char *name)

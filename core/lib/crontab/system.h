@@ -30,6 +30,7 @@ struct cron_system {
     bool has_random_delay, expands_addresses;
 };
 void cron_system_read(const char *root, struct cron_system *ret);
+void cron_system_read_program(const char *root, struct cron_system *ret); /* faster, and without the zones */
 
 /* The IANA name of the machine's time zone; not checked. False, and "UTC", if it is unknown. */
 bool cron_machine_zone(const char *root, char *out, size_t out_size);
@@ -46,6 +47,7 @@ struct cron_file {
     struct buffer text;
     struct stat status;       /* of the descriptor that was read */
     enum cron_note_kind note; /* after a failure: UNREADABLE, HUGE, LINK or SPECIAL */
+    bool is_linked;           /* a scan has followed a symbolic link to it */
 };
 /* Reads a regular file. Follows no link in the last part of the path, and opens no FIFO or device. NOT_FOUND: there is
  * no such file; IO: see `note`. Call cron_file_deinit in any case. */

@@ -2,9 +2,11 @@
 
 #include <stdlib.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
 #include "lib/crontab/lines.h"
+#include "lib/crontab/script.h"
 
 enum { FILE_VARIABLES_MAX = 256, TEXT_MAX = 8 * CRON_ENTRY_SIZE_MAX /* masks make a text longer */, SHOWN_MAX = 1000 };
 /* Each entry repeats the variables above it, so a small file can cost much time. No inventory holds more than this. */
@@ -246,6 +248,40 @@ struct cron_line cron_line_with_old_masks(const struct cron_line *line)
     fill_line(&line->old->table, line->old->syntax, &old);
     old.obstacle = line->obstacle;
     return old;
+}
+
+/* Cron and a job might disagree about the times or the meaning of any other line. */
+static bool has_only_odd_texts(const struct table *table, const struct cron_syntax *syntax)
+{
+    const bool has_times = syntax->obstacle == CRON_OBSTACLE_NONE && !table->has_random_delay && *table->zone != '\0';
+    const bool has_command = *syntax->command != '-' && strlen(syntax->command) <= CRON_ENTRY_SIZE_MAX;
+    const bool has_user = strcmp(cron_text_of(&syntax->user), cron_text_of(&table->user)) == 0;
+    const bool has_variables = table->obstacle != CRON_OBSTACLE_SIZE;
+    const bool has_texts = has_command && has_user && has_variables;
+    return has_times && has_texts;
+}
+
+bool cron_line_write_script(const struct cron_line *line, struct buffer *out)
+{
+    const struct table *table = &line->old->table;
+    (void)cron_line_with_old_masks(line); /* fills that table */
+    if (!has_only_odd_texts(table, line->old->syntax))
+        return false;
+
+    auto_buffer struct buffer environment = {.limit = TEXT_MAX};
+    for (uint32_t i = 0; i < table->count; i++) {
+        if (table->variables[i].is_cut)
+            return false;
+        buffer_appendf(&environment, "%s=", table->variables[i].name);
+        cron_put_text(&environment, table->variables[i].value);
+    }
+    if (environment.failed != STATUS_OK)
+        return false;
+
+    cron_script_write(buffer_bytes(&environment), cron_text_of(&table->raw_command), cron_text_of(&table->raw_input),
+                      out);
+    buffer_append_char(out, '\0');
+    return out->failed == STATUS_OK;
 }
 
 /* True: the line is one for the visitor. */

@@ -45,6 +45,8 @@ struct cron_line {
 };
 /* The same line with the masks of 0.3.0. Only during the call of the visitor, and not for a refused line. */
 struct cron_line cron_line_with_old_masks(const struct cron_line *line);
+/* Likewise: appends its script (lib/crontab/script.h) and a NUL. False: no script can run it as cron does. */
+must_use bool cron_line_write_script(const struct cron_line *line, struct buffer *out);
 
 /* Calls `visit` for each such line, until it returns false. `path` tells whether the lines name users. Fails only with
  * NO_MEMORY. */

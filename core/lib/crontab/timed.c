@@ -1,6 +1,8 @@
 #include "lib/crontab/timed.h"
 
+#include "lib/base/cleanup.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/script.h"
 
 enum { PATHS_SIZE_MAX = 32 << 20 };
 
@@ -47,7 +49,12 @@ static bool take_line(void *arg, const struct cron_line *line)
     if (mistake != CRON_OBSTACLE_NONE || cron_obstacle_is_ignored(line->obstacle) ||
         strcmp(line->entry.written, "@reboot") == 0)
         return true;
-    if (line->obstacle == CRON_OBSTACLE_NONE) {
+    auto_buffer struct buffer script = {.limit = CRON_SCRIPT_SIZE_MAX};
+    bool can_run = line->obstacle == CRON_OBSTACLE_NONE;
+    if (!can_run)
+        can_run = cron_line_write_script(line, &script);
+    if (can_run) {
+        timed->present.script = buffer_bytes(&script);
         const char *text = timed->text + line->begin;
         timed->present.line = line;
         timed->present.is_quiet = text[strspn(text, " \t")] == '-';
@@ -87,7 +94,7 @@ static bool is_loaded(struct timed *timed, const char *path, const struct cron_f
 static void read_crontab(struct timed *timed, const char *path)
 {
     struct cron_file file;
-    if (cron_scan_read(&timed->scan, path, &file)) {
+    if (cron_scan_read_crontab(&timed->scan, path, &file)) {
         timed->text = cron_text_of(&file.text);
         timed->has_skipped = false;
         timed->present.path = path;
@@ -97,6 +104,15 @@ static void read_crontab(struct timed *timed, const char *path)
                 cron_table_read(&timed->scan.system, path, buffer_bytes(&file.text), take_line, timed) != STATUS_OK;
     }
     cron_file_deinit(&file);
+}
+
+/* Cron reads no special file either, such as a link to /dev/null. */
+static bool find_unread_file(struct reader *notes, struct cron_note *ret)
+{
+    while (cron_note_next(notes, ret))
+        if (ret->kind != CRON_NOTE_SPECIAL)
+            return true;
+    return false;
 }
 
 enum status cron_timed_read(const struct cron_system *system, struct cron_timed_reading *reading, struct error *err)
@@ -115,7 +131,7 @@ enum status cron_timed_read(const struct cron_system *system, struct cron_timed_
     struct reader notes = reader_of(timed.scan.writer.notes.data, timed.scan.writer.notes.size);
     if (timed.scan.failed || timed.scan.writer.notes.failed)
         timed.status = error_no_memory(err);
-    else if (cron_note_next(&notes, &note))
+    else if (find_unread_file(&notes, &note))
         timed.status = error_set(err, STATUS_IO, "%.100s: %s", note.path, cron_note_text(note.kind));
     buffer_deinit(&timed.scan.writer.notes);
     buffer_deinit(&paths);

@@ -8,6 +8,7 @@
 struct cron_timed_line {
     const struct cron_line *line;
     const char *path;
+    struct bytes script; /* with a NUL; empty: the entry describes the line exactly. See lib/crontab/script.h */
     uint64_t file_stamp; /* changes with the file */
     bool is_quiet;       /* cronie writes nothing about it to syslog */
 };
@@ -25,8 +26,8 @@ struct cron_timed_reading {
     bool lacks_user; /* result: a user was not found, which can change without a change of a file */
 };
 
-/* Visits each line that a job can run exactly, also after an error. The error is the first file that cannot be read
- * (IO), or the first line that a job cannot run (INVALID). NO_MEMORY. */
+/* Visits each line that a job or a script can run exactly, also after an error. The error is the first file that cannot
+ * be read (IO), or the first line that neither can run (INVALID). NO_MEMORY. */
 must_use enum status cron_timed_read(const struct cron_system *system, struct cron_timed_reading *reading,
                                      struct error *err);
 

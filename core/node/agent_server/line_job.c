@@ -3,20 +3,21 @@
 
 #include "lib/crontab/job.h"
 #include "node/agent_server/server_internal.h"
+#include "state/policy/old_rules.h"
 
 /* Such a line calls anacron, or leaves its work to it. */
 static const char of_anacron[] = "The result is that of this line alone. What anacron starts has no result.";
 
-static cJSON *make_input(struct bytes encoded)
+static cJSON *make_input(struct bytes encoded, bool guesses_guards)
 {
     const struct id id = cron_entry_id(encoded);
     char name[CRON_JOB_NAME_SIZE];
     struct cron_entry entry;
     if (!cron_entry_decode(encoded, &entry))
         return NULL;
-    cron_job_name(&entry, &id, name);
+    cron_line_name(&entry, &id, name);
     cJSON *input = cron_job_document(&entry, &id, name);
-    if (cJSON_AddBoolToObject(input, "guarded", cron_command_is_guarded(entry.command)) != NULL &&
+    if (cJSON_AddBoolToObject(input, "guarded", guesses_guards && cron_command_is_guarded(entry.command)) != NULL &&
         cJSON_AddStringToObject(input, "description", strstr(entry.command, "anacron") != NULL ? of_anacron : "") !=
             NULL)
         return input;
@@ -33,7 +34,7 @@ enum status line_job_make(const struct agent_server *server, struct bytes entry,
     struct field_errors errors;
     struct job_document job;
     enum status code;
-    cJSON *input = make_input(entry);
+    cJSON *input = make_input(entry, !level_has_rule(cluster_feature_level(cluster), RULE_OBSERVED_LINES));
     if (input == NULL)
         return error_no_memory(err);
     defaults.is_of_line = true;

@@ -5,10 +5,15 @@
 
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/output_stream.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/crontab/job.h"
 #include "node/agent_server/server_internal.h"
 #include "state/jobs/selection.h"
 #include "state/policy/exit_code.h"
+#include "state/tables.h"
+#include "state/watched/decline.h"
+#include "state/watched/watched.h"
 
 enum { STANDARD_OUTPUT = 1, STANDARD_ERROR = 2 };
 
@@ -71,9 +76,34 @@ void line_verdict_read(const struct agent_server *server, struct assigned *assig
     }
 }
 
-/* As policy_judge_exit_code, with the rules in the job's document. */
-static bool judge_exit_code(struct bytes document, struct run_report *report)
+/* Whether the job has got `guarded` from a node, and not from a user. */
+static bool was_guard_guessed(struct state_view *view, const struct job_row *job)
 {
+    struct job_spec spec;
+    struct error ignored; /* the setting counts as the user's */
+    uint32_t guards = GUARDS_OBSERVED;
+    if (state_get_spec(view, job->serial, &spec, &ignored) != STATUS_OK)
+        return false;
+    const enum status status = row_get(view, KEY(&watched_jobs_table, spec.rules.watched, &spec.id), &guards, &ignored);
+    if (status != STATUS_OK || guards == GUARDS_OBSERVED)
+        return false;
+
+    auto_json cJSON *config = document_member_parse(job->document, "config");
+    return cron_command_is_guarded(json_get_text(config, "command"));
+}
+
+/* As policy_judge_exit_code, with the rules in the job's document. */
+static bool judge_exit_code(struct state_view *view, const struct job_row *job, struct run_report *report)
+{
+    const struct bytes document = job->document;
+    const bool has_setting = document_member(document, "guarded").size > 0;
+    const bool was_guessed = was_guard_guessed(view, job);
+    const bool is_turned_off = was_guessed && !has_setting;
+    if (report->outcome == RUN_SUCCESS && report->reason == REASON_SKIPS_REST && !is_turned_off)
+        return true;
+    if (cause_is_decline(report->cause))
+        report->cause.size = 0;
+
     uint8_t codes[UINT8_MAX];
     size_t count = 0;
     cJSON *listed = document_member_parse(document, "skip_exit_codes");
@@ -83,8 +113,7 @@ static bool judge_exit_code(struct bytes document, struct run_report *report)
             codes[count++] = (uint8_t)code->valueint;
     cJSON_Delete(listed);
 
-    const struct exit_code_rules rules = {.skip_exit_codes = {codes, count},
-                                          .is_guarded = document_member(document, "guarded").size > 0};
+    const struct exit_code_rules rules = {.skip_exit_codes = {codes, count}, .is_guarded = has_setting && !was_guessed};
     return policy_judge_exit_code(&rules, report->output_bytes > 0, report);
 }
 
@@ -116,11 +145,14 @@ static void set_outcome(struct run_report *report, enum run_status outcome, enum
 }
 
 /* False: out of memory. */
-static bool judge_exit(struct assigned *assigned, struct bytes document)
+static bool judge_exit(struct state_view *view, struct assigned *assigned, const struct job_row *job)
 {
+    const struct bytes document = job->document;
     struct run_report *report = &assigned->report;
     const bool has_stream = assigned->verdict != NULL;
-    if (report->exit_code != 0 && judge_exit_code(document, report))
+    if (report->exit_code != 0 && judge_exit_code(view, job, report))
+        return true;
+    if (cause_is_decline(report->cause))
         return true;
     if (report->exit_code == 0 ? !has_expect(document) : report->outcome == RUN_FAILED)
         return true;
@@ -149,6 +181,6 @@ bool line_verdict_give(struct state_view *view, struct assigned *assigned)
     if (assigned->stage == ASSIGNED_OPEN || assigned->is_judged || !has_exited)
         return true;
     const enum status status = state_get_job(view, &assigned->due.job, &job, &ignored);
-    assigned->is_judged = status == STATUS_OK ? judge_exit(assigned, job.document) : status == STATUS_NOT_FOUND;
+    assigned->is_judged = status == STATUS_OK ? judge_exit(view, assigned, &job) : status == STATUS_NOT_FOUND;
     return assigned->is_judged;
 }

@@ -5,6 +5,7 @@
 
 #include "lib/base/array.h"
 #include "model/scope.h"
+#include "node/views/line_group.h"
 #include "state/differences/rows.h"
 #include "state/tables.h"
 
@@ -77,6 +78,8 @@ static bool add_problem(void *arg, const struct problem *problem)
     if (!problem_serial_is_job(problem->key.serial) && is_of_other_scopes(a, problem))
         return true;
     if (!a->has_effects && (is_part_of_file(a, problem) || is_part_of_failing_lines(a, problem)))
+        return true;
+    if (!a->has_effects && line_group_hides(a->view, a->reader->scope, problem))
         return true;
     if (!a->has_effects && a->status == STATUS_OK)
         a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);

@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "model/scope.h"
+#include "node/views/line_group.h"
 #include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
 #include "node/views/problems.h"
@@ -367,6 +368,10 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
                                const struct problem_owner *owner, const struct problem *problem, struct json_writer *w,
                                struct error *err)
 {
+    struct problem merged = *problem;
+    TRY(line_group_merge(view, reader->scope, &merged, err));
+    problem = &merged;
+
     const enum health_state health = problem_health(problem), switched = owner->switched.state;
     const bool is_job = problem_serial_is_job(owner->serial) && !owner->is_notifier;
     enum job_event event;

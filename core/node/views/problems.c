@@ -143,6 +143,8 @@ static bool visit_row(void *arg, const struct problem *problem)
     struct walk *w = arg;
     const enum problem_kind kind = problem->key.kind;
     const bool is_switched = w->owner->switched.state != HEALTH_OK;
+    if (problem_holds_group(problem))
+        return true;
     w->has_slow |= kind == PROBLEM_SLOW;
     w->has_failure |= kind == PROBLEM_WORK && problem_health(problem) == HEALTH_FAILING;
     w->owner->is_acknowledged |= kind == PROBLEM_STOPPED && problem->is_dismissed;

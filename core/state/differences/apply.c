@@ -49,6 +49,13 @@ static enum status count_host(struct apply *a, const struct row_key *of_host, in
     return or_absent(status);
 }
 
+/* A stopped cron runs no line at all, so those who only want failures must hear of it. */
+static enum job_event event_of(const struct apply *a, const struct problem *problem)
+{
+    const bool is_stopped = problem->key.kind == PROBLEM_CRON_DAEMON && strcmp(problem->values, "stopped") == 0;
+    return is_stopped && has_rule(a, RULE_OBSERVED_LINES) ? EVENT_FAILED : EVENT_HELD;
+}
+
 /* Sets or, with `item` NULL, deletes the row of a member. `step`: how the number of members changes. */
 static enum status change_member(struct job_problems *p, struct problem *problem, const struct row_key *member,
                                  const struct difference *item, int step)
@@ -72,13 +79,17 @@ static enum status change_member(struct job_problems *p, struct problem *problem
         p->recovery.closes = TROUBLE_HELD;
         return problem_close(p, problem);
     }
-    problem->troubles = TROUBLE_HELD;
+    const enum job_event event = event_of(a, problem);
+    problem->troubles = INT64_C(1) << event;
     problem->since_ms = is_new ? a->wall_ms : problem->since_ms;
     problem->last_ms = step > 0 ? a->wall_ms : problem->last_ms;
     status = describe(a, problem);
     if (!status)
         status = problem_save(p, problem);
-    return status || !is_new ? status : problem_tell(p, problem, EVENT_HELD, GROWTH_NEW);
+    const bool has_grown = event == EVENT_FAILED && step > 0;
+    if (status || !(is_new || has_grown))
+        return status;
+    return problem_tell(p, problem, event, is_new ? GROWTH_NEW : GROWTH_MORE);
 }
 
 /* An agent can name any job. So only a job of which its host has a copy gets the problem. */

@@ -79,7 +79,7 @@ static enum status find_later_run(struct state_view *view, const struct problem 
 enum status problem_streak(struct state_view *view, const struct problem *problem, int64_t *ret, struct error *err)
 {
     enum status status = STATUS_NOT_FOUND;
-    if (problem->key.kind == PROBLEM_WORK && problem->key.variant == 0)
+    if ((problem->key.kind == PROBLEM_WORK && problem->key.variant == 0) || problem_holds_group(problem))
         status = find_later_run(view, problem, err);
     TRY(or_absent(status));
 

@@ -30,6 +30,7 @@ struct host_health {
     int64_t missed_ms; /* the newest run that the host missed; it counts while it is later than ran_ms */
     enum reason missed_for;
     bool is_narrowed;                      /* level 4: `status` is from a run with STEP_IS_NARROWED */
+    bool is_declined;                      /* level 5: `status` is a success with REASON_DECLINED */
     int64_t early_after_ms, early_last_ms; /* level 4: the host has decided the due times in between too early */
 };
 

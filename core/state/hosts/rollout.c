@@ -85,6 +85,7 @@ static const struct member_field rollout_fields[] = {
     INT(95, rollout_row, has_former_hosts),
     INT(96, rollout_row, last_work_ms),
     INT(110, rollout_row, listed_failures),
+    INT(111, rollout_row, declined),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
@@ -291,6 +292,8 @@ static bool rollout_is_possible(const void *decoded)
            (uint64_t)row->reopened_from < RUN_STATUS_COUNT;
 }
 
+enum { HEALTH_IS_NARROWED = 1, HEALTH_IS_DECLINED = 2, HEALTH_FLAGS_END = 4 };
+
 static void host_health_encode(const struct host_health *health, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
@@ -298,8 +301,9 @@ static void host_health_encode(const struct host_health *health, struct buffer *
     put_i64(out, health->ran_ms);
     put_u8(out, (uint8_t)health->missed_for);
     put_i64(out, health->missed_ms);
-    if (health->is_narrowed || health->early_last_ms != 0)
-        put_u8(out, health->is_narrowed);
+    const int flags = (health->is_narrowed ? HEALTH_IS_NARROWED : 0) | (health->is_declined ? HEALTH_IS_DECLINED : 0);
+    if (flags != 0 || health->early_last_ms != 0)
+        put_u8(out, (uint8_t)flags);
     if (health->early_last_ms == 0)
         return;
     put_i64(out, health->early_after_ms);
@@ -314,7 +318,9 @@ static enum status host_health_decode(struct bytes row, struct host_health *ret,
     ret->ran_ms = take_i64(&r);
     ret->missed_for = (enum reason)take_enum(&r, REASON_COUNT);
     ret->missed_ms = take_i64(&r);
-    ret->is_narrowed = !r.failed && r.at < r.end && take_bool(&r);
+    const unsigned flags = !r.failed && r.at < r.end ? take_enum(&r, HEALTH_FLAGS_END) : 0;
+    ret->is_narrowed = (flags & HEALTH_IS_NARROWED) != 0;
+    ret->is_declined = (flags & HEALTH_IS_DECLINED) != 0;
     const bool was_early = !r.failed && r.at < r.end;
     ret->early_after_ms = was_early ? take_i64(&r) : 0;
     ret->early_last_ms = was_early ? take_i64(&r) : 0;

@@ -117,6 +117,7 @@ struct rollout_row {
     int64_t sweep;               /* 1 + the host after which `stop` or `cancel` has not arrived; 0: done */
     int64_t is_requeued;         /* level 4: that sweep admits the waiting host runs anew */
     int64_t wants_place, started_ms;
+    int64_t declined;                       /* level 5: host runs with REASON_DECLINED */
     int64_t skips_rest;                     /* host runs that have succeeded with this reason */
     int64_t packing, kept_rows, kept_bytes; /* enum rollout_packing; what it has left so far */
     int64_t is_deleted, has_failed;         /* has_failed: the ordinary run ended without a success */

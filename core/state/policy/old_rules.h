@@ -112,8 +112,11 @@ enum rule {
     RULE_HOOK_EVENTS = 5,     /* no hook has `in_order`, and refused events are no problem */
     RULE_DECLARED_RIGHTS = 5, /* the options for administrators are OLD_RESTRICTED_OPTIONS, whatever plugins declare */
     RULE_SYSTEM_PROBLEMS = 5, /* each problem belongs to a job or to hosts */
-    RULE_NODE_DRAIN = 5,      /* no node is drained */
-    RULE_INTERRUPTIONS = 5,   /* a run that starts again after its node has stopped sends no message */
+    /* Watched lines: guards are guessed, and a decline is a success. Those that fail from the takeover on and a stopped
+     * cron are `held`. Each job of a command has its own alert. A reconnect reopens no run. */
+    RULE_OBSERVED_LINES = 5,
+    RULE_NODE_DRAIN = 5,    /* no node is drained */
+    RULE_INTERRUPTIONS = 5, /* a run that starts again after its node has stopped sends no message */
     /* A success leaves an earlier failure in its problem if a later due time was missed. */
     RULE_LATE_RUN_COVERS = 5,
     /* A join that catches up can pair with a due time that is still open on some nodes, if a nearer time is open. */

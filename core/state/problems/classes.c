@@ -6,6 +6,7 @@ enum reason_class reason_class(enum reason reason)
 {
     switch (reason) {
     case REASON_SKIPS_REST:
+    case REASON_DECLINED:
     case REASON_MARKED_DONE:
         return CLASS_DONE;
 

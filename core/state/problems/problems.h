@@ -123,7 +123,10 @@ struct problem {
     int64_t is_stranded;  /* 1: `blocked` has no cause among the problems, so it has the trouble `missed`, too */
     int64_t is_dismissed; /* 1: of a condition, which stays until it ends; it has no troubles */
     char remedy[PROBLEM_REMEDY_SIZE]; /* of a difference */
-    int64_t is_of_takeover; /* WORK: 1: a watched line fails only where it has not succeeded since the takeover */
+    /* Level 5, see state/problems/apply/line_groups.c. */
+    int64_t line_group, speaker; /* WORK of a failing watched job: its rules.watched; the job that has the alert */
+    struct id follower;          /* problem_holds_group: the problem that has failed last */
+    int64_t is_of_takeover;      /* WORK: 1: a watched line fails only where it has not succeeded since the takeover */
 };
 /* The part that says best what is wrong, and its event. */
 const struct problem_part *problem_shown_part(const struct problem *problem, enum job_event *ret_event);
@@ -189,5 +192,17 @@ struct dismissal {
     int64_t due_ms;      /* level 5: only this time of a problem of the kind TIMES; 0: the whole problem */
 };
 void dismissal_encode(const struct dismissal *command, struct buffer *out);
+
+/* Another job of the same user and command has the alert for its failure. */
+static inline bool problem_follows_group(const struct problem *problem)
+{
+    return problem->speaker != 0 && (uint64_t)problem->speaker != problem->key.serial;
+}
+
+/* The row only keeps that alert open. Users do not see it. */
+static inline bool problem_holds_group(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_FAILING_LINES && problem->key.serial != HOSTS_SERIAL;
+}
 
 #endif

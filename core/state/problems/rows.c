@@ -166,6 +166,9 @@ static const struct member_field problem_fields[] = {
     PART_FIELDS(40, problem, failed),
     PART_FIELDS(60, problem, missed),
     PART_FIELDS(80, problem, blocked),
+    INT(100, problem, line_group),
+    INT(101, problem, speaker),
+    ID(102, problem, follower),
 };
 static const struct member_field time_fields[] = {INT(1, problem_time, event), INT(2, problem_time, is_of_range),
                                                   INT(3, problem_time, keeps_round),

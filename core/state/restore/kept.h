@@ -24,6 +24,8 @@ must_use enum status rollout_reopen(struct apply *a, const struct id *execution,
 /* state/hosts/apply/reopen.c: a run on one host becomes a run on all hosts that report it. */
 struct rollout;
 must_use enum status rollout_widen(struct rollout *r);
+/* Opens the ended round of a watched job again. The caller gives it an open host run. NOT_FOUND. */
+must_use enum status rollout_reopen_line(struct rollout *r);
 /* state/runs/apply/locks.c: also beyond their capacity, for a command that runs already. */
 must_use enum status hold_locks(struct apply *a, const struct job_spec *spec, struct open_run *run);
 

@@ -113,7 +113,9 @@ enum {
       "This due time was left to cron: the line was not marked yet, or the agent did not replace cron.")               \
     X(HOST_SILENT, "host_silent",                                                                                      \
       "The host has reported no result of the watched line. A later result replaces this one.")                        \
-    X(LINE_IGNORED, "line_ignored", "Cron ignores the watched line or its file. A problem of the host names the error.")
+    X(LINE_IGNORED, "line_ignored",                                                                                    \
+      "Cron ignores the watched line or its file. A problem of the host names the error.")                             \
+    X(DECLINED, "declined", "A guard of the watched line kept its command from starting.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

@@ -61,7 +61,8 @@ static enum status step_back(struct estimate *e, struct id *at, int64_t *ret_ms,
     enum status status = state_get_execution(e->view, at, &ended, err);
     if (!status) {
         const bool is_alike = e->values == NULL || values_key(ended.params) == *e->values;
-        *ret_ms = ended.status == RUN_SUCCESS && is_alike ? ended_duration_ms(&ended) : -1;
+        const bool has_worked = ended.status == RUN_SUCCESS && ended_reason(&ended) != REASON_DECLINED;
+        *ret_ms = has_worked && is_alike ? ended_duration_ms(&ended) : -1;
         *at = ended.previous;
         e->skips += ended.status == RUN_SKIPPED;
     } else if (status == STATUS_NOT_FOUND && !(status = state_get_open(e->view, at, &open, err))) {

@@ -81,8 +81,8 @@ enum status state_get_line_result(struct state_view *view, uint64_t job, uint32_
     const bool has_missed = health.missed_ms > health.ran_ms && health.missed_for != REASON_USER;
     if (!has_missed && health.status == RUN_PENDING)
         return STATUS_NOT_FOUND;
-    *ret = has_missed ? (struct line_result){RUN_SKIPPED, health.missed_ms}
-                      : (struct line_result){health.status, health.ran_ms};
+    *ret = has_missed ? (struct line_result){RUN_SKIPPED, health.missed_ms, false}
+                      : (struct line_result){health.status, health.ran_ms, health.is_declined};
     return STATUS_OK;
 }
 
@@ -120,4 +120,13 @@ const struct row_table failing_lines_table = {
     ROW_NUMBER,
     .limit = {LIMIT_INDEX | LIMIT_OWNER, "the problem of its job", &problems_table},
     .needs = {&health_table, {0}, NULL},
+};
+
+const struct row_table line_groups_table = {
+    .name = "line_groups",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(226), KEY_U64, KEY_U64, KEY_U64},
+    ROW_NUMBER,
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "the problem of its job", &problems_table},
+    .needs = {&health_table, {2}, NULL},
 };

@@ -15,6 +15,9 @@
 #include "state/copies/rows.h"
 #include "state/state.h"
 
+/* The value in watched_jobs_table. Before level 5, a node set `guarded` by the text of the command. */
+enum { GUARDS_GUESSED, GUARDS_OBSERVED };
+
 /* The members of the document that are settings. The list ends with NULL. */
 extern const char *const watched_settings[];
 
@@ -50,6 +53,7 @@ must_use enum status state_find_room_for_line(struct state_view *view, const str
 struct line_result {
     unsigned status; /* as host_run_status; SKIPPED: it was missed */
     int64_t due_ms;
+    bool is_declined;
 };
 /* `job`: its serial. NOT_FOUND: there is none. */
 must_use enum status state_get_line_result(struct state_view *view, uint64_t job, uint32_t host,

@@ -95,6 +95,7 @@ static const struct reason_words {
     [REASON_APPROVAL] = {.clause = "it needs approval", .awaited = "for approval"},
     [REASON_REFUSED] = {.clause = "the approval was refused"},
     [REASON_APPROVAL_TIMEOUT] = {.clause = "nobody approved it in time"},
+    [REASON_DECLINED] = {.clause = "its guard declined"},
     [REASON_SKIPS_REST] = {.clause = "it skips the steps below"},
     [REASON_ROUND_CANCELLED] = {.clause = "its round was cancelled"},
     [REASON_MARKED_DONE] = {.clause = "marked as done"},
@@ -216,7 +217,7 @@ static bool describe_hosts(struct description *d)
 
     continue_label(d, "on ");
     append_hosts(alike, total, d->detail);
-    if (d->reason == REASON_SKIPS_REST || d->reason == REASON_NOT_REPORTED)
+    if (d->reason == REASON_DECLINED || d->reason == REASON_SKIPS_REST || d->reason == REASON_NOT_REPORTED)
         add_reason(d);
     return true;
 }

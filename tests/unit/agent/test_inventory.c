@@ -219,18 +219,17 @@ static void odd_files_give_notes(void **state)
     put("/etc/cron.d/huge", 0644, "");
     assert_int_equal(truncate(below("/etc/cron.d/huge"), CRON_FILE_SIZE_MAX + 1), 0);
     assert_int_equal(mkfifo(below("/etc/cron.d/fifo"), 0644), 0);
-    put("/other", 0644, "@daily root other\n");
-    assert_int_equal(symlink("../../other", below("/etc/cron.d/link")), 0);
+    assert_int_equal(symlink("../../absent", below("/etc/cron.d/link")), 0);
     put("/etc/cron.d/z", 0644, "@daily root z\n");
     put("/etc/cron.d/secret", 0, "");
     assert_int_equal(scan(), 1);
-    expect("/fifo:0 special\n/etc/cron.d/huge:0 huge\n/etc/cron.d/link:0 link\n");
+    expect("/fifo:0 special\n/etc/cron.d/huge:0 huge\n/etc/cron.d/link:0 special\n");
     if (access(below("/etc/cron.d/secret"), R_OK) != 0)
         expect("/secret:0 unreadable");
     for (int i = 0; i < 2 * CRON_NOTES_MAX; i++) {
         char path[64];
         (void)snprintf(path, sizeof path, "/etc/cron.d/l%d", i);
-        assert_int_equal(symlink("z", below(path)), 0);
+        assert_int_equal(symlink("absent", below(path)), 0);
     }
     assert_int_equal(scan(), 1);
     expect(" limit\n/etc/cron.d/z:1 NONE");
@@ -285,7 +284,7 @@ static void the_zone_must_have_the_rules_of_cron(void **state)
     assert_int_equal(file_write_atomic(below("/etc/localtime"), listing.data, listing.size, 0644, &err), STATUS_OK);
     put("/etc/timezone", 0644, "Etc/UTC\n");
     (void)scan();
-    expect("/a:1 ZONE");
+    expect("/a:1 NONE"); /* the content of a copy names its zone */
     put("/etc/timezone", 0644, "Asia/Tokyo\n");
     (void)scan();
     expect("/a:1 NONE");

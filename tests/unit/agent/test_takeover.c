@@ -583,6 +583,7 @@ static void only_a_plain_service_is_taken_over(void **state)
            plan("EnvironmentFile=-/etc/default/cron\nRestart=on-failure\nExecReload=/bin/kill -URG $MAINPID\n"));
     assert_non_null(strstr(drop_in, "' /bin/agent /usr/sbin/cron -f $EXTRA_OPTS\n"));
     assert_string_equal(plan(drop_in), drop_in);
+    assert_string_equal(plan("ProtectHome=yes\nProtectHome=no\nProcSubset=all\nLoadCredential=\n"), drop_in);
     assert_non_null(strstr(plan("ProtectHome=yes\n"), "has ProtectHome="));
     assert_non_null(strstr(plan("Type=forking\n"), "has Type="));
     assert_non_null(strstr(plan("KillMode=mixed\n"), "lacks KillMode=process"));

@@ -458,8 +458,11 @@ static int tear_down(void **state)
     return directory_remove_tree(directory, &err) != STATUS_OK;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    if (argc == 2 && strcmp(argv[1], SUPERVISOR_ROLE) == 0)
+        supervisor_main();
+
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_command_gets_its_variables_and_secrets_are_masked, reset),
         cmocka_unit_test_setup(long_output_keeps_its_beginning_and_end, reset),

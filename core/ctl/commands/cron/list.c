@@ -20,6 +20,9 @@ static const char *result_of(const cJSON *group)
 
 static enum cell_style style_of(const cJSON *group)
 {
+    const char *result = json_get_text(json_get(group, "last_result"), "status");
+    if (strcmp(result, "declined") == 0 || strncmp(result, "left_to_", strlen("left_to_")) == 0)
+        return CELL_PLAIN;
     if (result_of(group) != NULL)
         return strcmp(result_of(group), "success") == 0 ? CELL_GOOD : CELL_BAD;
     return cron_status_style(json_get_text(group, "status"));
@@ -117,6 +120,8 @@ static void say_failures(struct invocation *invocation, const cJSON *entries)
         }
     if (count > FAILURES_SHOWN_MAX)
         cron_say(invocation, CELL_BAD, "chronosctl cron get ENTRY leads to the output of the others");
+    if (count > 0)
+        cron_say(invocation, CELL_PLAIN, "Output that stays on a host: run chronos agent output ENTRY there, as root");
     buffer_deinit(&command);
 }
 
@@ -203,7 +208,7 @@ static int run_cron_list(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     struct buffer path;
     cJSON *answer = NULL;
-    if (arguments_switch(arguments, "notes", false))
+    if (arguments_switch(arguments, "notes", false) || arguments_switch(arguments, "refusals", false))
         return cron_show_notes(invocation, false);
     int code = cron_path(invocation, "entries", &path);
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
@@ -328,6 +333,7 @@ static const struct flag cron_list_flags[] = {
     {"adoptable", 0, FLAG_SWITCH, NULL, "only entries that some host can adopt"},
     {"failed", 0, FLAG_SWITCH, NULL, "only watched lines whose last result on some host is no success"},
     {"reason", 0, FLAG_TEXT, "REASONS", "only entries with one of these reasons on some host, such as edited,comment"},
+    {"refusals", 0, FLAG_SWITCH, NULL, "list the hosts whose agent would refuse to replace cron, and why"},
     {"notes", 0, FLAG_SWITCH, NULL, "list the files that were not read, and the hosts without an inventory"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N entries (default: all)"},
     WIDE_FLAG,

@@ -82,6 +82,8 @@ int cron_show_notes(struct invocation *invocation, bool is_brief)
     struct buffer path;
     cJSON *answer = NULL;
     int code = cron_path(invocation, "notes", &path);
+    if (!is_brief && arguments_switch(&invocation->arguments, "refusals", false))
+        query_append(&path, "takeover", "true");
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "notes", is_brief ? BRIEF_NOTES_MAX : 0, &answer);
     if (code == EXIT_CODE_OK)

@@ -11,11 +11,13 @@ void unit_init(struct unit *unit, const char *name)
     (void)snprintf(unit->name, sizeof unit->name, "%s", name);
     unit->path[0] = '\0';
     buffer_init(&unit->settings, UNIT_BYTES_MAX);
+    buffer_init(&unit->files, UNIT_BYTES_MAX);
 }
 
 void unit_deinit(struct unit *unit)
 {
     buffer_deinit(&unit->settings);
+    buffer_deinit(&unit->files);
 }
 
 /* --- lines --- */

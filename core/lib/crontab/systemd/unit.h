@@ -10,6 +10,7 @@ struct unit {
     char name[UNIT_NAME_SIZE]; /* "backup@home.timer" */
     char path[FILE_PATH_SIZE]; /* of the main file; "": not known */
     struct buffer settings;    /* in the order of the files: key, NUL, value, NUL */
+    struct buffer files;       /* for each: the u32 offset of its first setting, and a blob with its path and a NUL */
 };
 void unit_init(struct unit *unit, const char *name);
 void unit_deinit(struct unit *unit);
@@ -50,5 +51,7 @@ extern const char *const unit_folders[];
  * the system's folders below `root` (NULL: not there; "": those of this machine). It reads only regular files.
  * NOT_FOUND: there is none, or it is masked. TOO_LARGE, IO. */
 must_use enum status unit_load(struct unit *unit, const char *folder, const char *root, struct error *err);
+/* The path of the file that has this setting; the name of the unit if that is not known. */
+const char *unit_file_of(const struct unit *unit, const struct unit_setting *setting);
 
 #endif

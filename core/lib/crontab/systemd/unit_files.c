@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "lib/base/codec.h"
 #include "lib/crontab/systemd/unit.h"
 
 const char *const unit_folders[] = {"/etc/systemd/system",
@@ -43,6 +44,8 @@ static enum status add_file(struct unit *unit, const char *path, struct error *e
         return error_set_errno(err, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_IO, errno, "%s", path);
     if (!S_ISREG(file.st_mode) || file.st_size == 0)
         return error_set(err, STATUS_NOT_FOUND, "%s is masked", unit->name);
+    put_u32(&unit->files, (uint32_t)unit->settings.size);
+    put_blob(&unit->files, path, strlen(path) + 1);
     buffer_init(&text, UNIT_BYTES_MAX);
     enum status status = file_read(path, &text, err);
     if (status == STATUS_OK)
@@ -157,4 +160,20 @@ enum status unit_load(struct unit *unit, const char *folder, const char *root, s
             return add_files(unit, &s, err);
     unit->path[0] = '\0';
     return error_set(err, STATUS_NOT_FOUND, "%s was not found", unit->name);
+}
+
+const char *unit_file_of(const struct unit *unit, const struct unit_setting *setting)
+{
+    const char *found = unit->name;
+    if (unit->files.size == 0)
+        return found;
+
+    for (struct reader files = reader_of(unit->files.data, unit->files.size); !reader_done(&files);) {
+        const uint32_t offset = take_u32(&files);
+        const struct bytes path = take_blob(&files);
+        if (files.failed || offset > (size_t)(setting->key - unit->settings.data))
+            break;
+        found = path.data;
+    }
+    return found;
 }

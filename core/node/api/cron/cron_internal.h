@@ -87,7 +87,7 @@ struct cron_request {
     struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
     char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];
     char reasons[64]; /* with commas */
-    bool has_adoptable, is_adoptable, only_failing, is_dry;
+    bool has_adoptable, is_adoptable, only_failing, only_takeover, is_dry;
     bool is_forced, is_once;
     struct page page;
     /* While it reads: */

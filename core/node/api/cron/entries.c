@@ -228,6 +228,32 @@ static void add_note(struct cron_request *r, struct note_page *page, const char 
     json_object_end(w);
 }
 
+static enum status add_refusal(struct cron_request *r, struct note_page *page, uint32_t serial, struct bytes notes,
+                               bool has_inventory)
+{
+    struct cron_note note;
+    for (struct reader all = reader_of(notes.data, notes.size); cron_note_next(&all, &note);)
+        if (note.kind == CRON_NOTE_REFUSAL)
+            add_note(r, page, cron_note_word(note.kind), NULL, note.path);
+
+    struct host_row host;
+    TRY(state_get_host(r->view, serial, &host, r->err));
+    if (!has_inventory)
+        add_note(r, page, "takeover_unknown", NULL, "unknown: the host has reported no inventory");
+    else if (strverscmp(host.facts.version, "0.5") < 0)
+        add_note(r, page, "takeover_unknown", NULL, "unknown: its agent is older than 0.5");
+    return STATUS_OK;
+}
+
+static bool has_notes_of_files(struct bytes notes)
+{
+    struct cron_note note;
+    for (struct reader all = reader_of(notes.data, notes.size); cron_note_next(&all, &note);)
+        if (note.kind != CRON_NOTE_REFUSAL)
+            return true;
+    return false;
+}
+
 static enum status add_notes(struct cron_request *r, struct note_page *page, uint32_t host)
 {
     struct inventory_head head = {.entries = 0};
@@ -236,14 +262,19 @@ static enum status add_notes(struct cron_request *r, struct note_page *page, uin
     enum status status = state_get_inventory(r->view, host, &head, r->err);
     if (status == STATUS_OK)
         status = state_get_inventory_notes(r->view, host, &bytes, r->err);
-    if (head.entries == 0 && bytes.size == 0)
+    TRY(or_none(status));
+    if (r->only_takeover)
+        return add_refusal(r, page, host, bytes, head.entries > 0 || bytes.size > 0);
+
+    if (head.entries == 0 && !has_notes_of_files(bytes))
         add_note(r, page, "no_inventory", NULL,
                  "the host has reported no entries: it has none, has not connected yet, or has inventory: false");
     if (head.left_out > 0)
         add_note(r, page, cron_note_word(CRON_NOTE_LIMIT), NULL, "the inventory is full, and lacks entries");
     for (struct reader notes = reader_of(bytes.data, bytes.size); cron_note_next(&notes, &note);)
-        add_note(r, page, cron_note_word(note.kind), note.kind != CRON_NOTE_STOPPED ? &note : NULL,
-                 cron_note_text(note.kind));
+        if (note.kind != CRON_NOTE_REFUSAL)
+            add_note(r, page, cron_note_word(note.kind), note.kind != CRON_NOTE_STOPPED ? &note : NULL,
+                     cron_note_text(note.kind));
     return or_none(status);
 }
 
@@ -268,4 +299,4 @@ static enum status read_notes(struct cron_request *r)
 }
 
 const struct cron_route cron_notes = {
-    .query = (const char *const[]){"host", "limit", "cursor", NULL}, .cursor = 'N', .read = read_notes};
+    .query = (const char *const[]){"host", "takeover", "limit", "cursor", NULL}, .cursor = 'N', .read = read_notes};

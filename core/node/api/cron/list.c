@@ -79,11 +79,22 @@ static enum status find_common(struct cron_request *r, struct map *common)
     return STATUS_OK;
 }
 
+/* A script has the same words on all hosts, but its times depend on what starts it. */
+static bool have_same_times(const struct cron_entry *a, const struct cron_entry *b)
+{
+    if (a->schedule_count != b->schedule_count)
+        return false;
+    for (size_t i = 0; i < a->schedule_count; i++)
+        if (strcmp(a->schedules[i], b->schedules[i]) != 0)
+            return false;
+    return strcmp(a->written, b->written) == 0;
+}
+
 static void write_differences(struct json_writer *w, const struct cron_entry *a, const struct cron_entry *b)
 {
     static const char *const names[] = {"schedule", "user", "command", "environment", "timezone", "cron"};
     const struct bytes x = a->environment, y = b->environment;
-    const bool differs[] = {strcmp(a->written, b->written) != 0,
+    const bool differs[] = {!have_same_times(a, b),
                             strcmp(a->user, b->user) != 0,
                             strcmp(a->command, b->command) != 0 || strcmp(a->input, b->input) != 0,
                             x.size != y.size || (x.size > 0 && memcmp(x.data, y.data, x.size) != 0),

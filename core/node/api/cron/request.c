@@ -44,6 +44,8 @@ static enum status read_query(struct cron_request *r, const struct http_request 
         r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "failing", &r->only_failing, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "takeover", &r->only_takeover, &status, err);
     if (status == STATUS_OK && r->kind[0] != '\0' && !is_kind(r->kind))
         return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "kind"),
                                "query parameter kind is crontab, timer, anacron or script");

@@ -15,6 +15,22 @@ enum status cron_load_watched_job(struct cron_request *r)
     return or_none(status);
 }
 
+/* Exit code 0 of such a line says nothing about the work that it stands for. */
+static void qualify_success(const char *command, bool is_declined, struct line *line)
+{
+    const bool names_anacron = strstr(command, "anacron") != NULL;
+    if (is_declined && strstr(command, "/run/systemd/system") != NULL) {
+        line->result = "left_to_timer";
+        line->detail = "the line leaves its work to a timer of systemd, which has no result here";
+    } else if (is_declined && names_anacron) {
+        line->result = "left_to_anacron";
+        line->detail = "the line leaves its work to anacron, which has no result here";
+    } else if (is_declined) {
+        line->result = "declined";
+        line->detail = "a guard of the line kept its command from starting";
+    }
+}
+
 enum status cron_take_watched(struct cron_request *r, struct line *line)
 {
     const uint32_t host = line->host->serial;
@@ -32,6 +48,8 @@ enum status cron_take_watched(struct cron_request *r, struct line *line)
     line->is_failing = result.status != RUN_SUCCESS;
     line->result = line->has_run ? host_status_name(result.status) : "missed";
     line->due_ms = result.due_ms;
+    if (result.status == RUN_SUCCESS)
+        qualify_success(r->entry.command, result.is_declined, line);
     return STATUS_OK;
 }
 

@@ -918,6 +918,7 @@ routes:
     takes: limit cursor
     query:
       host: text - names or patterns, with commas
+      takeover: boolean - only the hosts whose agent would refuse to replace cron (takeover_refused), or does not say (takeover_unknown)
     "200": CronNotePage
   GET /api/v1/cron/jobs:
     id: listCronJobs
@@ -2280,7 +2281,7 @@ types:
     host_tokens: list of HostToken
     next_cursor: text or null
   CronResult:
-    status: text - of the host run, such as success or failed; or missed
+    status: text - of the host run, such as success or failed; or missed. If a guard kept the command from starting, declined, left_to_anacron or left_to_timer
     scheduled_time: time
     execution: text or null - null if that time has no run
   CronHosts:

@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "model/lookup.h"
+#include "node/views/messages/line.h"
 #include "node/views/messages/report.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
@@ -124,7 +125,7 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     add_text(event, "command", json_get_text(shown, "command"));
     if (json_get_int(shown, "host_count", 0) > 0)
         add_text(event, "host", problem.hosts);
-    return STATUS_OK;
+    return message_add_line(r, &problem, event);
 }
 
 static enum status complete_events(struct message_reader *r, cJSON *events)

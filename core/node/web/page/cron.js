@@ -12,7 +12,8 @@ export const STATUSES = {
   stood_down: ["stood_down: the line was changed on its host", "miss"],
   watched: ["watched, no result yet", "open"],
 };
-const RESULTS = {success: ["succeeded", "good"], missed: ["missed its time", "miss"]};
+const RESULTS = {success: ["succeeded", "good"], missed: ["missed its time", "miss"], declined: ["declined by its guard", ""],
+  left_to_anacron: ["left to anacron", ""], left_to_timer: ["left to a timer", ""]};
 /** Words and mark of a group of hosts. For a watched line they are those of its last result. */
 export const standing = ({status, last_result: last}) => (last ? RESULTS[last.status] || ["failed", "bad"] : STATUSES[status]);
 /** The page of the run that the first host of the group has had last; "": none. */

@@ -79,7 +79,8 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         marks_set_last(marks, result);
     if (has_rule(a, RULE_SUCCESS_DUE))
         marks_set_success_due(marks, success_due_ms);
-    if (ended == RUN_SUCCESS && (result->flags & STEP_IS_NARROWED) == 0 && result->completed_ms > marks->success_ms)
+    const bool has_worked = ended == RUN_SUCCESS && result->end.reason != REASON_DECLINED;
+    if (has_worked && (result->flags & STEP_IS_NARROWED) == 0 && result->completed_ms > marks->success_ms)
         marks->success_ms = result->completed_ms;
     if (marks->deleted)
         return STATUS_OK;

@@ -279,7 +279,7 @@ static bool list_problem(void *arg, const struct problem *problem)
     char about[PROBLEM_ABOUT_SIZE];
     if (problem->key.kind == PROBLEM_CALLS)
         listing->calls = problem->count;
-    if (problem->is_dismissed || problem_is_echo(problem))
+    if (problem->is_dismissed || problem_is_echo(problem) || problem_holds_group(problem))
         return true;
     problem_about(problem, problem->last_ms, problem->values[0] == '\0', about);
     param_filter_cut_list(listing->filter, about);
@@ -330,9 +330,10 @@ static enum status write_problem(struct apply *a, struct json_writer *w, const s
                                  struct param_filter *filter)
 {
     char id[ID_TEXT_SIZE], about[PROBLEM_ABOUT_SIZE] = "";
-    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, about)
-                               : event->kind == EVENT_HELD ? write_difference(a, w, &event->problem)
-                                                           : STATUS_OK;
+    const bool is_stopped_cron = event->kind == EVENT_FAILED && (uint64_t)event->serial == HOSTS_SERIAL;
+    const enum status status = id_is_zero(&event->problem)                    ? describe_run(a, event, about)
+                               : event->kind == EVENT_HELD || is_stopped_cron ? write_difference(a, w, &event->problem)
+                                                                              : STATUS_OK;
     if (event->about.size > 0)
         (void)snprintf(about, sizeof about, "%s", (const char *)event->about.data);
     param_filter_cut_list(filter, about);

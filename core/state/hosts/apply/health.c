@@ -58,7 +58,10 @@ static void take_result(struct host_health *health, const struct host_result *re
             health->missed_ms = 0;
         return;
     }
+    if (result->reason == REASON_DECLINED && host_status_is_failure(health->status))
+        return; /* the command has not run since */
     if (result->status != RUN_SKIPPED) {
+        health->is_declined = result->reason == REASON_DECLINED;
         health->status = result->status;
         health->ran_ms = result->due_ms;
         health->is_narrowed = result->is_narrowed;

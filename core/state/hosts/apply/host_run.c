@@ -72,6 +72,7 @@ static void count(struct rollout *r, const struct host_run *run, int64_t step)
     const bool is_open = run->phase != HOST_ENDED;
     const unsigned status = is_open ? host_run_status(run) : run->outcome; /* `unknown` counts only open ones */
     r->row.counts[status] += step;
+    r->row.declined += !is_open && run->reason == REASON_DECLINED ? step : 0;
     r->row.skips_rest += !is_open && run->reason == REASON_SKIPS_REST ? step : 0;
     r->row.begun += run->has_begun && status != RUN_SKIPPED && status != RUN_CANCELLED ? step : 0;
     r->row.suspects += run->is_suspect && is_open && run->phase != HOST_ABSENT && run->phase != HOST_UNKNOWN ? step : 0;

@@ -1,4 +1,5 @@
-/* A report after a restore can show that a run still goes on, or that it has other hosts than the snapshot says. */
+/* A report after a restore or a reconnect can show that a run still goes on, or that it has other hosts than the
+ * snapshot says. */
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/restore/kept.h"
 #include "state/rounds/values.h"
@@ -54,6 +55,31 @@ enum status rollout_reopen(struct apply *a, const struct id *execution, const st
     r.row.has_ended = r.row.has_failed = 0;
     r.row.is_restored = r.row.sweep = 1;
     return status ? status : rollout_flush(&r);
+}
+
+enum status rollout_reopen_line(struct rollout *r)
+{
+    struct apply *a = r->a;
+    const uint64_t serial = (uint64_t)r->row.serial;
+    struct job_marks marks;
+    struct open_run run;
+    enum run_status before;
+    TRY(need_marks(a, serial, &marks));
+    TRY(apply_load(a, KEY(&rollout_runs_table, &r->id), &a->state->open_row, &run));
+    TRY(run_reopen(a, &run, &marks, &before));
+    TRY(save_marks(a, serial, &marks));
+
+    if (r->plan.serial == 0) {
+        struct job_spec spec;
+        const struct id execution = r->id;
+        TRY(peek_spec(a, serial, &spec));
+        TRY(apply_put(a, KEY(&rollout_plans_table, &execution), &spec));
+        TRY(rollout_flush(r));
+        TRY(rollout_open(a, &execution, r));
+    }
+    r->row.reopened_from = before;
+    r->row.has_ended = r->row.has_failed = r->row.correct_ms = 0;
+    return STATUS_OK;
 }
 
 enum status rollout_widen(struct rollout *r)

@@ -173,6 +173,9 @@ static void end_without_failure(const struct rollout_row *row, bool is_cut, stru
     if (row->counts[RUN_CANCELLED] > 0 || (row->cancel != REASON_NONE && !has_success)) {
         end->status = RUN_CANCELLED;
         end->reason = row->cancel != REASON_NONE ? (enum reason)row->cancel : REASON_REPLACED;
+    } else if (has_success && row->declined == row->counts[RUN_SUCCESS]) {
+        end->status = RUN_SUCCESS;
+        end->reason = REASON_DECLINED;
     } else if (has_success) {
         end->status = is_cut ? RUN_CANCELLED : RUN_SUCCESS;
         end->reason = is_cut                                        ? (enum reason)row->stop
@@ -507,6 +510,8 @@ static enum status end_again(struct rollout *r, struct open_run *run)
     r->row.has_failed = e.end.status != RUN_SUCCESS;
     if ((status = rollout_flush(r)) || (status = run_end_again(r->a, run, &e.end, before)))
         return status;
+    if (r->row.has_copies) /* the backlog of the job counts its results */
+        return STATUS_OK;
     if (!run_status_is_failure(before) && run_status_is_failure(e.end.status))
         return count_late(r->a, run, &e.end);
     return count_correction(r, run, &e.end, run_status_is_failure(before));

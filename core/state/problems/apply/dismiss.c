@@ -127,6 +127,23 @@ static enum status dismiss(struct apply *a, const struct id *id, int64_t due_ms,
     return forget_failures(a, serial, NULL);
 }
 
+/* Users see the failing jobs of one watched command as one problem. */
+static enum status dismiss_with_group(struct apply *a, const struct id *id, int64_t due_ms, const char *why)
+{
+    struct problem problem;
+    enum status status = state_find_problem(&a->view, id, &problem, a->err);
+    if (status || problem.line_group == 0 || due_ms != 0)
+        return dismiss(a, id, due_ms, why);
+
+    struct rows rows = apply_rows(a, KEY(&line_groups_table, problem.line_group));
+    while (!status && rows_next_key(&rows)) {
+        status = apply_need(a, KEY(&problems_table, key_number(&rows.key, 2), 0, PROBLEM_WORK, 0), &problem);
+        if (!status)
+            status = dismiss(a, &problem.id, 0, why);
+    }
+    return rows_end(&rows, status);
+}
+
 /* The run counts as past warn_after from now on, so its end also ends the condition. */
 static enum status dismiss_slow_run(struct apply *a, const struct id *execution)
 {
@@ -168,7 +185,7 @@ enum status apply_dismiss(struct apply *a)
 
     a->dismissal = has_rule(a, RULE_ON_CALL) ? why : NULL;
     const enum status status =
-        id_is_zero(&slow_run) ? dismiss(a, &problem, due_ms, why) : dismiss_slow_run(a, &slow_run);
+        id_is_zero(&slow_run) ? dismiss_with_group(a, &problem, due_ms, why) : dismiss_slow_run(a, &slow_run);
     a->dismissal = NULL;
     return status;
 }

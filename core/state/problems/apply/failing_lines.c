@@ -1,5 +1,5 @@
-/* Watched lines that fail from the takeover on. They have probably failed under cron, too, so one problem and one
- * message stand for all of them. */
+/* Before level 5: watched lines that fail from the takeover on. They have probably failed under cron, too, so one
+ * problem and one message stand for all of them. */
 #include <stdio.h>
 
 #include "state/copies/read.h"
@@ -28,6 +28,8 @@ enum status failing_lines_judge(struct apply *a, struct problem *problem)
 {
     struct job_spec spec;
     bool is_of_takeover = false;
+    if (has_rule(a, RULE_OBSERVED_LINES))
+        return line_group_join(a, problem);
     if (problem->failed.count > 0 && !problem->is_of_takeover)
         return STATUS_OK;
     enum status status = glance_spec(a, problem->key.serial, &spec);

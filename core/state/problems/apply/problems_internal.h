@@ -23,7 +23,8 @@ struct job_problems {
     bool has_closed_work; /* with these values, by a result in this round or else zero */
     uint64_t closed_values;
     struct id round;
-    int64_t failing_lines; /* what the change adds to the problems with `is_of_takeover` */
+    int64_t line_group, speaker; /* of a changed problem with problem_follows_group; 0: none */
+    int64_t failing_lines;       /* what the change adds to the problems with `is_of_takeover` */
     /* For the event `recovered`: */
     struct event_row recovery;
     struct id recovered_by;
@@ -236,6 +237,13 @@ must_use enum status condition_set(struct job_problems *p, const struct problem_
                                    int64_t since_ms, const struct problem_part *details, struct problem *ret);
 
 /* --- failing_lines.c --- */
+
+/* line_groups.c. Sets `line_group` and `speaker` of a problem of the job's hosts, before it takes a failure. */
+must_use enum status line_group_join(struct apply *a, struct problem *problem);
+/* Tells the failure of a problem with problem_follows_group in the alert of its speaker. */
+must_use enum status line_group_tell(struct apply *a, const struct problem *follower, enum growth growth);
+/* After the problems of a job have changed: the last follower lets the alert of the speaker end. */
+must_use enum status line_group_release(const struct job_problems *changed);
 
 /* Sets or clears `is_of_takeover` of a problem of the job's hosts, before it takes a failure. */
 must_use enum status failing_lines_judge(struct apply *a, struct problem *problem);

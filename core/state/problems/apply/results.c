@@ -274,6 +274,8 @@ static enum status count_in_a_row(struct apply *a, uint64_t serial, struct job_m
                                   const struct job_result *result)
 {
     const enum run_status ended = (enum run_status)result->end.status;
+    if (result->end.reason == REASON_DECLINED)
+        return STATUS_OK;
     if (ended == RUN_SUCCESS)
         marks->failures = 0;
     else if (marks->failures < UINT16_MAX)

@@ -22,6 +22,16 @@ enum status problem_count_round(struct apply *a, const struct id *round, int ste
     return count_in(a, KEY(&problem_rounds_table, round), step);
 }
 
+static enum status index_line(struct job_problems *p, const struct problem *problem, int step)
+{
+    if (problem_follows_group(problem)) {
+        p->line_group = problem->line_group;
+        p->speaker = problem->speaker;
+    }
+    const struct row_key *member = KEY(&line_groups_table, problem->line_group, problem->speaker, problem->key.serial);
+    return step > 0 ? apply_put_key(p->a, member) : apply_drop(p->a, member);
+}
+
 static enum status index_problem(struct job_problems *p, const struct problem *problem, int step)
 {
     struct apply *a = p->a;
@@ -34,6 +44,8 @@ static enum status index_problem(struct job_problems *p, const struct problem *p
             status = problem_count_round(a, rounds[i], step);
     if (!status && problem->blocked.count > 0)
         status = count_in(a, KEY(&blocked_jobs_table, problem->blocked.culprit, key->values, key->serial), step);
+    if (!status && problem->line_group != 0)
+        status = index_line(p, problem, step);
     if (!status && problem->is_of_takeover) {
         const struct row_key *line = KEY(&failing_lines_table, key->serial);
         p->failing_lines += step;
@@ -129,6 +141,8 @@ enum status problem_settle(struct job_problems *p, struct problem *problem)
         else
             *part = (struct problem_part){.count = 0};
     }
+    if (problem->failed.count == 0)
+        problem->line_group = problem->speaker = 0;
     problem->is_stranded &= problem->blocked.count > 0;
     if (problem->is_stranded)
         problem->troubles |= TROUBLE_MISSED;
@@ -198,7 +212,8 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
         ret->summary.problems++;
         const bool is_stopped_by_failure =
             problem.failed.reason == REASON_FAILURES && (ret->troubles & TROUBLE_FAILED) != 0;
-        ret->summary.open += !problem.is_dismissed && !problem_is_echo(&problem) && !is_stopped_by_failure;
+        if (!problem_holds_group(&problem))
+            ret->summary.open += !problem.is_dismissed && !problem_is_echo(&problem) && !is_stopped_by_failure;
         ret->troubles |= problem.troubles;
         told |= problem_is_echo(&problem) ? 0 : problem.troubles & ~problem_untold(&problem);
         if (problem.key.kind == PROBLEM_HELD)
@@ -249,6 +264,8 @@ enum status job_problems_close(struct job_problems *p, enum status status)
         status = save_health(p->a, p->serial, &health);
     if (!status)
         status = tell_recovery(p, &health);
+    if (!status)
+        status = line_group_release(p);
     const bool was_of_restore = p->announced == 0 && (p->health.summary.untold & TROUBLE_MISSED) != 0;
     if (!status && was_of_restore && health.troubles == 0 && has_rule(p->a, RULE_DROPPED_WORK))
         status = problems_close_lost_alerts(p->a, p->serial);
@@ -292,5 +309,7 @@ enum status problems_forget(struct apply *a, uint64_t serial)
         status = problem_delete(&p, &problem.key);
     if (or_absent(status) || (status = failing_lines_follow(a, p.failing_lines, REASON_NO_LINE)))
         return status;
+    p.recovery.reason = REASON_NO_LINE;
+    TRY(line_group_release(&p));
     return apply_delete_all(a, KEY(&repeated_calls_table, serial));
 }

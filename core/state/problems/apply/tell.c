@@ -7,7 +7,7 @@
 int64_t problem_untold(const struct problem *problem)
 {
     return (problem->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
-           (problem->is_of_takeover ? TROUBLE_FAILED : 0) |
+           (problem->is_of_takeover || problem_follows_group(problem) ? TROUBLE_FAILED : 0) |
            (problem->blocked.reason == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
 }
 
@@ -50,7 +50,7 @@ static struct event_row event_of(const struct apply *a, const struct problem *pr
                               .executions = run_id_bytes(&part->execution),
                               .nodes = texts_one(is_block ? "" : problem->nodes),
                               .source = problem_is_echo(problem) ? part->culprit : 0,
-                              .problem = problem->id};
+                              .problem = problem_holds_group(problem) ? problem->follower : problem->id};
     problem_about(problem, part->due_ms, false, about);
     if (kind == EVENT_MISSED && problem->troubles == TROUBLE_MISSED && id_is_zero(&part->execution))
         event.scheduled_ms = problem->since_ms;
@@ -79,6 +79,8 @@ static bool is_news(struct job_problems *p, enum job_event kind, enum growth gro
 enum status problem_tell(struct job_problems *p, const struct problem *problem, enum job_event kind, enum growth growth)
 {
     char about[PROBLEM_ABOUT_SIZE];
+    if (kind == EVENT_FAILED && problem_follows_group(problem))
+        return line_group_tell(p->a, problem, growth);
     if (((problem->troubles & ~problem_untold(problem)) >> kind & 1) == 0 || p->a->state->work.notifier_count == 0)
         return STATUS_OK;
     struct event_row event = event_of(p->a, problem, kind, about);

@@ -316,7 +316,8 @@ static enum status cover_failure(struct job_problems *p, struct problem *problem
 static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
                               const struct done *done)
 {
-    if (done->is_idle && done->due_ms != problem->last_ms)
+    /* Nobody can retry a watched line, so an exit code that a user has accepted ends its failure. */
+    if (done->is_idle && done->due_ms != problem->last_ms && problem->line_group == 0)
         return STATUS_OK;
     enum likeness likeness;
     TRY(defaults_compare(p->a, work, problem, &likeness));

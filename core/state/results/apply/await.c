@@ -370,7 +370,7 @@ enum status write_reported_run(struct rollout *r, const struct host_run *before,
     r->is_reported = true;
     if (before == NULL || !before->is_packed)
         return write_host_run(r, before, after);
-    after->is_packed = !run_status_is_failure(after->outcome);
+    after->is_packed = after->phase == HOST_ENDED && !run_status_is_failure(after->outcome);
     r->row.kept_rows += !after->is_packed;
     enum status status = rollout_repack(r, after);
     return status ? status : write_host_run(r, before, after);

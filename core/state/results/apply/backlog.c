@@ -76,7 +76,7 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
     const struct backlog before = backlog;
     pending->since_ms = pending->since_ms != 0 ? pending->since_ms : a->now_ms;
     pending->behind_ms = a->now_ms;
-    pending->has_success |= result->end.status == RUN_SUCCESS;
+    pending->has_success |= result->end.status == RUN_SUCCESS && result->end.reason != REASON_DECLINED;
     pending->failures = pending->failures + failures < INT32_MAX ? pending->failures + failures : INT32_MAX;
     pending->streak = streak > pending->streak ? streak : pending->streak;
     if (has_rule(a, RULE_PROBLEMS) && first_ms != 0 && (pending->first_ms == 0 || first_ms < pending->first_ms))

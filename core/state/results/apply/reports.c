@@ -1,9 +1,11 @@
 /* DUE_REPORT: agents report on the due times that they have decided. */
 #include <stdio.h>
 
+#include "state/restore/kept.h"
 #include "state/results/apply/results_internal.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/unusual/apply_internal.h"
+#include "state/watched/decline.h"
 
 struct reporting {
     struct apply *a;
@@ -28,6 +30,7 @@ struct reporting {
     struct attempt_record record;
     struct ledger ledger;
     bool had_nothing_to_do; /* the reason counts only for the run, so that the ranges of the ledger stay long */
+    bool is_declined;       /* the agent has seen that; the ledger leaves it out, too */
     enum reason of_line;    /* the reason of the item, if only a line may give it; or NONE */
 };
 
@@ -47,6 +50,11 @@ static enum reason trusted_reason(enum run_status outcome, enum reason reason)
     const bool is_trusted = reason == REASON_TIMEOUT || reason == REASON_SHUTDOWN || reason == REASON_HOST_RESTART ||
                             reason == REASON_EXECUTOR_FAILED || reason == REASON_REPLACED;
     return is_trusted ? reason : REASON_NONE;
+}
+
+static enum reason reason_of_item(const struct reporting *p)
+{
+    return p->is_declined ? REASON_DECLINED : p->item.report.reason;
 }
 
 /* --- the round of a single report --- */
@@ -105,7 +113,8 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
     struct run_report judged = *report; /* the agent has decided the outcome */
     const bool skips_rest =
         report->outcome == RUN_SUCCESS && (p->had_nothing_to_do || report_skips_rest(&r->plan.rules, &judged));
-    host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : skips_rest ? REASON_SKIPS_REST : report->reason);
+    const enum reason reason = skips_rest && !p->is_declined ? REASON_SKIPS_REST : reason_of_item(p);
+    host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : reason);
     if (is_packed && (!run_status_is_failure(run->outcome) || r->row.kept_bytes >= ROLLOUT_OUTPUT_BYTES_KEPT))
         return STATUS_OK;
     const enum status status =
@@ -187,14 +196,35 @@ static enum status open_round(struct reporting *p)
     return status ? status : rollout_open(p->a, &id, &p->round);
 }
 
+/* The round has given up on a watched line, and its host says that it still runs. NOT_FOUND: that is not so. */
+static enum status reopen_silent_run(struct reporting *p, struct rollout *r, struct host_run *ret)
+{
+    if (p->item.kind != DUE_STARTED || !p->is_new || !has_rule(p->a, RULE_OBSERVED_LINES))
+        return STATUS_NOT_FOUND;
+    const bool is_being_packed = r->row.packing == PACKING_HOSTS || r->row.packing == PACKING_GROUPS;
+    if (!r->row.has_copies || r->row.is_deleted || is_being_packed)
+        return STATUS_NOT_FOUND;
+
+    TRY(load_host_run(r, p->item.host, ret));
+    if (ret->phase != HOST_ENDED || ret->reason != REASON_HOST_SILENT)
+        return STATUS_NOT_FOUND;
+    return r->row.has_ended ? rollout_reopen_line(r) : STATUS_OK;
+}
+
 static enum status report_to_round(struct reporting *p)
 {
     struct rollout *r = &p->round;
     struct host_run before;
     bool exists = false;
     enum status status = open_round(p);
-    if (!status)
-        status = find_host_run(p, r, &before, &exists);
+    if (status)
+        return or_absent(status);
+
+    status = find_host_run(p, r, &before, &exists);
+    if (status == STATUS_NOT_FOUND) {
+        status = reopen_silent_run(p, r, &before);
+        exists = true;
+    }
     if (status)
         return or_absent(status);
     struct host_run run = before;
@@ -209,7 +239,7 @@ static enum status report_to_round(struct reporting *p)
         rollout_note_report(r, p->is_late, run.completed_ms);
     r->row.round_flags |= is_of_burst(p, r) ? ROUND_WAITS : 0;
     p->is_taken = true;
-    p->is_live = !r->row.has_ended && !r->row.is_late;
+    p->is_live = !r->row.has_ended && !r->row.is_late && r->row.reopened_from == RUN_PENDING;
     status = write_reported_run(r, exists ? &before : NULL, &run);
     p->is_round_open = true;
     return status || (has_rule(p->a, RULE_REPORTS_SHARE_ROUND) && rollout_may_stay_open(r)) ? status : close_round(p);
@@ -232,6 +262,8 @@ static enum status read_job(struct reporting *p)
 static enum status follow_line(struct reporting *p, struct copy_row *copy)
 {
     struct run_report *report = &p->item.report;
+    if (has_rule(p->a, RULE_OBSERVED_LINES))
+        p->is_declined = report->outcome == RUN_SUCCESS && cause_is_decline(report->cause);
     if (p->of_line != REASON_NONE)
         report->reason = p->of_line;
     if (!copy->is_untried || p->item.kind == DUE_STARTED || report->outcome != RUN_SUCCESS)
@@ -293,7 +325,7 @@ static enum status enter_result(struct reporting *p)
     return status || report->outcome == RUN_PENDING
                ? status
                : host_health_report(p->a, p->job, item->host,
-                                    &(struct host_result){item->last_ms, report->outcome, report->reason, 0, false});
+                                    &(struct host_result){item->last_ms, report->outcome, reason_of_item(p), 0, false});
 }
 
 static enum status add_to_backlog(struct reporting *p)
@@ -310,7 +342,7 @@ static enum status add_to_backlog(struct reporting *p)
         error[utf8_cut(error, strlen(error), RUN_ERROR_MAX)] = '\0';
     }
     struct job_result result = {
-        .end = step_end_of(p->job, is_mixed && failures > 0 ? RUN_FAILED : item->report.outcome, item->report.reason),
+        .end = step_end_of(p->job, is_mixed && failures > 0 ? RUN_FAILED : item->report.outcome, reason_of_item(p)),
         .scheduled_ms = item->last_ms,
         .attempts = item->report.attempt,
         .error = error};
@@ -399,7 +431,7 @@ static enum status report_one(struct reporting *p)
 {
     const struct due_report *item = &p->item;
     const bool is_result = item->kind == DUE_ENDED || item->kind == DUE_RANGE;
-    p->is_new = p->is_taken = p->is_live = p->is_late = false;
+    p->is_new = p->is_taken = p->is_live = p->is_late = p->is_declined = false;
     const bool is_of_line = item->report.reason == REASON_WITH_CRON || item->report.reason == REASON_LINE_IGNORED;
     p->of_line = item->report.outcome == RUN_SKIPPED && is_of_line ? item->report.reason : REASON_NONE;
     const bool knows_clocks = has_rule(p->a, RULE_WRONG_CLOCKS);

@@ -48,7 +48,7 @@ static void add_result(struct trend_row *row, const struct open_run *run, const 
     for (uint32_t i = 0; i < run->history_count; i++)
         if (sketch_clamp(run->history[i].usage.peak_memory_bytes) > row->peak_memory_bytes)
             row->peak_memory_bytes = sketch_clamp(run->history[i].usage.peak_memory_bytes);
-    if (end->status != RUN_SUCCESS)
+    if (end->status != RUN_SUCCESS || end->reason == REASON_DECLINED)
         return;
     if (end->duration_ms >= 0)
         sketch_add(&row->measures[TREND_DURATION], end->duration_ms);

@@ -53,7 +53,15 @@ enum status watched_index(struct job_of_copies *j, const struct job_spec *spec, 
     const struct row_key *key = KEY(&watched_jobs_table, spec->rules.watched, &spec->id);
     j->census.watched_jobs += adds ? 1 : -1;
     j->all.former = j->all.successor = (struct id){{0}};
-    return adds ? apply_put_key(j->a, key) : apply_drop(j->a, key);
+    if (!adds)
+        return apply_drop(j->a, key);
+    if (!has_rule(j->a, RULE_OBSERVED_LINES))
+        return apply_put_key(j->a, key);
+
+    uint32_t guards = GUARDS_OBSERVED; /* unless it has the settings of an older job */
+    struct rows siblings = apply_rows(j->a, KEY(&watched_jobs_table, spec->rules.watched));
+    TRY(or_absent(rows_first(&siblings, &guards)));
+    return apply_put_number(j->a, key, guards);
 }
 
 /* --- settings --- */

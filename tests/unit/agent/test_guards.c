@@ -1,0 +1,150 @@
+/* The marks in a crontab line, with real shells: they show what its guards have decided, and change nothing else. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "agent/supervisor/guards.h"
+#include "lib/base/cleanup.h"
+#include "machine.h"
+#include "state/watched/decline.h"
+
+enum verdict { SUCCEEDS, FAILS, DECLINES };
+struct ended {
+    enum verdict verdict;
+    int code;
+    char output[2048];
+};
+
+static const char *const shells[] = {"/bin/sh", "/bin/bash"};
+static char folder[] = "/tmp/chronos-guards-XXXXXX";
+
+static void copy_text(const char *text, struct buffer *out)
+{
+    buffer_append_string(out, text);
+}
+
+static struct ended run(const char *shell, const char *script, bool observes)
+{
+    auto_json cJSON *argv = cJSON_CreateStringArray((const char *const[]){shell, "-c", script}, 3);
+    if (observes)
+        guards_observe(argv, &(struct account){.uid = getuid()}, copy_text);
+
+    FILE *output = tmpfile();
+    assert_non_null(output);
+    const pid_t child = fork();
+    if (child == 0) {
+        if (dup2(fileno(output), 1) >= 0 && dup2(1, 2) >= 0)
+            execl(shell, shell, "-c", cJSON_GetArrayItem(argv, 2)->valuestring, (char *)NULL);
+        _exit(127);
+    }
+    int status = 0;
+    assert_int_equal(waitpid(child, &status, 0), child);
+
+    struct ended ended = {.code = WEXITSTATUS(status)};
+    struct run_report report = {.outcome = ended.code == 0 ? RUN_SUCCESS : RUN_FAILED, .exit_code = ended.code};
+    report.output_bytes = (uint64_t)pread(fileno(output), ended.output, sizeof ended.output - 1, 0);
+    (void)fclose(output);
+    if (observes)
+        guards_judge(&report);
+    ended.verdict = report.outcome == RUN_FAILED ? FAILS : cause_is_decline(report.cause) ? DECLINES : SUCCEEDS;
+    return ended;
+}
+
+static void check(const char *script, enum verdict wanted)
+{
+    for (size_t i = 0; i < 2; i++) {
+        const struct ended ended = run(shells[i], script, true);
+        if (ended.verdict != wanted)
+            fail_msg("%s -c '%s': %d, not %d: %s", shells[i], script, ended.verdict, wanted, ended.output);
+    }
+}
+
+static void a_guard_declines_or_its_command_decides(void **state)
+{
+    static const char *const lines[] = {
+        "test -x $THERE && $WORK",
+        "sleep 0 && test -x $GONE || ( cd / && $WORK --report /etc/cron.daily )",
+        "test -x $GONE || { cd / && $WORK; }",
+        "[ -x $THERE ] && if [ ! -e $GONE ]; then $WORK; fi",
+        "command -v $THERE >/dev/null && $WORK 1 1",
+        "flock -n lock $WORK",
+        "cd . && /usr/bin/flock -w 0 lock -c \"$WORK\" >/dev/null 2>&1",
+        "( flock -n 9 || exit 1; $WORK ) 9>lock",
+    };
+    (void)state;
+    FILE *lock = fopen("lock", "we");
+    assert_non_null(lock);
+    for (enum verdict wanted = SUCCEEDS; wanted <= DECLINES; wanted++) {
+        setenv("THERE", wanted == DECLINES ? "/absent" : "/bin/sh", 1);
+        setenv("GONE", wanted == DECLINES ? "/bin/sh" : "/absent", 1);
+        setenv("WORK", wanted == FAILS ? "/bin/false" : "/bin/true", 1);
+        assert_int_equal(flock(fileno(lock), wanted == DECLINES ? LOCK_EX : LOCK_UN), 0);
+        for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
+            check(lines[i], wanted);
+    }
+    (void)fclose(lock);
+}
+
+static void no_other_failure_is_green(void **state)
+{
+    (void)state;
+    check("cd /absent 2>/dev/null && /bin/true", FAILS);
+    check("cd / && /bin/false", FAILS);
+    check(". /dev/null && /bin/false", FAILS);
+    check("/bin/false && /bin/true", FAILS);
+    check("/bin/cat /dev/null && test -s /absent && /bin/true", FAILS);
+    check("flock -n /absent/lock /bin/true 2>/dev/null", FAILS);
+    check("/bin/false && echo a | grep b", FAILS);
+    check("echo a | grep b", SUCCEEDS);
+}
+
+static void marks_change_nothing(void **state)
+{
+    static const char *const commands[] = {"test -d /",
+                                           "[ -e /absent ]",
+                                           "echo \"$? a;b\"",
+                                           "/bin/false",
+                                           "cd .",
+                                           "exit 3",
+                                           "echo a | grep b",
+                                           "flock -n lock echo 'x  y'",
+                                           "flock -n lock -c 'exit 4'",
+                                           "( test -e /absent && echo c )",
+                                           "{ test -d / || echo d; }",
+                                           "if test -e /absent; then echo e; fi",
+                                           "! test -d /",
+                                           "set -e",
+                                           "command -v sh"};
+    static const char *const joints[] = {" && ", " || ", "; "};
+    (void)state;
+    for (uint64_t seed = 1; seed <= 300; seed++) {
+        struct random random;
+        auto_buffer struct buffer script = {.limit = 1024};
+        random_seed(&random, seed);
+        for (uint64_t left = 1 + random_below(&random, 4); left > 0; left--) {
+            buffer_append_string(&script, commands[random_below(&random, sizeof commands / sizeof *commands)]);
+            buffer_append_string(&script, left > 1 ? joints[random_below(&random, 3)] : "");
+        }
+        const struct ended plain = run(shells[seed % 2], script.data, false),
+                           marked = run(shells[seed % 2], script.data, true);
+        if (plain.code != marked.code || strcmp(plain.output, marked.output) != 0)
+            fail_msg("seed %d: %s", (int)seed, script.data);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_guard_declines_or_its_command_decides),
+        cmocka_unit_test(no_other_failure_is_green),
+        cmocka_unit_test(marks_change_nothing),
+    };
+    if (mkdtemp(folder) == NULL || chdir(folder) != 0)
+        return 1;
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    (void)unlink("lock");
+    (void)rmdir(folder);
+    return failures;
+}
