@@ -146,7 +146,7 @@ static int run_job_try(struct invocation *invocation)
 
 static const struct flag job_try_flags[] = {
     JOB_FILES_FLAG,
-    {"job", 0, FLAG_TEXT, "NAME", "the job to try, if the file has several"},
+    {"job", 0, FLAG_TEXT, "JOB", "the job to try, if the file has several"},
     {"on", 0, FLAG_TEXT, "NAME", "run on this host or node of the job's placement"},
     {"all", 0, FLAG_SWITCH, NULL, "run a job for all hosts or nodes on all of them, after a confirmation"},
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask for confirmation"},

@@ -17,7 +17,5 @@ struct access {
 
 /* Writes the row of a token without a request; an empty document deletes it. The outcome is ignored. */
 void token_propose(struct api *api, const char *name, int64_t expected_version, struct bytes document);
-/* True for a copy whose line a node may still have. Forgetting it after a revocation would make that line valid. */
-bool token_has_line(const struct api *api, const struct issued_token *token);
 
 #endif

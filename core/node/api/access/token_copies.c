@@ -85,14 +85,3 @@ void api_copy_tokens(struct api *api)
     for (uint32_t i = 0; i < tokens_count(api->tokens); i++)
         copy_line(api, pin->id, i);
 }
-
-bool token_has_line(const struct api *api, const struct issued_token *token)
-{
-    const struct roster *roster = trust_roster(api->config.trust);
-    if (token->file.pin == 0)
-        return false;
-    for (uint32_t i = 0; roster != NULL && i < roster->pin_count; i++)
-        if (roster->pins[i].id == token->file.pin)
-            return true;
-    return api->tokens != NULL && tokens_find(api->tokens, token->file.digest) != NULL;
-}

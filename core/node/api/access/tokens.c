@@ -13,6 +13,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
 #include "node/api/resources/resource.h"
+#include "node/trust/trust.h"
 #include "lib/base/messages/field_errors.h"
 #include "model/resource_document.h"
 #include "model/tags.h"
@@ -291,6 +292,18 @@ static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
     (void)arg;
     (void)token;
     (void)outcome; /* if it was refused, the next use or the next minute proposes it again */
+}
+
+/* True for a copy whose line a node may still have. Forgetting it after a revocation would make that line valid. */
+static bool token_has_line(const struct api *api, const struct issued_token *token)
+{
+    const struct roster *roster = trust_roster(api->config.trust);
+    if (token->file.pin == 0)
+        return false;
+    for (uint32_t i = 0; roster != NULL && i < roster->pin_count; i++)
+        if (roster->pins[i].id == token->file.pin)
+            return true;
+    return api->tokens != NULL && tokens_find(api->tokens, token->file.digest) != NULL;
 }
 
 void token_propose(struct api *api, const char *name, int64_t expected_version, struct bytes document)
