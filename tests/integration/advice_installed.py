@@ -72,7 +72,7 @@ class Installed(unittest.TestCase):
 
     def test_a_job_reads_each_reference(self):
         start()
-        shell(Page("operation/secrets.md")["Secrets in files"]["install -d"])
+        shell(Page("guides/passwords.md")["Use a file instead"]["install -d"])
         for number, (reference, file) in enumerate(advice.references().items()):
             with self.subTest(reference, file=file):
                 path = reference.removeprefix("${file:").removesuffix("}")

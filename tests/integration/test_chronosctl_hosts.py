@@ -1,4 +1,4 @@
-"""chronosctl with one node and three real agents, and the commands of docs/guides/hosts.md."""
+"""chronosctl with one node and three real agents, and the commands of docs/guides/many-machines.md."""
 # ctest: once
 import getpass
 import hashlib
@@ -13,7 +13,7 @@ from agents import LISTENS, Agent
 from ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
 from harness import DEADLINE_S, ROOT, Node, Receiver, wait_for
 
-GUIDE = (ROOT / "docs/guides/hosts.md").read_text().replace("\\\n", "")
+GUIDE = (ROOT / "docs/guides/many-machines.md").read_text().replace("\\\n", "")
 NAMES = ["web-06", "web-07", "web-08"]
 ON_07 = '[ "$CHRONOS_NODE_ID" = web-07 ]'
 

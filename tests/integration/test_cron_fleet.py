@@ -230,7 +230,7 @@ class Fleet(CtlCase):
 
     def test_the_guide(self):
         before = [host.files() for host in self.web]
-        self.assertIn("chronos agent join", self.follow("1. Join the machines"))
+        self.assertIn("chronos agent join", self.follow("If the agent is already installed"))
         self.assertIn("web-[1-3]", self.follow("2. See what is scheduled"))
         self.assertIn("Adopted 1 line on 1 host.", self.follow("3. Adopt one line on one host", "--yes"))
         self.assertRegex(self.web[0].files()["backup"], r"\n#chronos:job_\w+: 0 4")

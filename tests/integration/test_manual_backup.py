@@ -149,7 +149,7 @@ class Disasters(ManualCase):
         begin = self.back_up_and_go_on(old)
         self.lose_disk(old)
         old.move(21)
-        BACKUP["Restore a snapshot"].says("Their `cluster.raft.peers` must name the first one")
+        BACKUP["Restore a snapshot"].says("Their `cluster.raft.peers` must list the restored node")
         for host in (old, *others):
             host.configure([old, *others])
         self.restore(old, others)
@@ -172,7 +172,7 @@ class Disasters(ManualCase):
             self.lose_disk(host)
         self.pass_a_due_time()
         hosts[0].shell(page["bootstrap.conf"])
-        page.says("Then start the others")
+        page.says("Then start the other nodes")
         for host in hosts[1:]:
             host.shell("systemctl start --no-block chronos")
         self.settled(hosts)
@@ -215,11 +215,11 @@ class Disasters(ManualCase):
         wait_for(lambda: new.get("cluster/status")["pauses"], "the pause")
         self.goes_on()
         self.assertFalse(new.path(TICKS).exists())
-        page.says("Stop **all** nodes of the other one.")
+        page.says("stop **all** nodes of the active cluster.")
         for host in old:
             host.shell("systemctl stop chronos")
             host.configure([new, *old])
-        page.says("add a node of the chosen one to their `cluster.raft.peers`")
+        page.says("Add one of its nodes to their `cluster.raft.peers`")
         new.shell(page["pause delete"])
         for host in old:
             host.shell("systemctl start --no-block chronos")

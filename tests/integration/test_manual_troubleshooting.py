@@ -61,10 +61,10 @@ class Starts(ManualCase):
         page, host = TROUBLESHOOTING["Damaged data"], self.one_node()
         host.shell("chronosctl cluster snapshot")
         for damage, step, remedy in (
-                ("truncate -s 5000 state-*/*.*db", "move the folder away first", "mv state-* /root"),
-                ("truncate -s 100 snapshots/*", "Nothing, if the state is whole", ""),
+                ("truncate -s 5000 state-*/*.*db", "move the directory away, do that first", "mv state-* /root"),
+                ("truncate -s 100 snapshots/*", "Do nothing if the database is intact", ""),
                 ("find local -type f -exec sh -c 'echo damaged >$0' {} ';'", "Move it away.", "mv local /root"),
-                ("echo damaged >chronos-data", "Delete it: the next start writes it.", "rm chronos-data")):
+                ("echo damaged >chronos-data", "Delete it, because the next start writes it again", "rm chronos-data")):
             page.says(step)
             host.shell(f"systemctl stop chronos; cd {DATA}; {damage}")
             if "state" in damage:
@@ -75,7 +75,7 @@ class Starts(ManualCase):
 
     def repair(self, host):
         """Returns what the repair says."""
-        TROUBLESHOOTING["Damaged data"].says("with one, [repair it](#repair-a-single-node)")
+        TROUBLESHOOTING["Damaged data"].says("If it is your only node, [repair it](#repair-a-single-node)")
         page = TROUBLESHOOTING["Repair a single node"]
         self.assertTrue(page["chronos store repair"])
         said = host.shell(page["--to"])

@@ -1,13 +1,14 @@
-"""Runs docs/guides/three-machines.md as it is written, under systemd and Debian's cron: `sh tests/run.sh long installer`, as root."""
+"""Runs docs/guides/fleet-cron.md as it is written, under systemd and Debian's cron: `sh tests/run.sh long installer`, as root."""
 import json
 import re
 import subprocess
 
 from guests import main
 from harness import ROOT, wait_for
+from manual import Page
 from release_folder import RELEASE, ReleaseCase
 
-PAGE = (ROOT / "docs/guides/three-machines.md").read_text()
+PAGE = Page("guides/fleet-cron.md")
 CRONTAB = "* * * * * root /srv/report\n"
 REPORT = '#!/bin/sh\n[ -z "$CHRONOS_JOB_ID" ] || [ "$(uname -n)" != web-2 ]\n'  # fails on one machine, once it is adopted
 
@@ -22,7 +23,8 @@ class ThreeMachines(ReleaseCase):
         return self.work / "mail"
 
     def test_the_page(self):
-        commands = "".join(re.findall(r"^```sh\n(.*?)^```", PAGE, re.M | re.S)).splitlines()
+        join = PAGE["1. Join the machines"]
+        commands = (PAGE["Prepare the node"]["install.sh"] + join["--install"] + join["LINE"] + PAGE["4. Adopt the rest"]["adopt"]).splitlines()
         self.assertEqual(len(commands), 6)
         *on_node, on_each, adopt = commands
         machines = [self.add_guest(name, ["cron.service"], has_release=name == "node") for name in ("node", "web-1", "web-2")]

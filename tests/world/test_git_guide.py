@@ -33,10 +33,10 @@ class Guide(CtlCase):
         self.repository = self.node.work / "repository"
         (self.repository / "jobs").mkdir(parents=True)
         self.type("git init -q", "")
-        GUIDE["Review and deploy from Git"].says("only a token that reads")
+        GUIDE["Review and deploy from Git"].says("only a read-only token")
         GUIDE["Create two tokens"].says("`CHRONOSCTL_SERVER`")
         review, deploy = re.findall(r"chr_\w+", self.type(GUIDE["Create two tokens"]["token create"], ROOT_TOKEN))
-        report, deployment = GUIDE["Put the jobs into a folder"]["name: report"], GUIDE["Deploy the main branch"]["job apply"]
+        report, deployment = GUIDE["Put the jobs into a directory"]["name: report"], GUIDE["Deploy the main branch"]["job apply"]
         revision = self.commit(report)
         self.type(deployment, deploy)
         first = self.job("report")
