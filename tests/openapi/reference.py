@@ -23,6 +23,21 @@ curl http://127.0.0.1:8080/api/v1/jobs -H "Authorization: Bearer $TOKEN"
 This page lists all routes and [types](#types), as `GET /api/v1/openapi.json` does for programs.
 [API conventions](api-conventions.md) covers tokens, pagination, errors, idempotency and events.
 [API behaviour](api-behaviour.md) has the rules and limits of each resource.
+
+The descriptions use these [terms](../terms.md):
+
+| term | meaning |
+|---|---|
+| node, host | A node is a Chronos server. A host is a machine that runs jobs through an agent |
+| open run | A run that is running or waiting. Paths and fields call a run an `execution` |
+| round, step | One run of a pipeline of dependent jobs, and one job in it |
+| parent, join | A job that another job depends on, and a job with several parents |
+| call | A queued trigger, with its own time and parameters |
+| rollout | One run of a job on all its hosts |
+| autonomous job, copy | A job that hosts run even without the cluster, and what one host stores of it |
+| adopted line, watched line | A crontab line that has become a job, and a line whose results Chronos only records |
+| document, source | A job or resource in a file, and the named set of files that manages it |
+| scope | The jobs that a token is limited to |
 """
 # Title, and a pattern for the paths. A route belongs to the last section that matches.
 SECTIONS = [("The node", ""), ("Jobs", "/v1/jobs"), ("Schedules", "/v1/schedules"), ("Calendars", "/v1/calendars"), ("Locks", "/v1/locks"),
@@ -111,7 +126,7 @@ def route(title, operation, shared, tables):
     body = operation.get("requestBody", {})
     facts = {"Takes": ", ".join(f"`{last_part(one).removesuffix('_parameter')}`" for one in parameters if "$ref" in one and last_part(one) in shared),
              "Body" if body.get("required") else "Optional body": content_text(body.get("content", {})),
-             "Answer": "; ".join(answer_text(*one) for one in answers.items()),
+             "Response": "; ".join(answer_text(*one) for one in answers.items()),
              "Headers": ", ".join(dict.fromkeys(f"`{name}`" for one in answers.values() for name in one.get("headers", {}))),
              "Audit": ", ".join(f"`{action}`" for action in operation.get("x-audit-actions", []))}
     yield "\n".join(f"- {name}: {text}" for name, text in facts.items() if text)
@@ -127,7 +142,7 @@ def routes(document):
     yield "`{job}` in a path is the id or the name of a job. `consistent` and `X-Chronos-Min-Index` work with each `GET`."
     for place in ("query", "header"):
         yield parameter_table(place, [one for one in common.values() if one["in"] == place])
-    yield parameter_table("header of the answer", [{"name": name, **one} for name, one in components["headers"].items()])
+    yield parameter_table("response header", [{"name": name, **one} for name, one in components["headers"].items()])
     for path, methods in document["paths"].items():
         section = [title for title, pattern in SECTIONS if re.search(pattern, path)][-1]
         sections[section] += [(f"`{method.upper()} {path}`", operation) for method, operation in methods.items()]

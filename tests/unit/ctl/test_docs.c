@@ -56,7 +56,7 @@ static void append_markdown(struct buffer *out, const struct command_set *set, c
     buffer_appendf(out, "| **`%s`** | ", name);
     append_meaning(out, command);
     if (same != NULL)
-        buffer_appendf(out, " Flags: those of `%s %s`.", same->group, same->name);
+        buffer_appendf(out, " It takes the same flags as `%s %s`.", same->group, same->name);
     buffer_append_string(out, " |\n");
     if (same == NULL)
         append_markdown_flags(out, command->flags, command->sections);
@@ -94,7 +94,7 @@ static void append_man(struct buffer *out, const struct command_set *set, const 
     buffer_append_char(out, '\n');
     buffer_deinit(&meaning);
     if (same != NULL)
-        buffer_appendf(out, "Flags: those of\n.Sy %s %s .\n", same->group, same->name);
+        buffer_appendf(out, "It takes the same flags as\n.Sy %s %s .\n", same->group, same->name);
     else if (command->flags != NULL)
         append_man_flags(out, command->flags);
 }

@@ -39,7 +39,7 @@ parameters:
     session: text - id of a session
     host: text - name of a host
     host_token: text - name of a host token
-    entry: text - id of an entry, or its beginning
+    entry: text - id of an entry, or a prefix of that id
     key: text - the secret part of a job's ping_url or hook_url
     result: text - start, fail, log or an exit code
   query:
@@ -48,17 +48,17 @@ parameters:
     cursor: text 1.. - next_cursor of the previous page
     dry_run: boolean - true checks the request and stores nothing
     allow_past: boolean - true accepts a job without future due times, as an import does
-    copy: text - job_id of an unknown or newer copy, which the job takes over; for administrators
-    stage: text - values of CopyStage, with commas
-    lagging: boolean - true lists only copies that lag
-    absent: boolean - true lists only those of hosts that are away or lost
-    fields: text - only these fields, with commas between them; the answer then lacks others that its type requires
-    wait: duration - the answer waits until the run has ended, at most so long; up to 10m. Then look at `status`
+    copy: text - the job_id of a job that a host still has after a restore; the saved job takes over that copy. Only for administrators
+    stage: text - one or more values of CopyStage, separated by commas
+    lagging: boolean - true lists only the hosts that have not confirmed the newest change of the job
+    absent: boolean - true lists only the copies on hosts that are offline
+    fields: text - return only these fields, separated by commas; even required fields are then left out
+    wait: duration - wait up to this long (at most 10m) for the run to end before responding; check `status` to see whether it has ended
   header:
     If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
-    If-None-Match: text matching ^(\*|"[0-9]+")$ - ETag that the client has; with PUT, * alone, which creates only
+    If-None-Match: text matching ^(\*|"[0-9]+")$ - the ETag that the client already has. With PUT, only * is allowed, which creates the resource but never replaces it
     Idempotency-Key: text 1..IDEMPOTENCY_KEY_MAX matching ^[!-~]+$ - a new random text; retries of the request send the same one
-    X-Chronos-Min-Index: integer 0.. - the answer waits until this node has applied the log entry with this index
+    X-Chronos-Min-Index: integer 0.. - the response waits until this node has applied the log entry with this index
     Last-Event-ID: text - id of the last event that the client has received
     traceparent: text - W3C trace context of the caller, which the trace of the run links to
 
@@ -79,7 +79,7 @@ routes:
     "200": Health
   GET /live:
     id: getLive
-    summary: Whether the process answers
+    summary: Whether the process responds
     "200": Live
   GET /ready:
     id: getReady
@@ -100,48 +100,48 @@ routes:
     id: ping
     summary: Report that a job succeeded
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
   POST /ping/{key}:
     id: pingWithOutput
     summary: Report that a job succeeded; the body is its output
     body?: application/octet-stream - of any type
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
   PUT /ping/{key}:
     id: pingByPut
     summary: The same as POST
     body?: application/octet-stream - of any type
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
   GET /ping/{key}/{result}:
     id: pingResult
     summary: Report that a job has started, or has ended with this result
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
   POST /ping/{key}/{result}:
     id: pingResultWithOutput
     summary: Report that a job has started, or has ended with this result; the body is its output
     body?: application/octet-stream - of any type
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
   PUT /ping/{key}/{result}:
     id: pingResultByPut
     summary: The same as POST
     body?: application/octet-stream - of any type
     query:
-      rid: text - the same in all pings of one run
+      rid: text - an id of your choice, which must be the same in all pings of one run
     "200": text/plain
 
   # --- events of other services ---
   POST /hook/{key}:
     id: deliverEvent
-    summary: Make a call of the job with this hook_url; 200 if the hook ignores the event
-    body?: application/octet-stream - JSON or a form if the hook has a pointer; JSON also as the field `payload` of a form
+    summary: Queue a run (a call) of the job that has this hook_url; the status is 200 if the hook ignores the event
+    body?: application/octet-stream - it must be JSON or a form if the hook uses JSON pointers; a form may have the JSON in its field `payload`
     "202": AddedCalls
     "200": IgnoredEvent
     sends: Idempotency-Replayed
@@ -164,7 +164,7 @@ routes:
     "200": NodeTokens
   POST /api/v1/node-tokens:
     id: createNodeToken
-    summary: Create a token with which nodes join. A single node begins to listen for them
+    summary: Create a token with which nodes join. If the cluster is a single node, that node begins to listen for other nodes
     body: NewNodeToken
     "201": NodeToken
     refuses: 409
@@ -232,7 +232,7 @@ routes:
     "200": application/octet-stream
   GET /api/v1/cluster/nodes:
     id: listNodes
-    summary: The members, with their tags and executors
+    summary: List the nodes, with their tags and executors
     takes: limit cursor
     "200": NodePage
   PATCH /api/v1/cluster/nodes/{node}:
@@ -242,7 +242,7 @@ routes:
     "204":
   DELETE /api/v1/cluster/nodes/{node}:
     id: removeNode
-    summary: Remove a member
+    summary: Remove a node from the cluster
     "202": LeavingNode - it leaves when its runs have ended
     "204":
     refuses: 409
@@ -263,18 +263,18 @@ routes:
     query:
       name: text - names that begin with this text
       q: text - text in the name or description, in any letter case
-      watched: boolean - the cluster only watches the job; no export has such jobs
+      watched: boolean - true selects the crontab lines that the cluster only watches; an export never includes them
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       source: text - only jobs that this source manages
-      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
-      node: text - name or node_id of the member that had the newest run
+      last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
+      node: text - name or node_id of the node that had the newest run
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
-      health: text - one or more of HealthState, with commas between them
-      state: all|attention|running|disabled|paused - paused is an older name of disabled; attention (most failures first) and running take no sort; paused selects disabled jobs, as health=disabled does
-      overview: boolean - true adds recent, typical_ms, placement_description, schedule_description, attention and pipeline; takes no fields
+      health: text - one or more of HealthState, separated by commas
+      state: all|attention|running|disabled|paused - attention sorts the jobs with the most failures first. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
+      overview: boolean - true adds recent, typical_ms, placement_description, schedule_description, attention and pipeline; you cannot combine it with `fields`
     "200": JobPage
   POST /api/v1/jobs:
     id: createJob
@@ -291,18 +291,18 @@ routes:
     query:
       name: text - names that begin with this text
       q: text - text in the name or description, in any letter case
-      watched: boolean - the cluster only watches the job; no export has such jobs
+      watched: boolean - true selects the crontab lines that the cluster only watches; an export never includes them
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       source: text - only jobs that this source manages
-      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
-      node: text - name or node_id of the member that had the newest run
+      last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
+      node: text - name or node_id of the node that had the newest run
     "200": application/x-ndjson
   POST /api/v1/jobs:import:
     id: importJobs
-    summary: Create or replace the jobs of an export; the answer has a line for each job
+    summary: Create or replace the jobs of an export; the response has a line for each job
     takes: dry_run
     query:
       on_conflict: fail|skip|replace - what to do with a job that exists; default fail
@@ -318,13 +318,13 @@ routes:
     refuses: 409
   POST /api/v1/plans:apply:
     id: applyPlan
-    summary: Check a set of documents, and store it if none is refused; an error has the plan, with what is done
+    summary: Check a set of documents, and store them if all are valid. An error response includes the plan, which shows what was stored
     body: PlanRequest
     "200": Plan
     refuses: 404 409 412 504
   GET /api/v1/drift:
     id: listDrift
-    summary: List what a source manages and somebody has edited, deleted or taken since its last apply
+    summary: List the jobs and resources that were edited, deleted or taken over since their source was last applied
     "200": DriftList
   GET /api/v1/sources:
     id: listSources
@@ -361,7 +361,7 @@ routes:
     takes: If-Match
     query:
       cancel: boolean - true also cancels the runs in progress
-      keep_cron_line: boolean - true leaves the line of an adopted job a comment
+      keep_cron_line: boolean - true leaves the crontab line of an adopted job commented out, so that cron does not run it again
     "204":
     refuses: 409
   POST /api/v1/jobs/{job}/trigger:
@@ -405,10 +405,10 @@ routes:
     sends: ETag
   GET /api/v1/jobs/{job}/upcoming:
     id: listUpcoming
-    summary: The next due times of a job, also of a disabled one
+    summary: List the next due times of a job, even if it is disabled
     query:
       count: integer 1..UPCOMING_COUNT_MAX - default 10
-      from: time - the times begin after it; default the current time
+      from: time - list the due times after this time; default now
     "200": Upcoming
   GET /api/v1/jobs/{job}/params:
     id: getJobParams
@@ -423,7 +423,7 @@ routes:
     summary: Check an unsaved job on each node or host that may get it
     query:
       job: text - the saved job that it would replace; by default the one with its name
-      incomplete: boolean - true says that the body lacks earlier steps, so a missing file is `unknown`
+      incomplete: boolean - true means that earlier jobs of the pipeline are not included, so a missing file gives the result `unknown`
     body: NewJob
     "200": JobCheck
     refuses: 404 409
@@ -434,7 +434,7 @@ routes:
     query:
       job: text - the saved job that it would replace; by default the one with its name
       "on": text - the host or node
-      all: boolean - true runs a job for all hosts or nodes on all of them
+      all: boolean - if the job runs on all hosts or nodes, true runs the trial on all of them too
     body: NewJob
     "200": TrialPreview - with dry_run
     "202": StartedRun
@@ -442,7 +442,7 @@ routes:
     refuses: 404 409
   POST /api/v1/jobs:format:
     id: formatJob
-    summary: The file form of an unsaved job, without validation
+    summary: Format an unsaved job as you would write it in a file, without validating it
     body: JobDraft
     "200": JobForms
   POST /api/v1/files:read:
@@ -475,7 +475,7 @@ routes:
     summary: Whether a job was due at a time, whether it ran, and if not, why
     query:
       at!: text - a time with an offset, or a local time of the job such as 2026-12-23T02:00
-      host: text - the answer is about this host
+      host: text - the response is about this host
     "200": Explanation
   GET /api/v1/jobs/{job}/versions:
     id: listVersions
@@ -514,13 +514,13 @@ routes:
     "204":
   POST /api/v1/jobs/{job}/calls:
     id: addCalls
-    summary: Add calls, or change waiting ones; all or none
+    summary: Add calls (queued triggers), or replace waiting calls. The request stores all calls or none
     body: NewCall or NewCalls
     "202": AddedCalls
     refuses: 409
   GET /api/v1/jobs/{job}/calls:
     id: listCalls
-    summary: The calls of a job; waiting ones by group and time, failed ones by key
+    summary: List the calls of a job. Waiting calls are sorted by group and time, and failed calls by key
     takes: limit cursor
     query:
       status: waiting|running|failed - default waiting
@@ -550,16 +550,16 @@ routes:
     summary: The runs of a job, newest first
     takes: limit cursor
     query:
-      status: text - a RunStatus, or several with commas
+      status: text - a RunStatus, or several separated by commas
       trigger: RunTrigger
-      job: text - another name for the job; the path has it already
-      since: time - scheduled_time at or after it
-      until: time - scheduled_time before it
+      job: text - not needed here, because the path names the job
+      since: time - only runs whose scheduled_time is at or after this time
+      until: time - only runs whose scheduled_time is before this time
       reason: Reason
-      round: RunId - the round of a run
+      round: RunId - only the runs of this round (pipeline run)
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
-      node: text - name or node_id of the member that had the newest attempt
+      node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -581,13 +581,13 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
+      format: text|lines|marks - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams
       after: integer 0.. - lines to skip, with format=lines
     "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
     id: cancelJobRun
-    summary: Cancel a run; one that has ended only while a host of it is `unknown`
+    summary: Cancel a run. You can cancel an ended run only while the result of one of its hosts is `unknown`
     body?: any
     "202": StartedRun
 
@@ -597,16 +597,16 @@ routes:
     summary: The runs of all jobs, newest first
     takes: limit cursor
     query:
-      status: text - a RunStatus, or several with commas
+      status: text - a RunStatus, or several separated by commas
       trigger: RunTrigger
       job: text - id or name
-      since: time - scheduled_time at or after it
-      until: time - scheduled_time before it
+      since: time - only runs whose scheduled_time is at or after this time
+      until: time - only runs whose scheduled_time is before this time
       reason: Reason
-      round: RunId - the round of a run
+      round: RunId - only the runs of this round (pipeline run)
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
-      node: text - name or node_id of the member that had the newest attempt
+      node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -615,20 +615,20 @@ routes:
     refuses: 404
   GET /api/v1/search:
     id: searchOutput
-    summary: Lines of output and errors with a text, newest run first, as server-sent events; each has a SearchMatch, SearchProgress or SearchEnd
+    summary: Search the output and errors of runs for a text, newest run first. Each server-sent event has a SearchMatch, SearchProgress or SearchEnd
     query:
       q!: text 1..SEARCH_TEXT_MAX - plain text
-      ignore_case: boolean - of Latin, Greek and Cyrillic letters
-      since: time - scheduled_time at or after it
-      until: time - scheduled_time before it
+      ignore_case: boolean - true ignores the case of Latin, Greek and Cyrillic letters
+      since: time - only runs whose scheduled_time is at or after this time
+      until: time - only runs whose scheduled_time is before this time
       job: text - id or name
       tag: list of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map of text - the older form of tag, such as tag.team=backend
       node: text
-      host: text - names or patterns, with commas
-      status: text - several with commas
+      host: text - names or patterns, separated by commas
+      status: text - one or more statuses, separated by commas
       limit: integer 1..SEARCH_MATCHES_MAX - matches; default 200
-      per_output: integer 1..SEARCH_MATCHES_MAX - matches of one attempt
+      per_output: integer 1..SEARCH_MATCHES_MAX - the maximum number of matches in the output of one attempt
     "200": text/event-stream
     refuses: 404
   GET /api/v1/executions/{execution}:
@@ -647,7 +647,7 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
+      format: text|lines|marks - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams
       after: integer 0.. - lines to skip, with format=lines
     "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
@@ -658,7 +658,7 @@ routes:
     "202": StartedRun
   GET /api/v1/approvals:
     id: listApprovals
-    summary: The runs that wait for approval, oldest first; one for each decision
+    summary: List the runs that wait for approval, oldest first. Runs that share one approval appear once
     takes: limit cursor
     query:
       job: text - id or name
@@ -668,13 +668,13 @@ routes:
     refuses: 404
   POST /api/v1/executions/{execution}/approve:
     id: approveRun
-    summary: Let a run start that waits for approval; needs `approval.role`
+    summary: Approve a waiting run. The caller needs the role in the job's `approval.role`
     body?: Decision
     "200": StartedRun
     refuses: 409
   POST /api/v1/executions/{execution}/refuse:
     id: refuseRun
-    summary: End a run that waits for approval; needs `approval.role`
+    summary: Refuse a waiting run. The caller needs the role in the job's `approval.role`
     body?: Decision
     "200": Run
     refuses: 409
@@ -693,9 +693,9 @@ routes:
     summary: List the rounds of pipelines, the newest first
     takes: limit cursor
     query:
-      job: text - name or id; lists the rounds with a step of this job, and its single runs
-      status: text - a RoundStatus, or several with commas
-      tag: list 0..8 of text - a current tag of the job of one step as KEY=VALUE; repeatable, and all must match
+      job: text - name or id of a job; lists the rounds that include this job, and its runs outside any pipeline
+      status: text - a RoundStatus, or several separated by commas
+      tag: list 0..8 of text - only rounds in which some job has this tag, as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       steps: boolean - true adds the first 1,000 steps that each round has reached
     "200": RoundPage
@@ -710,14 +710,14 @@ routes:
     "200": CancelledRound
   POST /api/v1/rounds/{round}/resume:
     id: resumeRound
-    summary: Repeat steps of a round, and all below them
+    summary: Repeat chosen steps of a round, and all steps that depend on them
     takes: dry_run
     body?: Resume
     "200": ResumePreview - with dry_run
     "202": ResumedRound
   POST /api/v1/rounds/{round}/retry:
     id: retryRound
-    summary: Repeat the work that a round lacks
+    summary: Repeat the steps of a round that have not succeeded
     takes: dry_run
     body?: Retry
     "200": RetryPlan
@@ -745,7 +745,7 @@ routes:
     summary: List the hosts, by name
     takes: limit cursor
     query:
-      name: text - names or patterns, with commas
+      name: text - names or patterns, separated by commas
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map of text - the older form of tag, such as tag.team=backend
       status: up|lost|draining|paused|away
@@ -771,7 +771,7 @@ routes:
     "204":
   POST /api/v1/hosts/{host}/replace:
     id: replaceHost
-    summary: Create a host token for another machine with this name
+    summary: Create a token with which another machine takes over the name of this host
     body?: HostReplacement
     "201": HostToken
     refuses: 409
@@ -781,16 +781,16 @@ routes:
     takes: limit cursor
     query:
       job: text - id or name
-      status: text - names of RoundCounts, with commas
+      status: text - one or more field names of RoundCounts, such as failed, separated by commas
     "200": HostHistory
   GET /api/v1/jobs/{job}/hosts:
     id: listCopiesOfJob
-    summary: The copies of an autonomous job
+    summary: List the hosts that have a copy of an autonomous job
     takes: limit cursor stage lagging absent
     "200": CopyPage
   GET /api/v1/jobs/{job}/hosts/{host}:
     id: getCopy
-    summary: One copy, and the results that its host has reported
+    summary: Read one host's copy of an autonomous job, and the results that the host has reported
     "200": Copy
   POST /api/v1/jobs/{job}/handover:
     id: forceHandover
@@ -808,14 +808,14 @@ routes:
     refuses: 404
   POST /api/v1/host-jobs/import:
     id: importCopy
-    summary: Make an unknown or newer copy the cluster's job. A dry run must come first; it fetches the job from the host
+    summary: After a restore, import a job that a host has and the cluster has lost. Send a dry run first, which fetches the job from the host
     takes: dry_run
     body: CopyImport
     "200": Job
     refuses: 404 409
   POST /api/v1/host-jobs/drop:
     id: dropCopy
-    summary: Drop an unknown copy, or replace a newer one
+    summary: After a restore, remove a job that only hosts still have, or replace their newer version with that of the cluster
     body: CopyDrop
     "200": CopyOrder
     refuses: 404 409
@@ -826,7 +826,7 @@ routes:
     "200": HostTokenPage
   POST /api/v1/host-tokens:
     id: createHostToken
-    summary: Create a host token, which only this answer shows
+    summary: Create a host token, which only this response shows
     takes: dry_run
     body: NewHostToken
     "200": HostToken - with dry_run
@@ -853,7 +853,7 @@ routes:
     "200": HostKey
   POST /api/v1/host-key/rotate:
     id: rotateHostKey
-    summary: Replace the key that agents pin. A retry replaces it again
+    summary: Replace the key that agents pin. Repeating the request without an idempotency key replaces the key again
     body?: HostKeyRotation
     "200": HostKey
     refuses: 409
@@ -862,25 +862,25 @@ routes:
     summary: The result on each host of a run
     takes: limit cursor
     query:
-      name: text - names or patterns, with commas
-      status: text - names of RoundCounts, with commas
+      name: text - names or patterns, separated by commas
+      status: text - one or more field names of RoundCounts, such as failed, separated by commas
     "200": HostRunPage text/csv
     sends: X-Chronos-Next-Cursor
   GET /api/v1/executions/{execution}/grid:
     id: getGrid
-    summary: All hosts of a run, with one letter each
+    summary: List all hosts of a run, with one letter for the status of each
     query:
       names: boolean - default true
     "200": Grid
   GET /api/v1/executions/{execution}/outputs:
     id: listOutputs
-    summary: The outputs of the hosts of a run; equal ones are one group
+    summary: List the output of each host of a run; hosts with identical output form one group
     query:
-      hosts: integer 0.. - names for each group; default 20
+      hosts: integer 0.. - how many host names to list for each group; default 20
     "200": OutputGroups
   POST /api/v1/executions/{execution}/pause:
     id: pauseRollout
-    summary: Start a run on no further host
+    summary: Pause a rollout, so that the run starts on no further host
     "200": Run
     refuses: 409
   POST /api/v1/executions/{execution}/resume:
@@ -896,16 +896,16 @@ routes:
   # --- cron ---
   GET /api/v1/cron/entries:
     id: listCronEntries
-    summary: What cron and systemd schedule on the hosts, by kind and command; equal entries are one
+    summary: List the crontab lines and timers of all hosts, sorted by kind and command. Identical lines form one entry
     takes: limit cursor
     query:
-      host: text - names or patterns, with commas
+      host: text - names or patterns, separated by commas
       user: text
       kind: crontab|timer|anacron|script
       search: text - part of the command
-      adoptable: boolean - on some host
-      failing: boolean - true lists the watched lines whose last result on some host is no success
-      reason: text - on some host; several with commas
+      adoptable: boolean - true lists only the entries that at least one host can adopt
+      failing: boolean - true lists only the watched lines whose last run did not succeed on some host
+      reason: text - only entries that have one of these reasons on some host, separated by commas
     "200": CronEntryPage
   GET /api/v1/cron/entries/{entry}:
     id: getCronEntry
@@ -914,17 +914,17 @@ routes:
     refuses: 409
   GET /api/v1/cron/notes:
     id: listCronNotes
-    summary: What the inventory lacks, by host
+    summary: List the crontab files and hosts that are missing from the inventory, and why
     takes: limit cursor
     query:
-      host: text - names or patterns, with commas
+      host: text - names or patterns, separated by commas
       takeover: boolean - only the hosts whose agent would refuse to replace cron (takeover_refused), or does not say (takeover_unknown)
     "200": CronNotePage
   GET /api/v1/cron/jobs:
     id: listCronJobs
     summary: The adopted jobs, with their hosts
     query:
-      host: text - names or patterns, with commas
+      host: text - names or patterns, separated by commas
     "200": CronJobs
   POST /api/v1/cron/adopt:
     id: adoptCron
@@ -990,7 +990,7 @@ routes:
     refuses: 409
   DELETE /api/v1/locks/{lock}:
     id: deleteLock
-    summary: Delete a lock; jobs that name it share a capacity of 1
+    summary: Delete a lock. Jobs that still name it use it with a capacity of 1
     takes: If-Match
     "204":
     refuses: 409
@@ -1082,16 +1082,16 @@ routes:
     summary: The notifications of a notifier, newest first
     takes: limit cursor
     query:
-      status: text - a RunStatus, or several with commas
+      status: text - a RunStatus, or several separated by commas
       trigger: RunTrigger
       job: text - not used
-      since: time - scheduled_time at or after it
-      until: time - scheduled_time before it
+      since: time - only runs whose scheduled_time is at or after this time
+      until: time - only runs whose scheduled_time is before this time
       reason: Reason
-      round: RunId - the round of a run
+      round: RunId - only the runs of this round (pipeline run)
       call: text - key of a call
       unusual: boolean - true lists only unusual runs
-      node: text - name or node_id of the member that had the newest attempt
+      node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - not used
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -1156,7 +1156,7 @@ routes:
     "200": TokenPage
   POST /api/v1/tokens:
     id: createToken
-    summary: Create a token, which only this answer shows
+    summary: Create a token, which only this response shows
     takes: dry_run
     body: NewToken
     "200": Token - with dry_run
@@ -1210,8 +1210,8 @@ routes:
     id: returnFromProvider
     summary: Callback for the identity provider; redirects to the web page
     query:
-      code: text - of the provider
-      state: text - of this sign-in
+      code: text - the authorization code from the provider
+      state: text - the value that identifies this sign-in
       error: text - why the provider refuses
       error_description: text - the same in the provider's words
     "303":
@@ -1229,9 +1229,9 @@ routes:
     summary: Read a time as people write it
     query:
       text: text - such as 18:00, yesterday 02:00 or in 2 hours, up to 63 bytes; default now
-      timezone: text - of a text without an offset; default UTC
-      future: boolean - true takes 18:00 as the next such time and not as the latest, and 2h as in 2h
-      from: time - the present that the text refers to; default now
+      timezone: text - the time zone for a text without an offset; default UTC
+      future: boolean - true reads 18:00 as the next 18:00 and 2h as two hours from now; by default both mean the past
+      from: time - the time that counts as now for a relative text; default now
     "200": ReadTime
   GET /api/v1/executors:
     id: listExecutors
@@ -1259,7 +1259,7 @@ routes:
       since: time
       until: time - exclusive
       principal: text - name of a token
-      job: text - name or id of a job, for its changes and those of its runs; a deleted job has its last name
+      job: text - name or id of a job; lists the changes of the job and its runs. For a deleted job, give its last name
       action: text - an action, or its first part such as job; other words get status 400
       order: asc|desc - asc begins with the oldest
     "200": AuditPage application/x-ndjson
@@ -1269,21 +1269,21 @@ routes:
     summary: Changes, as server-sent events; each has a JobEvent, RunEvent, RoundEvent, ClusterEvent, HostEvent, ResetEvent or MergedEvent
     takes: Last-Event-ID
     query:
-      topic: text - job, run, round, cluster or host; several with commas; default job, run and cluster
+      topic: text - job, run, round, cluster or host; several separated by commas; default job, run and cluster
       job: text - name or id
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
       tag.KEY: map of text - the older form of tag, such as tag.team=backend
-      every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
+      every: duration - combine the events of each topic into one MergedEvent per interval of this length (1s to 1m), or into several if very much has changed
     "200": text/event-stream
     refuses: 404
 
   # --- problems ---
   GET /api/v1/problems:
     id: listProblems
-    summary: Unfinished work and conditions that last, the worst first
+    summary: List the open problems, the worst first
     takes: limit cursor
     query:
-      job: text - only those of this job, also one that belongs to the problem of a job above it
+      job: text - only the problems of this job, including the problem of an earlier job that blocks it
     "200": ProblemList
     refuses: 404
   GET /api/v1/problems/{problem}:
@@ -1292,7 +1292,7 @@ routes:
     "200": OpenProblem
   POST /api/v1/problems/{problem}/retry:
     id: retryProblem
-    summary: Repeat the work that a problem lacks
+    summary: Repeat the failed or missed work of a problem
     takes: dry_run
     body?: Retry
     "200": RetryPlan
@@ -1311,21 +1311,21 @@ routes:
     "200": AttentionList
   GET /api/v1/timeline:
     id: getTimeline
-    summary: Runs counted by result, and what is due, for each step of time
+    summary: Count the past runs by result, and the coming due times, for each interval of a period
     query:
       from!: time - at most 7 days ago
       until!: time - at most 7 days ahead
-      step_ms!: integer 60000..86400000 - whole minutes; at most 1000 steps
+      step_ms!: integer 60000..86400000 - the length of an interval, in whole minutes; the period may have at most 1000 intervals
     "200": Timeline
   GET /api/v1/forecast:
     id: getForecast
     summary: What will run when and where, with the locks that collide and the deadlines that would be missed
     query:
-      from: time - at most 2 days ago; the part before now is empty. Default is the beginning of the present step
+      from: time - the start of the forecast, at most 2 days ago; the part before now is empty. The default is the start of the current interval
       until: time - at most 366 days ahead; default is a day after from
-      step_ms: integer 60000..3600000 - whole minutes that divide an hour, by default an hour; at most 10,000 steps
-      limit: integer 1..10000 - of each list; default 100
-      host: text - names or patterns, with commas; only what can run on one of these hosts
+      step_ms: integer 60000..3600000 - the length of an interval, in whole minutes that divide an hour; default one hour. There can be at most 10,000 intervals
+      limit: integer 1..10000 - the maximum length of each list; default 100
+      host: text - names or patterns, separated by commas; only what can run on one of these hosts
       team: text - only the jobs of this team, or else those with this value of the tag team
       pipeline: text - id or name of a job; only the steps of its pipeline
       job: text - id or name; only this job
@@ -1337,15 +1337,15 @@ types:
     type: text
     title: text
     status: integer 400..599
-    detail?: text - for people
+    detail?: text - text for people to read
     code: Code
     cause?: text - a stable code that is more specific than `code`
     subject?: Subject
     suggestion?: text - an existing name that is similar to the subject's
     errors?: list 1..20 of FieldError
-    needs?: force|include_lost|all - the member of a retry that lifts this conflict
+    needs?: force|include_lost|all - the field that you must set in the retry request to override this conflict
     sign_in?: list of token|password|oidc - ways to sign in, with status 401
-    plan?: Plan - of an apply that was refused or has stopped
+    plan?: Plan - the plan of an apply that was refused or has stopped
     request_id: text
   FieldError:
     field: text - JSON pointer of the field
@@ -1357,17 +1357,17 @@ types:
     name: text
   Warning:
     code: text - stable; later versions add codes
-    message: text - for people
+    message: text - text for people to read
     field?: text - JSON pointer of the field
     subject?: Subject
     fix?: text - the corrected text
-    advice?: boolean - a classic mistake, which the summary of a plan does not count
+    advice?: boolean - true if this is advice about a classic mistake; the summary of a plan does not count advice
 
   # --- the node ---
   Health:
     status: only healthy
     leader: boolean
-    leader_address?: text or null - of another node, if it leads
+    leader_address?: text or null - the address of the leader, if another node is the leader
     node_id: text
     disk: ok|low|critical
     removed: boolean - this node was removed from the cluster
@@ -1400,7 +1400,7 @@ types:
     voter: boolean
     reachable: boolean - this node has a link to it
     draining: boolean - it leaves the cluster when its runs have ended
-    feature_level: integer or null - the newest that it supports
+    feature_level: integer or null - the newest feature level that the node supports
     match_index?: integer - only on the leader; the newest log entry that the node has stored
     version?: text or null
   Node:
@@ -1411,15 +1411,15 @@ types:
     voter: boolean
     reachable: boolean - this node has a link to it
     draining: boolean - it leaves the cluster when its runs have ended
-    feature_level: integer or null - the newest that it supports
+    feature_level: integer or null - the newest feature level that the node supports
     match_index?: integer - only on the leader; the newest log entry that the node has stored
     version: text or null
     tags: map of text
     executors: list of text
-    capacity: integer - runs at the same time; 0 while it stops
+    capacity: integer - the maximum number of concurrent runs; 0 while the node shuts down
     since: time or null - its last start
-    drained_at: time or null - since then it gets no new runs, for maintenance
-    last_contact_ms: integer or null - since this node's last contact with it; null if there was none since this node started
+    drained_at: time or null - when the node was drained for maintenance; a drained node gets no new runs
+    last_contact_ms: integer or null - the time since the responding node last heard from this node; null if it has not since it started
     running: integer - its current runs
     http_address: text or null - URL of its API for other machines; null if it is unknown or only local
   NodePatch:
@@ -1435,7 +1435,7 @@ types:
     nodes: list of Member
     peers: list of Member - alias of nodes
   ClusterStatus:
-    node_id: text - the node that answers
+    node_id: text - the node that responds
     is_leader: boolean
     leader_id: text or null
     leader_address: text or null - empty if the leader has no cluster.raft.address
@@ -1447,11 +1447,11 @@ types:
     commit_index: integer
     applied_index: integer
     leader_contact_ms: integer
-    pauses: list 0..10 of PauseInForce - active pauses; for a scoped token the node checks at most 500 job names in pauses of other scopes
+    pauses: list 0..10 of PauseInForce - the active pauses. For a token with a scope, the list can be incomplete, because the node checks at most 500 job names in the pauses of other scopes
     has_backup_job?: boolean - backup.schedule has made the job chronos:backup
     hosts?: HostCounts - absent without hosts
     copies?: CopyCounts
-    warnings: list of text - for people
+    warnings: list of text - text for people to read
     warning_details?: list of Warning
   PauseInForce:
     id: PauseId
@@ -1459,7 +1459,7 @@ types:
     until: time or null
   NewNode:
     node_id: text 1..NODE_NAME_MAX
-    address: text 3..NODE_ADDRESS_MAX matching :[0-9]+$ - host:port of its link
+    address: text 3..NODE_ADDRESS_MAX matching :[0-9]+$ - the host:port at which the node listens for other nodes
   NextLeader:
     node_id?: text 0..NODE_NAME_MAX - default any
   Snapshot:
@@ -1483,10 +1483,10 @@ types:
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
-    typical_ms?: integer or null - the usual duration, as for deadlines
+    typical_ms?: integer or null - the usual duration of the job
     placement_description?: text - where it runs, for people, such as "each host except vault-1"
     schedule_description?: text
-    pipeline?: PipelineName - only in a list, of a job with a dependency
+    pipeline?: PipelineName - the job's pipeline; only in lists, and only if the job is part of a pipeline
     attention?: Attention or null - without next_run
   NewJob:
     table: request
@@ -1506,7 +1506,7 @@ types:
     hosts?: text or list of text - names or patterns; the job runs on hosts instead of nodes
     tags?: map 0..NODE_TAGS_MAX of text - tags that the node or host must have
     all?: boolean - true runs the job on each of them
-    for?: map of text - only hosts that are for this scope; default that of the token
+    for?: map of text - only hosts that are reserved for this scope; the default is the scope of the token
     ...: none
   Rollout:
     table: /rollout
@@ -1521,18 +1521,18 @@ types:
     secret?: text matching ^\$\{var:[A-Za-z_][A-Za-z0-9_]*\}$ - the variable with the secret of the HMAC
     filter?: map 0..HOOK_FILTER_MAX of any - headers and JSON pointers, each with its allowed value or a list of them; under `not`, the excluded ones
     params?: map 0..JOB_PARAMS_MAX of text 1..HOOK_TEXT_MAX - the JSON pointer or header of each parameter, or `body`
-    key?: text 1..HOOK_TEXT_MAX - of the call, or the JSON pointer or header that has it; default the delivery id
+    key?: text 1..HOOK_TEXT_MAX - the key of the call, or the JSON pointer or header that contains the key; the default is the sender's delivery id
     in_order?: boolean - events run one at a time
     ...: none
   JobDraft:
     ...: any
   JobForms:
-    file: map of any - with the executor's shorthand, and without read-only and empty fields; secrets stay masked
+    file: map of any - the job as in a file, with a short form such as `command`, and without read-only and empty fields; secrets stay masked
     yaml: text - `file` as YAML
     short_yaml: text - the same without the fields that equal the defaults of this node
     non_default: list of text - JSON pointers to the fields that differ from those defaults
   FileText:
-    name?: text 0..255 - for messages; .json, .ndjson and .jsonl select that format
+    name?: text 0..255 - the file name, for error messages; the extensions .json, .ndjson and .jsonl select that format
     text: text - YAML, JSON or NDJSON of at most 131,072 values; aliases may expand it to 4 MiB
     ...: none
   FileItems:
@@ -1559,7 +1559,7 @@ types:
     choice_labels?: list of text
     min?: any
     max?: any - for a list or map, the number of entries
-    default?: any - with the configuration of this node
+    default?: any - the default, according to the configuration of this node
     read_only: boolean
     clone: boolean - a copy of the job keeps the field
     feature_level: integer
@@ -1574,27 +1574,27 @@ types:
     choices?: list 1..PARAM_CHOICES_MAX of any
     default?: any
     description?: text
-    distinct?: boolean - false if a success with any value covers work with another one, as for a version; default true
+    distinct?: boolean - false means that a success with any value makes up for a failure with another value, as for a version number; default true
     ...: none
   TakenParam:
     like: Param
     job?: text or null - the job that it is inherited from
   TakenValues:
-    each?: list of map of any - the sets of the job
+    each?: list of map of any - the job's sets of parameter values
     params: map of TakenParam
     outputs: list of text - JOB.NAME of each output that the config refers to
   Parent: text or ParentRule
   ParentRule:
     job: text - name or id
-    on?: success|failed|any|always|not_failed - the end that this job waits for
+    on?: success|failed|any|always|not_failed - the result of that job after which this job runs
     ...: none
   JobPage:
     jobs: list of Job
     counts?: JobCounts - only with overview=true, like tags
-    tags?: list 0..1000 of text - those of all jobs, as KEY=VALUE
+    tags?: list 0..1000 of text - the tags of all jobs, as KEY=VALUE
     next_cursor: text or null
   Trigger:
-    params?: map of any - values of parameters; a text is read by the declared type. They pick among the sets of each
+    params?: map of any - values of parameters; a string is converted to the declared type. For a job with `each`, the values select the sets to run
     outputs?: map of any - outputs of earlier jobs, by JOB.NAME
     config?: map of any - changes to the job's config for this run, as a merge patch
     hosts?: text or list 1..HOST_PATTERNS_MAX of text - names and patterns; only these of the job's hosts get the run
@@ -1608,8 +1608,8 @@ types:
     upcoming: list of time
     upcoming_local: list of time
     at_boot?: boolean - the schedule has @reboot
-    after_run?: duration - of the schedule @after; `upcoming` has at most one time, and none while the job is disabled or has an open run
-    excluded?: list of Excluded - the first `count` times that a calendar or a pause excludes; of an endless range, the first time
+    after_run?: duration - the delay of an @after schedule. `upcoming` then has at most one time, and is empty while the job is disabled or has an open run
+    excluded?: list of Excluded - the first `count` due times that a calendar or a pause excludes. If the exclusion has no end, only its first due time is listed
   Excluded:
     time: time
     reason: calendar|paused
@@ -1617,7 +1617,7 @@ types:
   Trends:
     since: text - the first day
     until: text - the last day
-    days: list of TrendDay - those with runs, oldest first
+    days: list of TrendDay - the days that have runs, oldest first
     edits: list of TrendEdit
     change: TrendChange or null - the newest lasting change of the duration
   TrendDay:
@@ -1648,7 +1648,7 @@ types:
     first: time
     last: time
     count: integer
-    at_least: boolean - true if the gap was too long to count
+    at_least: boolean - true if there were too many due times to count, so that the count is a lower bound
     reason: Reason
     detail: text
     decided_at: time or null
@@ -1690,25 +1690,25 @@ types:
     variables?: list of map of any - each a NewVariable with its name
     notifiers?: list of map of any - each a NewNotifier with its name
     teams?: list of map of any - each a NewTeam with its name
-    source?: text 1..SOURCE_NAME_MAX - who manages the documents, such as a repository
-    revision?: text 1..SOURCE_NAME_MAX - of the source
+    source?: text 1..SOURCE_NAME_MAX - the name of the source that manages the documents, such as a repository
+    revision?: text 1..SOURCE_NAME_MAX - the revision of the source, such as a commit
     disown?: boolean - true ends the management by a source
-    prune?: boolean - true deletes what the source manages, or the jobs with prune_tags, unless the request has it
+    prune?: boolean - true deletes the documents of the source, or the jobs with prune_tags, that are not in the request
     prune_tags?: map 1..JOB_TAGS_MAX of text
     on_conflict?: replace|skip|fail - what to do with a document that exists and differs; default replace
     allow_past?: boolean - true accepts jobs without future due times
     recheck?: boolean - true checks unchanged documents, too, as if they were new
-    show?: changes|all|documents - all lists what is unchanged; documents adds each whole document; default changes
-    stamps?: list of text - of an earlier plan; the request is refused if it would change anything else
+    show?: changes|all|documents - `all` also lists unchanged documents, and `documents` also includes their content; default `changes`
+    stamps?: list of text - the `stamps` of an earlier plan; the request is refused if it would change anything that this plan did not show
   Plan:
     summary: PlanSummary
     secrets_compared: boolean - false for a token that may not edit
-    is_cut?: boolean - fields of some entries are left out, because the answer would be too large
+    is_cut?: boolean - fields of some entries are left out, because the response would be too large
     effects_left_out?: integer - changes whose effects were not examined, because there are too many
     refused: list of PlanEntry
     changes: list of PlanEntry - in the order of the writes
     unchanged: list of PlanEntry - by default only those with a warning or a secret that was not compared
-    stamps?: list of text - what the plan rests on; absent in the answer to an apply
+    stamps?: list of text - identifies the versions that the plan was made for; absent in the response to an apply
   PlanSummary:
     create: integer
     update: integer
@@ -1716,7 +1716,7 @@ types:
     unchanged: integer
     skip: integer
     refuse: integer
-    warnings: integer - of the changes, with their effects
+    warnings: integer - the number of warnings about the changes and their effects
     done?: integer - changes that an apply has made
   PlanKind: job|calendar|lock|variable|notifier|team
   PlanEntry:
@@ -1728,16 +1728,16 @@ types:
     id?: JobId
     changes?: list of Change - a secret that changes has the same mask on both sides. An apply of 100 documents or more may leave it empty for new jobs
     effects?: list of Effect
-    result?: done|not_done|failed|unknown - in the answer to an apply
+    result?: done|not_done|failed|unknown - only in the response to an apply
     secrets_differ?: boolean
-    undoes_drift?: boolean - the document is as it was last deployed, so its warnings do not count
+    undoes_drift?: boolean - true if the change only restores the document as it was last deployed; its warnings then do not count
     secrets_not_compared?: boolean
     new_ping_url?: boolean - the job gets a ping URL
     new_hook_url?: boolean - the job gets a hook URL
-    needs_administrator?: boolean - in the plan of a token that may not edit
-    warnings?: list of text - that the change brings
+    needs_administrator?: boolean - true if only an administrator may apply this change; only in plans for viewers and operators
+    warnings?: list of text - the warnings that this change causes
     warning_details?: list of Warning
-    standing_warnings?: list of text - that hold without the change, too; the summary does not count them
+    standing_warnings?: list of text - the warnings that the document has even without the change; the summary does not count them
     standing_warning_details?: list of Warning
     next_run?: time
     ping_url?: text
@@ -1747,14 +1747,14 @@ types:
   ManagedBy:
     source: text
     revision: text or null
-    edited_at: time or null - of the last edit that did not come from the source, until its next apply
+    edited_at: time or null - the time of the last edit that did not come from the source; the next apply clears it
     edited_by: text or null
   Source:
     name: text
     revision: text or null
     deployed_at: time
     deployed_by: text or null
-    scope: text or null - of the tokens that write this record, in words
+    scope: text or null - the scope of the tokens that deploy this source, in words
   SourceList:
     sources: list of Source - the first 1000
     count: integer
@@ -1773,14 +1773,14 @@ types:
   # --- backfills ---
   BackfillId: text matching ^backfill_[0-9a-z]{26}$
   NewBackfill:
-    params?: map of any - values of parameters for each run. They pick among the sets of each
+    params?: map of any - values of parameters for each run. For a job with `each`, the values select the sets to run
     from: time
     to: time - the range includes both ends
     parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
     include_done?: boolean - true also repeats due times that have a successful or running run
     dependents?: boolean - false starts no dependent jobs after these runs
   Backfill:
-    id: BackfillId or null - null if no time is left
+    id: BackfillId or null - null if there is no due time to run
     from?: time
     to?: time
     parallel?: integer
@@ -1790,14 +1790,14 @@ types:
     ended?: integer
     failed?: integer - runs that ended without success
     params?: map of any
-    failed_rounds?: list of RunId - as in BackfillPreview; only when it begins
-    warnings?: list of text - likewise
+    failed_rounds?: list of RunId - as in BackfillPreview; only in the response that starts the backfill
+    warnings?: list of text - as in BackfillPreview; only in the response that starts the backfill
     warning_details?: list of Warning
     stopped?: BackfillStop - it starts no more runs
   BackfillStop:
     reason: Reason
     at: time
-    continue_from: time or null - `from` for a backfill of the rest, of which the old cluster may have run a part; null if no time is left
+    continue_from: time or null - the `from` for a new backfill of the remaining due times, some of which the old cluster may have run; null if none remain
     dependents: boolean - as in the request
   BackfillPage:
     backfills: list of Backfill
@@ -1806,27 +1806,27 @@ types:
     slots: list of time
     total: integer
     left_out: integer
-    failed_rounds?: list of RunId - of times that are left out although a later step failed; at most 50
-    warnings?: list of text - joins, and times of active backfills, that are left out; of a join, the times that a parent lacks
+    failed_rounds?: list of RunId - up to 50 rounds that the backfill leaves out because this job succeeded, although a later step failed
+    warnings?: list of text - names the joins that will not run, and the due times that another backfill will run. For a join, it names the due times for which a parent has no result
     warning_details?: list of Warning
 
   # --- calls ---
   NewCall:
-    key?: text 1..CALL_KEY_MAX - default a new one
+    key?: text 1..CALL_KEY_MAX - by default, Chronos generates a key
     group?: text 1..CALL_GROUP_MAX
     at?: time - default now
-    delay?: duration - instead of at
+    delay?: duration - run after this delay; an alternative to `at`
     params?: map of any
   NewCalls:
     calls: list 1..CALLS_PER_REQUEST_MAX of NewCall
   IgnoredEvent:
     ignored: text - why the event makes no call
-    challenge?: text - repeats that of a url_verification from Slack
+    challenge?: text - echoes the challenge of a url_verification request from Slack
   AddedCalls:
     keys: list of text
-    repeated?: text - only from a hook, if the delivery id came before
-    replaced?: integer - calls that took the place of one with their key; absent with Idempotency-Replayed
-    due_at?: time - of the earliest call; absent with Idempotency-Replayed
+    repeated?: text - only from a hook, if it has already received an event with this delivery id
+    replaced?: integer - the number of calls that replaced a call with the same key; absent with Idempotency-Replayed
+    due_at?: time - the due time of the earliest call; absent with Idempotency-Replayed
     warnings?: list of text - times in the past, dependent jobs that do not run, and fields that do not apply to calls
     warning_details?: list of Warning
   Call:
@@ -1847,7 +1847,7 @@ types:
     group?: text
   CallCount:
     count: integer
-    warnings?: list of text - of a repeat; for people
+    warnings?: list of text - only when calls are repeated
     warning_details?: list of Warning
   CallCounts:
     waiting: integer
@@ -1868,48 +1868,48 @@ types:
     trigger: RunTrigger
     status: RunStatus
     reason: Reason or null
-    node_id: text or null - of the newest attempt, or the node that the run waits for
+    node_id: text or null - the node of the newest attempt, or the node that the run waits for
     started_at: time or null
     completed_at: time or null
     duration_ms: integer or null
     next_attempt_at?: time or null - while the run waits for its next attempt
     detached?: boolean - true while no node watches the attempt
-    waiting_for?: text - why the attempt waits in its executor, or why no node attaches
-    cause?: text - of the newest attempt that has ended
-    output_lost?: boolean - of that attempt
-    usage?: Usage - of that attempt
-    attempts: list 0..ATTEMPTS_KEPT of Attempt - the first and the newest ones
+    waiting_for?: text - why the attempt waits in its executor, or why no node can take over a detached attempt
+    cause?: text - the `cause` of the newest attempt that has ended
+    output_lost?: boolean - true if some output of that attempt was lost
+    usage?: Usage - the CPU time and memory that this attempt used
+    attempts: list 0..ATTEMPTS_KEPT of Attempt - the first attempt and the newest attempts
     exit_code?: integer or null
-    status_code?: integer or null - of a webhook
+    status_code?: integer or null - the HTTP status that a webhook received
     output: text or null - beginning and end, at most output.replicated_bytes
     output_truncated: boolean
     output_bytes: integer or null
     error: text or null
-    warning?: text - of a success, such as about a line of $CHRONOS_OUTPUTS
-    unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
-    round?: RunId - the id of the run that began its round; runs that ended below feature level 3 have none
+    warning?: text - a warning about a successful run, for example about a line in $CHRONOS_OUTPUTS
+    unusual?: text - says how a successful run differs from the job's history, such as "succeeded in 2 s, usually 50 min"
+    round?: RunId - the id of the run that began its round; very old runs may lack it
     only_hosts?: list of text - the `hosts` of its trigger
     waits_for?: LockWait - while the run waits for a lock
     waits_behind?: RunId - the earlier run of the job, or the step of an earlier round, that it waits for
     parents?: list of RunId - runs that started this one
-    fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
+    fencing_number?: integer - the fencing token of the newest attempt, if it got locks; it is greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     result_description?: ResultDescription - with overview=true
     attempt_descriptions?: list of ResultDescription - with overview=true on one run; in the order of `attempts`
     has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
-    expected_at?: time - end of an open run, by its usual duration
-    deadline?: Deadline - of its job, or else of the first job of its round
+    expected_at?: time - the expected end of an open run, based on its usual duration
+    deadline?: Deadline - the deadline of its job, or else that of the first job of its round
     context?: any - events of a notification
     approval?: RunApproval
-    config?: map of any - of one run with approval, and in the list of approvals; its version's config with the options of its trigger, with masks
-    changed_options?: list of text - with config, if the job has a newer version; the options in which that differs
-    variables?: map of text - with config, while the run is open; the values that it gets, up to 4 KiB each, with masks
+    config?: map of any - the config that will run, including the trigger's overrides, with secrets masked. Only for a single run that needs approval, and in the list of approvals
+    changed_options?: list of text - the options in which the current version of the job differs from `config`; only together with `config`
+    variables?: map of text - the values of the variables that the run gets, up to 4 KiB each, with secrets masked; only together with `config`, while the run is open
     params?: map of any
-    outputs?: map of any - those of a failure may be incomplete; `output` is the text that the run has printed
-    call?: RunCall - with the trigger call
-    idempotency_key?: text - of the call; also in a replay of its run
-    host?: text or null - of a job that runs on one host
-    hosts?: RoundCounts - of a job that runs on all its hosts
+    outputs?: map of any - the named values that the run passes to later jobs; they may be incomplete after a failure. The printed text is in `output`
+    call?: RunCall - the call that started the run, if `trigger` is call
+    idempotency_key?: text - the idempotency key of that call; a replay of the run has it too
+    host?: text or null - the host, if the job runs on one host
+    hosts?: RoundCounts - the number of hosts by result, if the job runs on all its hosts
   ResultDescription:
     text: text - the result for people, such as "waits for approval"; the wording can change, so programs use `status` and `reason`
     label: text - the part of `text` that names the status, such as "timed out"
@@ -1923,10 +1923,10 @@ types:
     outcome: RunStatus or null - null while the attempt runs
     exit_code?: integer or null
     status_code?: integer or null
-    cause?: text - expectation, or the executor's name for this end, such as out_of_memory
+    cause?: text - `expectation` if a rule of `expect` failed, or the executor's name for the failure, such as out_of_memory
     output_lost?: boolean - true if the executor could not get all output
     usage?: Usage
-    output_bytes?: integer - all that it printed
+    output_bytes?: integer - the size of everything that the attempt printed
     error: text or null
     warning?: text
   Usage:
@@ -1934,34 +1934,34 @@ types:
     peak_memory_bytes?: integer
   StartedRun:
     like: Run
-    sets?: integer - how many sets of each it has started, if there are several
-    executions?: list of RunId - the runs of all sets, set by set; with placement all, those on all nodes
-    warnings?: list of text - for people
+    sets?: integer - the number of parameter sets (`each`) that were started, if there are several
+    executions?: list of RunId - all runs that were started, ordered by parameter set; with placement all, one for each node
+    warnings?: list of text - text for people to read
     warning_details?: list of Warning
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
-    role: Role - the least one that may decide
+    role: Role - the weakest role that may approve or refuse
     others_only: boolean
     triggered_by: text or null - the first of requested_by
-    requested_by: list of text - who triggered, resumed or replayed the round, or gave it a value; others_only bars them
+    requested_by: list of text - the people who triggered, retried or replayed the round, or supplied a value; with others_only they cannot approve
     expires_at: time or null
     by: text or null - who decided
     at: time or null
     comment: text or null
-    revision?: integer - if an edit has moved the run to other hosts; an approval must name it
-    inputs?: list of RunInput - what the run gets; an ended run keeps the first 32 KiB
+    revision?: integer - present if an edit has moved the run to other hosts; the approval must then include this number
+    inputs?: list of RunInput - the values that the run gets; an ended run keeps the first 32 KiB
   RunInput:
     kind: param|output|config|placement|variable - config is an option that the trigger has replaced
     name: text
-    job: text or null - that declares it; null for a variable, and for a parameter of another team
-    given_by: text or null - null if the job has had it from the start, or a job wrote it
-    value?: any - an option has it in `config` of the run, a variable in `variables`; an ended run keeps values of up to 1 KiB
+    job: text or null - the job that declares the input; null for a variable, and for a parameter of another team
+    given_by: text or null - who supplied the value; null if the job has always had it, or if another job produced it
+    value?: any - the value. For options and variables, see `config` and `variables` of the run instead. An ended run keeps values of up to 1 KiB
   Decision:
     comment?: text 0..APPROVAL_COMMENT_MAX
     revision?: integer - `approval.revision` of the run as you have read it; a refusal needs none
   WaitingRun:
     like: Run
-    can_approve: boolean - for the caller
+    can_approve: boolean - true if the caller may approve the run
     can_refuse: boolean
     has_own_config: boolean - its trigger has replaced options of the job
     has_old_version: boolean - the job has changed since the run was created; `config` is what will run
@@ -1977,13 +1977,13 @@ types:
   RunPage:
     executions: list of Run
     next_cursor: text or null
-    complete_since?: time - retention has deleted runs that were due before it and may belong to this list
+    complete_since?: time - the list is complete only from this time on, because retention has deleted earlier runs
   OutputLines:
     lines?: list of OutputLine - with format=lines
     complete?: boolean - the output is complete
     marks?: list of OutputMark - with format=marks, by offset
   OutputMark:
-    offset: integer - of the first byte; the mark is for all bytes before the next one
+    offset: integer - the position of the first byte; the mark applies to all bytes up to the next mark
     stream: text or null - stdout or stderr; null if unknown
     at: time or null
   OutputLine:
@@ -1992,7 +1992,7 @@ types:
     text: text
   Replay:
     hosts?: only failed - only on the hosts that did not succeed
-    force?: boolean - true ignores concurrency, and that a resume has repaired the run
+    force?: boolean - true replays the run even if `concurrency` forbids it, or if a retry has already done its work
     dependents?: boolean - false starts no dependent jobs after this run
   ReplayPreview:
     warnings?: list of text
@@ -2011,7 +2011,7 @@ types:
   StepStatus: waiting|not_planned|pending|running|success|failed|timeout|cancelled|lost|skipped
   Round:
     id: RunId
-    job_id: JobId or null - of its first job
+    job_id: JobId or null - the id of the round's first job
     job_name: text or null
     status: RoundStatus
     reason: only approval or null - a step waits for approval
@@ -2025,10 +2025,10 @@ types:
     correction?: Correction - a retry has given other values to some steps
     counts: StepCounts
     resumes: integer
-    lost_parts: boolean - retention has deleted some of it
-    expected_at?: time - end of an open round, by the usual durations
-    deadline?: Deadline - the most urgent one
-    can_resume?: boolean - a resume without a body would repeat steps; not in lists
+    lost_parts: boolean - true if retention has deleted some runs of the round
+    expected_at?: time - the expected end of an open round, based on the usual durations
+    deadline?: Deadline - the most urgent deadline of its steps
+    can_resume?: boolean - true if the round has steps that `resume` would repeat by default; not in lists
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
   Correction:
@@ -2040,14 +2040,14 @@ types:
     at: time
     state: on_time|at_risk|missed|met
     expected_at: time or null
-    completed_at: time or null - when the job and the steps below it had succeeded
+    completed_at: time or null - when the job and all steps that depend on it had succeeded
     job_name: text or null
   LateDeadline:
     like: Deadline
     job_id: JobId
     round?: RunId - left out if the due time had no run
     scheduled_time: time
-    cause?: text - the step that holds it up, and why; without its name outside the scope
+    cause?: text - the step that causes the delay, and why; its name is left out if it is outside the token's scope
   StepCounts: map of integer - steps, by StepStatus
   RoundPage:
     rounds: list of Round
@@ -2056,8 +2056,8 @@ types:
     job_id: JobId or null - null if the job is deleted or outside the scope
     job_name: text or null - null outside the scope
     parents?: list of integer - indexes into steps; absent in lists
-    conditions?: map of text - `on` by index of the parent, unless it is success
-    other_parents?: integer - outside this graph
+    conditions?: map of text - the `on` condition for each parent, by the parent's index; the default, success, is left out
+    other_parents?: integer - the number of parents outside this graph
     needs_approval?: boolean
   Step:
     like: StepJob
@@ -2071,12 +2071,12 @@ types:
     attempts?: integer
     outputs?: map of any
     error?: text
-    warning?: text - of its successful run
-    earlier_execution_id?: RunId - its run before a resume that has left it out
+    warning?: text - the warning of its successful run
+    earlier_execution_id?: RunId - the step's earlier run, if a retry of the round has since left the step out
     superseded_by?: RunId - the newer round whose result the step waits for, or has taken
     result_description?: ResultDescription
     marked_done?: boolean
-    is_critical?: boolean - it decided the total time
+    is_critical?: boolean - true if the step is on the critical path, which determined the total time
   Pipeline:
     steps: list of PipelineStep - parents come first
     is_truncated: boolean
@@ -2086,18 +2086,18 @@ types:
     last_status?: RunStatus or null
     health?: HealthState - only in a PipelineSummary
   PipelineName:
-    name: text - of its oldest first job; only jobs of the scope count, and without a first job the oldest step
+    name: text - the name of the oldest job without parents. If the token's scope has no such job, the name of the oldest step in the scope
     step_count: integer
   PipelineSummary:
     like: PipelineName
     first_jobs: list 0..100 of text - the steps of the scope that have no parents
-    hidden_steps: integer - outside the scope
+    hidden_steps: integer - the number of steps outside the token's scope
     paused_steps: integer
     disabled_steps: integer
     steps: list of PipelineStep - parents come first; a list has the first 20
     is_truncated: boolean - steps or edges are left out
-    problem_count: integer - of all steps in the scope
-    problems: list 0..10 of OpenProblem - the worst first; a list has one
+    problem_count: integer - the number of problems of all steps in the token's scope
+    problems: list 0..10 of OpenProblem - the worst first; in a list of pipelines, only the worst problem
     recent: list 0..10 of DueRounds - by their start, the newest first
     next_run: time or null - the earliest next due time of a step
   DueRounds:
@@ -2109,7 +2109,7 @@ types:
   Resume:
     from?: list of text - jobs to repeat; default all failed and cancelled steps
     mark_done?: list of StepMark
-    outputs?: map of any - by JOB.NAME; those that the round lacks, of steps that keep their results
+    outputs?: map of any - missing outputs of steps that are not repeated, by JOB.NAME
     comment?: text - for the audit log
   StepMark:
     job: text
@@ -2124,18 +2124,18 @@ types:
     warnings: list of text
     warning_details?: list of Warning
   Retry:
-    force?: boolean - also if the job has succeeded for a later time
-    include_lost?: boolean - also lost and unknown work, which may have been done
-    all?: boolean - each problem of the job
-    params?: map of any - corrects these values; a success closes the problem
+    force?: boolean - true retries even if the job has succeeded for a later due time
+    include_lost?: boolean - true also retries work whose result is unknown, which may have been done
+    all?: boolean - true retries all problems of the job
+    params?: map of any - corrected values of parameters; a success with them closes the problem
     comment?: text - for the audit log, at most 400 bytes; required with `params`
   RetryPlan:
     job_name: text or null
     plan: list of text - what runs, for people
-    warnings: list of text - also what is left out
+    warnings: list of text - includes the work that the retry leaves out
     warning_details?: list of Warning
-    round: RunId or null - the only one of `rounds`
-    rounds: list of RunId - resumed rounds, and new ones by their first run; a dry run lacks the new ones
+    round: RunId or null - the round, if `rounds` has exactly one
+    rounds: list of RunId - the rounds that are retried, and the new rounds; a dry run does not list new rounds
     executions: list of RunId - the runs that begin new rounds
     calls: integer - failed calls that are repeated
     call_keys: list of text - the first 1000
@@ -2149,7 +2149,7 @@ types:
     like: StepJob
     action: run|mark_done|follow|keep
     changed: boolean - the job was edited since its run
-    only_missing?: boolean - it runs only on the hosts or nodes that lack its work
+    only_missing?: boolean - true if the step runs only on the hosts or nodes where it has not succeeded
     has_newer_success?: boolean - the job has succeeded for a later time
     missing_outputs?: list of text - each JOB.NAME that the step needs and the round will lack
 
@@ -2157,17 +2157,17 @@ types:
   Host:
     name: text
     status: up|lost|draining|paused|away
-    since: time or null - it is lost since then, or else was not lost
-    node_id: text or null - the node with its link
+    since: time or null - when the host was lost; for any other status, since when it has not been lost
+    node_id: text or null - the node that the host is connected to
     tags: map of text
     for: map of text - the scope that may use it
     draining: boolean
-    paused: boolean - by its agent
+    paused: boolean - true after `chronos agent pause` on the host
     ephemeral: boolean
     awaits_replacement: boolean
     token: text or null - name of its host token
     joined_at: time or null
-    clock_skew_ms: integer - by how much its clock is ahead of the cluster's; 0 if under 2 s, or if its agent is 0.3.0
+    clock_skew_ms: integer - how far its clock is ahead of the cluster's; 0 if under 2 s, or if its agent does not report it
     system: text - this and the next five fields are what the agent reports
     architecture: text
     version: text
@@ -2178,8 +2178,8 @@ types:
     key: text
     running?: integer - open runs; not in lists
     autonomous_jobs?: integer - not in lists
-    watched_lines?: integer - that its agent runs in place of cron
-    warnings?: list of text - in the answer to a drain
+    watched_lines?: integer - the number of crontab lines that its agent runs in place of cron
+    warnings?: list of text - only in the response to a drain
     warning_details?: list of Warning
   HostCounts:
     all: integer
@@ -2190,7 +2190,7 @@ types:
     away: integer
   HostPage:
     hosts: list of Host
-    counts: HostCounts - by all filters but status
+    counts: HostCounts - counts the hosts that match all filters except `status`
     next_cursor: text or null
   HostPatch:
     tags?: map of any or null - a merge patch
@@ -2203,7 +2203,7 @@ types:
     all: integer
     lagging: integer
     stages: map of integer - by CopyStage
-    handovers?: integer - jobs that wait for one; in the overview
+    handovers?: integer - the number of jobs that wait for their old hosts to give them up; only in the overview
   Handover:
     count: integer - hosts that have not given up their copies
     hosts: list of text - at most 10
@@ -2214,11 +2214,11 @@ types:
     host_status: up|lost|draining|paused|away
     stage: CopyStage
     lags: boolean - the host has not confirmed the newest change
-    since: time or null - of the stage
-    version: integer - of the job on the host; 0 if it has confirmed none
+    since: time or null - when the copy reached this stage
+    version: integer - the version of the job on the host; 0 if the host has confirmed no version
     adopted: boolean
     last_reported: time or null - the newest due time with a result
-    detail: text or null - why it has failed or stood down
+    detail: text or null - why the copy has the stage failed or stood_down
     timezone?: text - the new zone of the host, which an adopted job follows there
     ranges?: list of ReportedRange - newest first; not in lists
   ReportedRange:
@@ -2231,7 +2231,7 @@ types:
     reason: Reason or null
   CopyOrder:
     job_id: JobId
-    hosts: integer - that the request concerns
+    hosts: integer - the number of hosts that the request affects
   CopyPage:
     copies: list of Copy
     next_cursor: text or null
@@ -2240,7 +2240,7 @@ types:
   CopyImport:
     job: JobId
     host: text
-    name?: text - if the job's own is taken
+    name?: text - a new name for the job, if its own name is taken
   CopyDrop:
     job: JobId
     host: text
@@ -2256,7 +2256,7 @@ types:
   NewHostToken:
     name: text 1..TOKEN_NAME_MAX
     names?: text - pattern for the names of hosts; default *
-    tags?: map of text - of its hosts
+    tags?: map of text - the tags that the joining hosts get
     for?: map of text - the scope that may use its hosts
     uses?: integer 1.. - default 1
     expires_in?: duration - default 1h
@@ -2272,38 +2272,38 @@ types:
     created_at: time or null
     created_by: text or null
     state: valid|used|expired
-    hosts: integer - that joined with it
-    token?: text - the secret, only in the answer that creates it
+    hosts: integer - the number of hosts that joined with the token
+    token?: text - the secret, only in the response that creates it
     command?: text - likewise
-    warnings?: list of text - of a replacement, about the adopted lines of the host
+    warnings?: list of text - if the token replaces a host, warnings about that host's adopted crontab lines
     warning_details?: list of Warning
   HostTokenPage:
     host_tokens: list of HostToken
     next_cursor: text or null
   CronResult:
-    status: text - of the host run, such as success or failed; or missed. If a guard kept the command from starting, declined, left_to_anacron or left_to_timer
+    status: text - the result on the host, such as success, failed or missed. If a guard kept the command from starting, it is declined, left_to_anacron or left_to_timer
     scheduled_time: time
     execution: text or null - null if that time has no run
   CronHosts:
-    status: adoptable|blocked|watched|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
-    last_result?: CronResult - of a watched line. All hosts of the group have its status; the rest is of the first one
+    status: adoptable|blocked|watched|adopting|adopted|releasing|failed|stood_down - you can adopt a line that is adoptable, failed or stood_down
+    last_result?: CronResult - the last result of a watched line. All hosts of the group have this status; the other fields describe the first host
     reason: text or null - a word, such as timer, package, edited or host_away
     detail: text or null
     remedy: text or null
     path: text or null
-    line: integer - 0 if the hosts have different ones
+    line: integer - the line number; 0 if it differs between the hosts
     count: integer
-    hosts: list of text - at most 32 in pages, and of entries that a plan leaves out
+    hosts: list of text - the host names; at most 32 in lists, and for entries that an adoption leaves out
   CronJob:
     id: JobId or null - null until it is created
     name: text
     error?: text - why it was not created
-    guarded?: boolean - of a new job; exit code 1 without output is no failure
-    hides_errors?: boolean - of a new job; it is not `guarded`, because its line redirects standard error
+    guarded?: boolean - true if the new job counts exit code 1 without output as a success
+    hides_errors?: boolean - true if the new job is not `guarded` because its line redirects standard error
     once?: boolean - it runs on one of its hosts, and needs the cluster
     deleted?: boolean - the release deletes it
-    enabled?: boolean - in a release
-    dependents?: text - jobs that keep it from being deleted, and will not run
+    enabled?: boolean - whether the job is enabled; only in the response to a release
+    dependents?: text - the jobs that depend on this job; they prevent its deletion, and will not run after the release
     groups?: list of CronHosts
   CronTwin:
     from: text - id of a similar entry that more hosts have
@@ -2323,7 +2323,7 @@ types:
     env: map of text
     job: CronJob or null
     watched_job?: text - name of the job that has its results on hosts whose agent replaces cron
-    differs?: CronTwin - only in pages
+    differs?: CronTwin - how the entry differs from a more common entry; only in lists
     count: integer - of hosts
     groups: list of CronHosts
   CronEntryPage:
@@ -2339,21 +2339,21 @@ types:
     notes: list of CronNote
     next_cursor: text or null
   Adoption:
-    entries?: list of text - ids, or their beginnings
-    all?: boolean - in place of entries
+    entries?: list of text - ids of entries, or prefixes of them
+    all?: boolean - true adopts all entries; an alternative to `entries`
     hosts?: list of text - names or patterns; default all
     user?: text
     search?: text
     force?: boolean - also on hosts whose cron is not running
-    once?: boolean - with entries; each job runs once, on any of its hosts
-    digest?: text - of the dry run; required without dry_run
+    once?: boolean - true runs each job on only one of its hosts at each due time; it needs `entries`
+    digest?: text - the digest that the dry run returned; required without dry_run
   AdoptionPlan:
     entries: list of CronEntry
     more: boolean - further entries need another request
     digest: text
   Release:
     jobs?: list of text - ids or names
-    all?: boolean - in place of jobs
+    all?: boolean - true releases all adopted jobs; an alternative to `jobs`
     hosts?: list of text - names or patterns; default all
   CronJobs:
     jobs: list of CronJob
@@ -2362,7 +2362,7 @@ types:
     hosts: integer - that stay
   HostInstaller:
     command: text or null - null if no node serves the agent
-    reason: text or null - why none does, and what to do
+    reason: text or null - why no node serves the agent, and what to do
     archives: list of text - names of the files that these nodes serve
   NewNodeToken:
     uses?: integer 1..15 - by default enough for three nodes, at least 1
@@ -2375,7 +2375,7 @@ types:
     uses_left: integer
     expires_at: time
     created_by: text or null
-    address?: text - of the node that created it, in that response
+    address?: text - the address of the node that created the token; only in the response that creates it
     token?: text - the secret, only in the response that creates it
     command?: text - the line for the new machine, with the secret
   NodeTokens:
@@ -2395,22 +2395,22 @@ types:
     node_id: text
     public_key: text - Ed25519, in hexadecimal digits
     rotating: boolean
-    valid_until: time or null - null for a member
+    valid_until: time or null - when the key expires; null for a node that is a member of the cluster
     tokens: list of text - names of the API tokens that were copied from its auth.tokens_file
   ClusterKeys:
-    nodes: list of NodeKey - empty with plain links or a CA
+    nodes: list of NodeKey - empty if the links between nodes have no TLS, or use your own CA
     secrets_key: text or null - name of the key that encrypts
-    secrets_key_file: text or null - on this node
+    secrets_key_file: text or null - the path of the key file on this node
     secrets_key_generated: boolean - false if this node has a secrets.key_file
     secrets: list of text - names of the secret variables
   HostKeyRotation:
-    seal?: boolean - true encrypts this and later keys, even with a generated key for secrets
+    seal?: boolean - true encrypts this and later host keys with the key for secrets, even if Chronos has generated that key
     ...: none
   HostKey:
     digest: text or null
     created_at: time or null
     previous: text or null
-    addresses: list of text - of the nodes, for agents
+    addresses: list of text - the addresses at which agents reach the nodes
   RoundCounts:
     total: integer
     pending: integer
@@ -2421,7 +2421,7 @@ types:
     skipped: integer
     cancelled: integer
     paused: boolean
-    stopped: boolean - by first or stop_after
+    stopped: boolean - true if failures have stopped the rollout, because of `first` or stop_after
   HostRun:
     host: text
     execution: RunId
@@ -2430,7 +2430,7 @@ types:
     status: RunStatus or only unknown
     reason: Reason or null
     attempts: integer
-    node_id: text or null - it has the output
+    node_id: text or null - the node that stores the output
     started_at: time or null
     completed_at: time or null
     duration_ms: integer or null
@@ -2465,15 +2465,15 @@ types:
     result_description?: ResultDescription
   OutputGroups:
     outputs: list of OutputGroup - largest first
-    ungrouped: integer - hosts beyond the limit of groups
+    ungrouped: integer - the number of hosts that are not listed because there are too many groups
 
   # --- calendars, locks, pauses, notifiers ---
   NewCalendar:
-    timezone?: text 1.. - zone of days and weekly; default the one of each job
+    timezone?: text 1.. - the time zone of `days` and `weekly`; the default is the time zone of each job
     days?: list 0..CALENDAR_DAYS_MAX of text matching ^([0-9]{4}-)?[0-9]{2}-[0-9]{2}(/([0-9]{4}-)?[0-9]{2}-[0-9]{2})?$ - 2027-12-24, 12-25 (each year), or a range of either with "/"
     weekly?: list 0..CALENDAR_WEEKLY_MAX of Weekly
     periods?: list 0..CALENDAR_PERIODS_MAX of Period
-    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may use it. By default it keeps its tags, and a new resource gets the tags of the token
   Calendar:
     name: text
     timezone: text or null
@@ -2486,12 +2486,12 @@ types:
     updated_at?: time
     updated_by?: text or null
     managed_by?: ManagedBy
-    warnings?: list of text - in the answer to a change
+    warnings?: list of text - only in the response to a change
     warning_details?: list of Warning
   Weekly:
     days?: text - such as MON-FRI; default every day
     from: text matching ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
-    to: text matching ^([01][0-9]|2[0-4]):[0-5][0-9](:[0-5][0-9])?$ - if it is before from, on the next day
+    to: text matching ^([01][0-9]|2[0-4]):[0-5][0-9](:[0-5][0-9])?$ - if it is earlier than `from`, it means the next day
     ...: none
   Period:
     from: time
@@ -2502,7 +2502,7 @@ types:
     next_cursor: text or null
   NewLock:
     capacity?: integer 1..LOCK_CAPACITY_MAX - runs that hold it at once; default 1
-    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may use it. By default it keeps its tags, and a new resource gets the tags of the token
   Lock:
     name: text
     capacity: integer
@@ -2515,7 +2515,7 @@ types:
     updated_at?: time or null
     updated_by?: text or null
     managed_by?: ManagedBy
-    warnings?: list of text - in the answer to a change
+    warnings?: list of text - only in the response to a change
     warning_details?: list of Warning
   LockPage:
     locks: list of Lock
@@ -2534,7 +2534,7 @@ types:
     from?: time
     until?: time or null
     reason?: text
-    owner?: PauseOwner - its creator, from feature level 3 on; the pause covers no job outside that scope
+    owner?: PauseOwner - the scope of its creator; the pause covers no job outside that scope
     state?: planned|active|ended
     warnings?: list of text
     warning_details?: list of Warning
@@ -2552,7 +2552,7 @@ types:
     next_cursor: text or null
   MuteId: text matching ^mute_[0-9a-z]{26}$
   NewMute:
-    job?: text - name or id; a mute needs a job, tags or a host, and covers what fits all that it has
+    job?: text - name or id of a job. A mute needs a job, tags or a host; if it has several of them, all must match
     tags?: map 0..JOB_TAGS_MAX of text - tags that a job must have
     host?: text - a name, or a pattern such as web-*
     until: time - within 366 days
@@ -2567,7 +2567,7 @@ types:
     until?: time
     comment?: text
     owner?: PauseOwner - its creator; the mute covers no job outside that scope
-    state?: active|ended - the next new mute deletes those that have ended
+    state?: active|ended - ended mutes are deleted when the next mute is created
     version?: integer
     created_at?: time
     updated_at?: time
@@ -2579,8 +2579,8 @@ types:
     mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list 1.. of NotifierEvent - default all but blocked
-    tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs, or those of the token
+    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, unusual, success and report
+    tags?: map 0..JOB_TAGS_MAX of text - report only the jobs with these tags; by default all jobs in the token's scope
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
     repeat?: boolean - true notifies of each failure, not only the first in a row
@@ -2608,7 +2608,7 @@ types:
     report_at?: text matching ^([01][0-9]|2[0-3]):[0-5][0-9]$ - time of day of the report; default 08:00
     timezone?: text - of report_at
     health?: JobHealth
-    warnings?: list of text - in the answer to a change
+    warnings?: list of text - only in the response to a change
     warning_details?: list of Warning
     version?: integer
     created_at?: time
@@ -2622,15 +2622,15 @@ types:
   # --- variables ---
   NewVariable:
     value?: text - at most 64 KiB; required unless secret is true. Without it, or with "********", a secret keeps its value
-    secret?: boolean - default as before; false for a new variable
-    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+    secret?: boolean - by default an existing variable keeps this setting, and a new variable is not secret
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may use it. By default it keeps its tags, and a new resource gets the tags of the token
   Variable:
     name: text
     value: text - "********" for a secret
     secret: boolean
     key?: text - name of the key that has encrypted the secret
     unset?: boolean - the secret is declared, and has no value yet
-    warnings?: list of text - in the answer to a change
+    warnings?: list of text - only in the response to a change
     warning_details?: list of Warning
     tags?: map of text - absent if it is shared
     version?: integer
@@ -2644,7 +2644,7 @@ types:
 
   # --- sessions, tokens, audit log ---
   SignIn:
-    name?: text 1..PASSWORD_MAX - of a person in auth.users
+    name?: text 1..PASSWORD_MAX - the name of a person in auth.users
     password?: text 1..PASSWORD_MAX
     code?: text 1..PASSWORD_MAX - instead of name and password
   Session:
@@ -2655,11 +2655,11 @@ types:
     is_session: boolean - false for other tokens
     expires_at: time or null
     sign_in: list of token|password|oidc - ways to sign in
-    token?: text - the secret, only in the answer to the sign-in
+    token?: text - the secret, only in the response to the sign-in
   StoredSession:
     id: text - SHA-256 of the token
-    name: text - of the person
-    kind: password|oidc|code|first - first is from the link of auth.first_sign_in; a code becomes a session within a minute
+    name: text - the name of the person
+    kind: password|oidc|code|first - `first` comes from the link of auth.first_sign_in; `code` is a sign-in code that must be exchanged for a session within a minute
     account?: map of any - claims from the identity provider
     state: valid|expired
     expires_at: time
@@ -2673,15 +2673,15 @@ types:
     next_cursor: text or null
   NewTeam:
     description?: text 0..JOB_DESCRIPTION_MAX
-    tags?: map of text - of its jobs; without tags and name_prefix, the tag team with its name
-    name_prefix?: text 0..JOB_NAME_MAX - of its jobs
+    tags?: map of text - the tags that select the team's jobs. Without `tags` and name_prefix, the team has the jobs with the tag team=NAME
+    name_prefix?: text 0..JOB_NAME_MAX - the prefix of the names of the team's jobs
     max_jobs?: integer 1..JOBS_MAX or null
     max_running?: integer 1..JOBS_MAX or null - runs at once in the whole cluster
-    max_pauses?: integer 1..PAUSES_MAX or null - that have not ended
-    min_interval?: duration or null - between the due times of a job
+    max_pauses?: integer 1..PAUSES_MAX or null - the maximum number of current and future pauses
+    min_interval?: duration or null - the shortest allowed time between two due times of a job
     user?: text 1..63 or null - system user of its commands
     node_tags?: map of text - its runs go only to nodes with these tags
-    shares?: map of integer - of the limits that all scopes use, in place of the defaults; bytes may be a size such as 100MiB
+    shares?: map of integer - the team's quotas, in place of the defaults; a quota in bytes may be a size such as 100MiB
   Team:
     name: text
     description: text
@@ -2694,7 +2694,7 @@ types:
     user: text or null
     node_tags: map of text
     shares?: map of integer
-    warnings?: list of text - in the answer to a change
+    warnings?: list of text - only in the response to a change
     warning_details?: list of Warning
     version?: integer
     created_at?: time
@@ -2724,8 +2724,8 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
-    token?: text - the secret, only in the answer that creates it
-    warnings?: list of text - in the answer that creates it
+    token?: text - the secret, only in the response that creates it
+    warnings?: list of text - only in the response that creates it
     warning_details?: list of Warning
   TokenPage:
     tokens: list of Token
@@ -2737,12 +2737,12 @@ types:
     id: integer
     at: time
     principal: text or null - name of the token
-    address: text or null - of the client, or unix
+    address: text or null - the address of the client, or unix for the Unix socket
     request_id: text or null
     node_id: text or null - the node that took the request
     action: text - such as job.update
     target: AuditTarget or null
-    before: map of any or null - the members that differ
+    before: map of any or null - the old values of the fields that changed
     after: map of any or null
     previous: text or null - SHA-256 of the previous entry
   AuditTarget:
@@ -2761,7 +2761,7 @@ types:
     day_match?: job field
     count?: integer 0..UPCOMING_COUNT_MAX - default 5
     from?: time - default the current time
-    job?: text - the job whose values of H to use
+    job?: text - use the values that H has in the schedule of this job
   ScheduleAnswer:
     valid: boolean
     description: text
@@ -2773,7 +2773,7 @@ types:
   Executor:
     name: text
     summary: text or null
-    shorthand: text or null - field of jobs that selects it
+    shorthand: text or null - the job field that selects this executor, such as command
     plugin: text
     version: text or null
     abi: text - version of the plugin interface
@@ -2791,7 +2791,7 @@ types:
     started_at: time or null
     duration_ms: integer
     exit_code?: integer or null
-    status_code?: integer or null - of a webhook
+    status_code?: integer or null - the HTTP status that a webhook received
     output: text - beginning and end
     output_truncated: boolean
     output_bytes: integer
@@ -2823,28 +2823,28 @@ types:
   Quarantine:
     since: time or null
     executor: text or null
-    version: text or null - of its plugin
-    function: text or null - that crashed; null if a thread of the plugin did
-    nodes: list of text - one for each crash
-    detail: text - all of it, for people
+    version: text or null - the version of the executor's plugin
+    function: text or null - the function that crashed; null if a thread of the plugin crashed
+    nodes: list of text - the node of each crash
+    detail: text - these facts as a sentence
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
     kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore
-    health: HealthState or null - what it makes of its job's health
+    health: HealthState or null - the health that this problem gives its job
     job_id: JobId or null
     job_name: text or null
-    notifier?: text - its name, with the kind notifier
+    notifier?: text - the name of the notifier, if the kind is notifier
     job_state: disabled|paused or null
     subject: text - job, due time, values and hosts
     cause: text
     since: time or null - the first due time that is missing, or the start of a condition
     scheduled_time: time or null - the newest due time
-    count: integer - due times, calls, slow runs or hosts
-    hosts: list of text - the first ones
+    count: integer - the number of affected due times, calls, slow runs or hosts
+    hosts: list of text - the first few affected hosts
     host_count: integer
-    nodes: list of text - that lack the work, under placement all
-    params: map of any - the values that tell this work apart
+    nodes: list of text - the nodes on which the job has not succeeded, under placement all
+    params: map of any - the parameter values that distinguish this work from other runs of the job
     output: text - the last lines
     execution: RunId or null - the newest run
     changes?: text - what has changed since the last success, a line for each
@@ -2853,12 +2853,12 @@ types:
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
-    mute?: MuteId - that withholds its messages
+    mute?: MuteId - the mute that withholds the messages about this problem
     muted_until?: time
     retry_refusal?: text - why a retry would be refused now
     opened_at: time or null
     edited_at?: time - the job was edited then, and has not succeeded since
-    due_times?: list 0..100 of DueTimes - of the kind times
+    due_times?: list 0..100 of DueTimes - the missing due times, if the kind is `times`
     link: text - a path of the web page
   DueTimes:
     from: time
@@ -2870,25 +2870,25 @@ types:
     next_cursor: text or null
   Dismissal:
     comment: text 1..400 - why; for the audit log and the message
-    scheduled_time?: time - dismisses only this due time of a problem of the kind times
+    scheduled_time?: time - dismisses only this due time, if the kind of the problem is `times`
   Dismissed:
     problem: ProblemId
     job_name: text or null
-    remaining: integer - other problems of the job
+    remaining: integer - the number of other open problems of the job
   Attention:
     job_id: JobId
     job_name: text
     executor: text
     typical_ms: integer or null - the usual duration, as for deadlines
-    kind: failing|missed|slow|quarantined|held|blocked|silent - the state of its health, unless it is quarantined
+    kind: failing|missed|slow|quarantined|held|blocked|silent - the job's health, or quarantined
     health: JobHealth
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run
     count: integer - runs that failed in a row, or missed times
-    execution: any - the Run that shows it, without its output; or null
-    last_error: text or null - the error of a run that has a cause, else its last line of output
+    execution: any - the Run that shows the trouble, without its output; or null
+    last_error: text or null - the run's error if the run has a `cause`, and otherwise its last line of output
     running_again: RunId or null
     changed_before: JobVersion or null - a change within a day before the first failure
-    detail?: no_node|no_leader - why a due time was missed; with no_node its run was skipped and has the reason
+    detail?: no_node|no_leader - why a due time was missed; no_node means that its run was skipped, and that run has the exact reason
     quarantined?: Quarantine - only for a quarantined job
     placement?: any|leader|all or Placement
     next_run?: time or null
@@ -2907,8 +2907,8 @@ types:
     duration_ms: integer or null
     result_description?: ResultDescription - only of the newest run
   JobCheck:
-    result: ok|cannot_start|unknown - the worst result; `cannot_start` also if no node or host matches
-    counts: map of integer - places by result
+    result: ok|cannot_start|unknown - the worst result; `cannot_start` even if no node or host matches
+    counts: map of integer - the number of nodes or hosts with each result
     places: list 0..60 of CheckedPlace - at most 20 with each result
   CheckedPlace:
     kind: node|host
@@ -2918,7 +2918,7 @@ types:
   TrialPreview:
     summary: text - where and how the trial would run
     runs: integer - on how many machines
-    on?: text - pass it to the request that starts the trial
+    on?: text - the chosen host or node; pass it to the request that starts the trial
     has_all: boolean - the job is for all hosts or nodes
   EarlyWarning:
     job_id: JobId
@@ -2940,7 +2940,7 @@ types:
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
     early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
-    unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
+    unusual?: list 0..20 of UnusualRun - the newest unusual run of each job in the last 36 hours
     deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
     worst: ProblemList - the first page of the problems, at most 10
     paused_rollouts?: list of PausedRollout - the oldest 20
@@ -2950,19 +2950,19 @@ types:
   OpenRuns:
     running: integer - runs that a node runs or is about to start
     waiting: integer - all other runs that have not ended
-    reason?: Reason - the most frequent one of those that wait
-    with_reason?: integer - how many wait for it
-    detached?: integer - running ones that no node watches
-    waiting_in_executor?: integer - other running ones that have a waiting_for
+    reason?: Reason - the most frequent reason of the waiting runs
+    with_reason?: integer - the number of runs that wait for that reason
+    detached?: integer - the number of running runs that no node watches
+    waiting_in_executor?: integer - the number of other running runs that have a waiting_for
   AttentionCounts:
     jobs: integer
     enabled: integer
-    running: integer - runs, also those that wait for anything but an earlier run of their job
+    running: integer - the number of running and waiting runs, except those that wait for an earlier run of their job
     open_runs?: OpenRuns - while runs wait
     hosts?: HostCounts
     copies?: CopyCounts
     attention: integer
-    problems: integer - in the list of problems
+    problems: integer - the number of open problems
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState
   FailingNotifier:
@@ -2971,21 +2971,21 @@ types:
   RecentSkips:
     skipped: integer
     runs: integer - how many were counted
-    reason: Reason - the most frequent one
-    text: text - for people
+    reason: Reason - the most frequent reason for the skips
+    text: text - text for people to read
   JobHealth:
     state: HealthState
-    reason: text - for people; empty for ok
+    reason: text - text for people to read; empty for ok
     since: time or null
     execution: RunId or null - the run to look at
-    nodes?: list of text - those that failed, under placement all
-    parent?: text - of a blocked job, the upstream job that caused it
+    nodes?: list of text - the nodes on which the job failed, under placement all
+    parent?: text - for a blocked job, the upstream job that blocks it
     pause?: PauseId
   Join:
-    round: RunId or null - null for ends that it has collected from several rounds
+    round: RunId or null - null if the join collects results from several rounds
     has: list of JoinedEnd - at most 100
     waits_for: list of text - at most 100 names
-    params?: map of any - the values that it waits with, unless they are the defaults
+    params?: map of any - the parameter values for which the join waits, unless they are the defaults
   JoinedEnd:
     job: text
     status: RunStatus
@@ -3017,11 +3017,11 @@ types:
     until: time
     step_ms: integer
     totals: ForecastTotals
-    checked_until: time or null - later conflicts of frequent jobs are not known
-    quietest_hour: QuietestHour or null - the first with the least work; a start counts as a minute of it
+    checked_until: time or null - conflicts of frequent jobs were checked only up to this time
+    quietest_hour: QuietestHour or null - the earliest hour with the least work; each start counts as one minute of work
     conflicts: list of ForecastConflict - one for each job and kind, deadlines first
     frequent: list of FrequentRuns - jobs that are due more than 48 times a day; runs does not list them
-    runs: list of ForecastRun - by their start; also those that begin earlier and are still running
+    runs: list of ForecastRun - sorted by start; includes runs that begin before the period and last into it
     steps: list 1..10000 of ForecastStep
   ForecastCounts:
     runs: integer 0.. - that start
@@ -3035,9 +3035,9 @@ types:
   ForecastTotals:
     like: ForecastCounts
     jobs: integer 0.. - jobs and lines that have runs
-    unknown_durations: integer 0.. - those of them without a usual duration; they count as taking no time
+    unknown_durations: integer 0.. - the number of these jobs and lines without a usual duration; they count as taking no time
     lines_without_times: integer 0.. - entries of the inventory that are left out, such as those of anacron
-    listable_runs: integer 0.. - the length of runs without a limit, as the next two for their lists
+    listable_runs: integer 0.. - the length that `runs` would have without `limit`; the next two fields say the same for their lists
     frequent: integer 0..
     conflicts: integer 0..
   QuietestHour:
@@ -3049,31 +3049,31 @@ types:
     job_name: text
     at: time - the first missed deadline or skipped run, or the longest wait
     count: integer 1..
-    text: text - follows the name of the job
+    text: text - describes the conflict; show it after the name of the job
   ForecastSubject:
     kind: job|crontab|timer|anacron|script - only administrators without a scope get other kinds than job
-    id: text - of the job, or of the entry of the inventory
-    name: text - of the job, or the command of the entry
+    id: text - the id of the job, or of the entry in the inventory of cron
+    name: text - the name of the job, or the command of the entry
     place: text - where it runs, for people
   FrequentRuns:
     like: ForecastSubject
     runs: integer 1..
-    estimate: boolean - the number rests on a sample
+    estimate: boolean - true if the number is estimated from a sample
     typical_ms: integer or null
   ForecastRun:
     like: ForecastSubject
-    due: time - of its round
+    due: time - the due time of its round
     start: time
-    end: time or null - by the usual duration
-    sets: integer 1.. - the runs that it stands for, of a job with each and the steps below it
-    after: text or null - of a step, the job that begins its round
+    end: time or null - the expected end, based on the usual duration
+    sets: integer 1.. - the number of runs that this item represents; above 1 for a job with `each` and its dependent jobs
+    after: text or null - for a dependent job, the job that begins its round
     waits_for_lock: text or null
     misses_deadline: boolean
     needs_approval: boolean - it starts only once a person approves it
   Effect:
     kind: runs|never|steps|calendar|overlap|timeout|lock|deadline|alert_delay|clock_change|hosts|rollout|more
     level: info|warning
-    estimate: boolean - it rests on usual durations
+    estimate: boolean - true if the effect is estimated from usual durations
     text: text - whole sentences
 
   # --- events ---
@@ -3090,7 +3090,7 @@ types:
     in_error?: boolean - true if the line is in the error, not in the output
     line: integer 1..
     text: text
-    match_start: integer 0.. - in code points of text
+    match_start: integer 0.. - the position of the match in `text`, in Unicode code points
     match_length: integer 0..
   SearchProgress:
     type: only progress
@@ -3106,7 +3106,7 @@ types:
     bytes: integer 0..
     matches: integer 0..
     gaps: list of SearchGap - what was not searched
-    complete_since?: time - retention has deleted runs that were due before it and may belong to this search
+    complete_since?: time - the search is complete only from this time on, because retention has deleted earlier runs
     complete: boolean
   SearchGap:
     reason: limit|per_output|retention|deleted|cut|on_host|error|node_away|upgrade
