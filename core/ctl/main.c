@@ -178,10 +178,10 @@ static int run(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     const char *format = arguments_text(arguments, "output");
     if (!parse_format(format, &invocation->format))
-        return complain_usage("--output %s: it is table, json, yaml or name%s", format,
+        return complain_usage("--output %s: use table, json, yaml or name%s", format,
                               strcmp(format, "wide") == 0 ? "; some commands have --wide" : "");
     if (invocation->format == FORMAT_CSV && arguments->command != &command_run_list)
-        return complain_usage("--output csv: only run list has it");
+        return complain_usage("--output csv works only with run list");
     if (invocation->format == FORMAT_MARKDOWN && arguments->command != &command_job_apply &&
         (arguments->command != &command_job_diff || !arguments_has(arguments, "file")))
         return complain_usage("--output markdown: only job diff -f and job apply have it");

@@ -484,7 +484,7 @@ class Servers(CtlCase):
         for words, message in (([], "a command is missing"), (["jbo"], 'unknown command "jbo"; did you mean "job"?'),
                                (["job", "shred"], 'unknown command "shred"'), (["job", "lst"], 'did you mean "list"?'),
                                (["job", "list", "--tga", "x"], "did you mean --tag?"),
-                               (["job", "list", "-o", "xml"], "it is table, json, yaml or name"),
+                               (["job", "list", "-o", "xml"], "use table, json, yaml or name"),
                                (["-s", "ftp://x", "job", "list"], "not an address")):
             with self.subTest(words=words):
                 err = self.err(*words, code=USAGE)

@@ -111,7 +111,7 @@ class Prune(CtlCase):
 
     def test_does_not_ask_without_a_terminal(self):
         err = self.err(*self.command, code=USAGE)
-        self.assertIn("nothing was changed: without a terminal to ask on, --yes deletes these jobs", err)
+        self.assertIn("nothing was changed: there is no terminal to ask for confirmation; --yes deletes these jobs", err)
         self.assert_untouched()
 
     def test_refuses_what_would_delete_too_much(self):

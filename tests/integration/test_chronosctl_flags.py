@@ -38,7 +38,7 @@ class Flags(CtlCase):
         self.assertEqual(self.out("execution", "list", "--tag", "of=fine", "-o", "csv").count("\n"), 2)
         self.assertEqual(self.out("execution", "list", "--limit", "1", "-o", "csv"), "".join(runs.splitlines(True)[:2]))
         self.assertEqual(self.out("execution", "list", "--reason", "overlap", "-o", "csv"), runs.splitlines(True)[0])
-        self.assertIn("only run list has it", self.err("job", "list", "-o", "csv", code=USAGE))
+        self.assertIn("works only with run list", self.err("job", "list", "-o", "csv", code=USAGE))
 
     def test_a_timeout_alone_is_a_change(self):
         self.out("job", "create", "--name", "slow", *MADE)

@@ -254,7 +254,7 @@ notifiers: [{name: ops, "on": [failed], command: "true"}]
         self.assertIn("keeps a stored value, but none is stored here", self.err("job", "import", "-f", path, code=REFUSED))
 
     def test_create_takes_jobs_alone(self):
-        self.assertIn("job create takes jobs alone", self.err("job", "create", "-f", self.file("a.yaml", self.TEXT), code=USAGE))
+        self.assertIn("job create takes only jobs", self.err("job", "create", "-f", self.file("a.yaml", self.TEXT), code=USAGE))
 
 
 class Fields(RulesCase):

@@ -148,7 +148,7 @@ class Contexts(CtlCase):
         self.assertIn('no context "on"', self.run_in("context", "use", "on", code=NOT_FOUND)[1])
         self.assertIn("needs either CONTEXT or --none", self.run_in("context", "use", code=USAGE)[1])
         self.run_in("context", "use", "one")
-        for text, message in (("contexts: {two: {server: x}}\n", "--none there ends it"),
+        for text, message in (("contexts: {two: {server: x}}\n", "`context use --none` clears it"),
                               ("contexts: {one: {servers: x, server: y}}\n", 'unknown key "servers"; did you mean "server"?'),
                               ("contexts: {one: {token_file: x}}\n", "server is missing"),
                               ("contexts: {one: {server: 'ftp://x'}}\n", "not an address"),

@@ -57,7 +57,7 @@ class Corrections(RetryCase):
         self.say("call", "add", "hook", "-p", "region=uss")
         self.node.clock.step(2)
         of_config = next(one["id"] for one in self.problems() if "config" in one["subject"])
-        for target, text in (["export", "--all"], "a correction is for one"), ([of_config], "config of its own"), (["hook"], "cannot correct calls"):
+        for target, text in (["export", "--all"], "correct only one at a time"), ([of_config], "config of its own"), (["hook"], "cannot correct calls"):
             self.assertIn(text, self.say("retry", *target, "-p", "region=us", "--comment", "x", code=1))
         self.assertNotIn("us", self.did())
 
@@ -72,7 +72,7 @@ class Corrections(RetryCase):
         self.did()
         for region, answer, did in ("eu", "refuse", []), ("usa", "approve", ["left-usa"]), ("us", "approve", ["join-us", "left-us"]):
             self.assertEqual([(one["job_name"], one["blocks"]) for one in self.problems()], [("left", ["join"])])
-            self.assertRegex(self.correct("left", region), f"(?s)left .*region={region}. waits for approval.*right keeps what it did")
+            self.assertRegex(self.correct("left", region), f"(?s)left .*region={region}. waits for approval.*right is not repeated, and keeps its result")
             self.assertEqual(self.did(), [])
             self.say("run", answer, self.node.executions("left")[0]["id"])
             self.node.clock.step(2)

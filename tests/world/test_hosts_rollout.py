@@ -243,7 +243,7 @@ class LossTest(TestCase):
             self.assertIn(f"1 of 2 hosts failed: {host}", node.ended(run)["error"])
             fleet.agents[host].start()
             wait_for(lambda: fleet.results(run)[host][0] == "success", "the late result")
-            wait_for(lambda: "late success starts no job" in node.get("/api/v1/jobs/after").json["health"]["reason"], "the advice")
+            wait_for(lambda: "late success starts no dependent job" in node.get("/api/v1/jobs/after").json["health"]["reason"], "the advice")
             self.assertEqual(sorted(fleet.started("lost")), WEB[:2])
 
 

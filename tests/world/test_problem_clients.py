@@ -42,7 +42,7 @@ class Clients(CtlCase):
         self.assertIn("its problem stays open", self.ctl("job", "disable", "dump")[1])
         self.assertIn("; the job is disabled; blocks", self.out("status"))
         self.assertIn("--comment", self.err("problem", "dismiss", "dump", code=USAGE))
-        self.assertEqual(self.out("problem", "dismiss", "dump", "-m", "obsolete"), f'problem {problem} dismissed; job "dump" has no other one\n')
+        self.assertEqual(self.out("problem", "dismiss", "dump", "-m", "obsolete"), f'problem {problem} dismissed; job "dump" has no other problem\n')
         self.assertIn(CALM, self.out("status", "--check"))
         self.assertEqual(self.gauges(), [])
         self.assertIn("solved or dismissed", self.err("problem", "get", problem, code=NOT_FOUND))

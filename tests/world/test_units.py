@@ -63,7 +63,7 @@ class Units(CtlCase):
         self.allow("backup.service", "dump@a\\x2db.service")
         self.assertEqual(self.agent.status()["units"], ["backup.service", "dump@a\\x2db.service"])
         self.assertEqual(self.warnings(name="other"), [])
-        self.assertIn("a unit gets no values", *self.warnings(name="other", params={"day": {"default": "1"}}))
+        self.assertIn("a systemd unit gets no parameters", *self.warnings(name="other", params={"day": {"default": "1"}}))
         self.assertIn("systemd does not check its target", self.check())
 
     def test_a_job_that_no_host_allows_is_a_problem_before_its_first_run(self):

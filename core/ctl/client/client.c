@@ -530,7 +530,7 @@ static enum status not_reached(const struct client *client, const struct server 
         return err->code;
     }
     if (code == CURLE_WRITE_ERROR)
-        return error_set(err, STATUS_TOO_LARGE, "%s: the answer is larger than %d MiB", server->shown,
+        return error_set(err, STATUS_TOO_LARGE, "%s: the response is larger than %d MiB", server->shown,
                          CLIENT_ANSWER_MAX >> 20);
     if (code == CURLE_URL_MALFORMAT)
         return error_set(err, STATUS_INVALID, "%s: the request's address is too long or malformed", server->shown);

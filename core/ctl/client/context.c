@@ -86,8 +86,8 @@ static enum status read_contexts(cJSON **ret_file, const cJSON **ret, struct err
         status = error_set(err, STATUS_INVALID, "%s: it must look like this: %s", path, example);
     cJSON_ArrayForEach(member, document) {
         if (status == STATUS_OK && strcmp(member->string, "contexts") != 0)
-            status = error_set(err, STATUS_INVALID, "%s: unknown key \"%.80s\"; it has \"contexts\" alone", path,
-                               member->string);
+            status = error_set(err, STATUS_INVALID, "%s: unknown key \"%.80s\"; the only valid key is \"contexts\"",
+                               path, member->string);
         contexts = member;
     }
     if (status == STATUS_OK && contexts != NULL && !cJSON_IsObject(contexts) && !cJSON_IsNull(contexts))
@@ -158,7 +158,8 @@ static enum status take_member(struct context *context, const cJSON *member, str
                          member->string, near);
     return error_set(
         err, STATUS_INVALID,
-        "config.yaml: context \"%s\": unknown key \"%.80s\"; it has server, token_file, ca_file and cert_file",
+        "config.yaml: context \"%s\": unknown key \"%.80s\"; the valid keys are server, token_file, ca_file "
+        "and cert_file",
         context->name, member->string);
 }
 
@@ -325,7 +326,7 @@ enum status context_take(const struct command_set *set, struct arguments *argume
     if (name[0] == '\0')
         return STATUS_OK;
     if (find_context(name, context, err) != STATUS_OK)
-        return error_wrap(err, "the context of `chronosctl context use` (--none there ends it)");
+        return error_wrap(err, "the context of `chronosctl context use` (`context use --none` clears it)");
     return take_whole(set, arguments, context, false, err);
 }
 

@@ -105,7 +105,7 @@ static int take_rows(cJSON *page, const char *member, cJSON *list, int64_t *coun
 {
     cJSON *rows = json_get(page, member);
     if (!cJSON_IsArray(rows)) {
-        complain(NULL, "the answer has no list of %s; is it Chronos?", member);
+        complain(NULL, "the response has no list of %s; is it Chronos?", member);
         return EXIT_CODE_REFUSED;
     }
     for (cJSON *row = rows->child, *next; row != NULL; row = next, (*count)++) {

@@ -121,19 +121,21 @@ const char *token_of_installation_hint(const struct response *response)
     if (was_sent)
         (void)snprintf(hint, sizeof hint, "that was the token of %s; name another with --token-file", installed);
     else if (response->is_not_of_owner)
-        (void)snprintf(hint, sizeof hint,
-                       "that of %s was not sent, because the server is on another machine; if it belongs to the same "
-                       "cluster, add --token-file %s",
-                       installed, installed);
+        (void)snprintf(
+            hint, sizeof hint,
+            "the token in %s was not sent, because the server is on another machine; if it belongs to the same "
+            "cluster, add --token-file %s",
+            installed, installed);
     else if (access(installed, R_OK) == 0)
         (void)snprintf(hint, sizeof hint,
-                       "that of %s was not sent, because a program of another user than chronos listens there; is the "
-                       "service running (`systemctl status chronos`)?",
+                       "the token in %s was not sent, because the program that listens there does not run as the user "
+                       "chronos; is the service running (`systemctl status chronos`)?",
                        installed);
     else
-        (void)snprintf(hint, sizeof hint,
-                       "on this machine root and the group chronos-admin need none: `sudo usermod -aG chronos-admin "
-                       "\"$USER\"`, then log in again");
+        (void)snprintf(
+            hint, sizeof hint,
+            "on this machine root and the group chronos-admin need no token: `sudo usermod -aG chronos-admin "
+            "\"$USER\"`, then log in again");
     return hint;
 }
 

@@ -214,9 +214,9 @@ const struct command command_run_approve = {
     .operands_max = ARGUMENTS_MAX,
     .flags = decision_flags,
     .run = run_decision,
-    .summary = "Let runs start that wait for approval",
+    .summary = "Approve runs that wait for approval",
     .examples = "chronosctl run approve load --comment 'totals match'\n",
-    .details = "JOB means its run if exactly one waits.\n",
+    .details = "You can name a job if exactly one of its runs waits.\n",
 };
 
 const struct command command_run_refuse = {
@@ -229,5 +229,6 @@ const struct command command_run_refuse = {
     .summary = "Refuse runs that wait for approval",
     .examples = "chronosctl run refuse load --comment 'totals differ'\n",
     .details =
-        "The run ends as cancelled, and the jobs below it are blocked. JOB means its run if exactly one waits.\n",
+        "The run ends as cancelled, and the jobs that depend on it are skipped. You can name a job if exactly one\n"
+        "of its runs waits.\n",
 };

@@ -476,13 +476,14 @@ static const struct flag add_flags[] = {
     {"key", 0, FLAG_TEXT, "KEY", "name of the call; replaces a waiting call with this key (default: a new one)"},
     {"at", 0, FLAG_TEXT, "TIME", "when it runs, such as \"tomorrow 09:00\" (default: now)"},
     {"delay", 0, FLAG_DURATION, "DURATION", "run after this time"},
-    {"group", 0, FLAG_TEXT, "GROUP", "such as a customer; groups get a fair share of the runs"},
+    {"group", 0, FLAG_TEXT, "GROUP", "the group of the call, such as a customer; groups get a fair share of the runs"},
     {"param", 'p', FLAG_LIST, "NAME=VALUE", "a parameter of the job"},
     {"file", 'f', FLAG_TEXT, "FILE", "many calls: JSON objects, or a JSON list of them; - is standard input"},
     END_OF_FLAGS,
 };
 static const struct flag list_flags[] = {
-    {"status", 0, FLAG_LIST, "STATUSES", "any of waiting,running,failed (default waiting); --limit counts for each"},
+    {"status", 0, FLAG_LIST, "STATUSES",
+     "any of waiting,running,failed (default waiting); --limit applies to each status"},
     {"group", 0, FLAG_TEXT, "GROUP", "only the calls of this group"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N calls (default 50)"},
     END_OF_FLAGS,
@@ -508,7 +509,7 @@ const struct command command_call_create = {
     .summary = "Run a job once, now or later",
     .examples = "chronosctl call create remind --key trial-4711 --delay 72h -p user=4711\n"
                 "chronosctl call create remind -f calls.jsonl\n",
-    .details = "A file is sent in parts. After an error, the parts before it stay.\n",
+    .details = "The calls of a file are sent in batches. If a batch fails, the earlier batches stay queued.\n",
 };
 const struct command command_call_list = {
     CALL_COMMAND("list", "JOB", 1, 1),

@@ -415,8 +415,8 @@ const struct command command_cluster_join = {
     .summary = "Add a running node to the cluster",
     .examples = "chronosctl cluster join chronos-4 10.0.0.4:7000\n",
     .details =
-        "The node must belong to no cluster, or to its own one that never had a job. It may be a node that was removed.\n"
-        "ADDRESS is its cluster.raft.address. A node with cluster.raft.peers joins without this command.\n",
+        "The node must belong to no cluster, or be a single node that never had a job. It may be a node that was\n"
+        "removed. ADDRESS is its cluster.raft.address. A node with cluster.raft.peers joins without this command.\n",
 };
 
 static const struct flag remove_flags[] = {

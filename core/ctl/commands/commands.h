@@ -65,7 +65,7 @@ extern const struct flag backfill_flags[];
 #define WAIT_FLAG {"wait", 0, FLAG_SWITCH, NULL, "wait for the run and print its output; exit code 4 unless it succeeds"}
 #define NO_DEPENDENTS_FLAG {"no-dependents", 0, FLAG_SWITCH, NULL, "do not start dependent jobs"}
 #define PARAM_FLAG {"param", 'p', FLAG_LIST, "NAME=VALUE", "value of a parameter; repeatable"}
-#define JOB_FILES_FLAG {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file with jobs, or a folder; - is standard input; repeatable"}
+#define JOB_FILES_FLAG {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file with jobs, or a directory; - is standard input; repeatable"}
 #define DOCUMENTS_FLAG \
     {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file that replaces it; - is standard input; repeatable"}
 #define JOB_TAG_FLAG \
@@ -89,11 +89,11 @@ extern const struct flag backfill_flags[];
     {"until", 0, FLAG_TEXT, "TIME", "end, such as 18:00 or \"monday 06:00\", in this machine's time zone"}, \
     {"for", 0, FLAG_DURATION, "DURATION", "duration, instead of --until"}, \
     {"since", 0, FLAG_TEXT, "TIME", "start (default: now)"}, \
-    {"comment", 'm', FLAG_TEXT, "TEXT", "the reason, for people"}
+    {"comment", 'm', FLAG_TEXT, "TEXT", "a comment that says why"}
 #define CLOCK_FLAGS \
     {"dst-gap", 0, FLAG_TEXT, "POLICY", "time that DST skips: fire (default; runs at the end of the gap) or skip"}, \
     {"dst-overlap", 0, FLAG_TEXT, "POLICY", "time that DST repeats: first (default), second or both"}, \
-    {"day-match", 0, FLAG_TEXT, "POLICY", "both day fields restricted: any (default), all or vixie"}
+    {"day-match", 0, FLAG_TEXT, "POLICY", "which must match if both day of month and weekday are set: any (default), all or vixie"}
 /* clang-format on */
 
 /* approvals.c */

@@ -460,7 +460,8 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
     if (json_get_int(attempts->child, "attempt", 1) > 1)
         buffer_append_string(
             &invocation->out,
-            "Earlier attempts did not start: the run was given back, such as for a pause or a restart.\n");
+            "Earlier attempts did not start: the run returned to the queue, for example because of a pause or a "
+            "restart.\n");
 }
 
 /* One line for each parameter, output or option. With `run`, the list has its inputs. */
@@ -683,6 +684,7 @@ const struct command command_run_cancel = {
     .summary = "Cancel runs",
     .examples = "chronosctl run cancel nightly\n"
                 "chronosctl run cancel --tag team=backend\n",
-    .details = "The node asks the run to end, and kills it after scheduler.grace.\n"
-               "A job means its newest running run, or else its newest waiting one.\n",
+    .details =
+        "The node asks the run to end, and kills it after scheduler.grace. The name of a job selects its newest\n"
+        "running run, or else its newest waiting run.\n",
 };

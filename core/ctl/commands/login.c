@@ -157,8 +157,9 @@ const struct command command_login = {
     .examples = "chronosctl login ana\n"
                 "chronosctl --context production login\n",
     .details =
-        "It asks for the password, or reads it from standard input. NAME (default: your name on this machine) is that of\n"
-        "auth.users. The session ends after 12 hours, or an hour without use. Only these servers get its token.\n",
+        "It asks for the password, or reads it from standard input. NAME (default: your name on this machine) is\n"
+        "your name in auth.users. The session ends after 12 hours, or an hour without use. chronosctl sends the\n"
+        "session's token only to the servers at which you signed in.\n",
 };
 
 const struct command command_logout = {

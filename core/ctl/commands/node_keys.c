@@ -175,7 +175,7 @@ const struct command command_node_key_list = {
     .run = run_key_list,
     .summary = "List the pinned keys of the nodes",
     .examples = "chronosctl node key list\n",
-    .details = "Only the key of a node that is not a member has an end.\n",
+    .details = "A key expires only if its node is not a member of the cluster.\n",
 };
 
 const struct command command_node_key_rotate = {

@@ -102,6 +102,6 @@ const struct command command_plugin_check = {
         "chronosctl plugin check ./storage_mine.so\n"
         "chronosctl plugin check ./executor_mine.so --config '{\"name\": \"reader\"}' --config '{\"delay\": \"1h\"}'\n",
     .details =
-        "It needs no server, but the package chronos-dev. An executor runs the configs of --config some hundred times, so name a\n"
-        "test server in them. The exit code is 1 if a case failed.\n",
+        "It needs no server, but it needs the package chronos-dev. An executor runs the configs of --config some\n"
+        "hundred times, so name a test server in them. The exit code is 1 if a case failed.\n",
 };

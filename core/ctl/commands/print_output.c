@@ -349,7 +349,7 @@ static const struct flag output_flags[] = {
     {"host", 0, FLAG_TEXT, "HOST", "output of this host (default: of all hosts of the run, grouped)"},
     {"attempt", 0, FLAG_NUMBER, "N", "output of this attempt (default: the newest)"},
     {"tail", 'n', FLAG_NUMBER, "N", "begin with the last N lines"},
-    {"status", 0, FLAG_LIST, "STATUSES", "the job's newest run with one of these, such as failed,timeout"},
+    {"status", 0, FLAG_LIST, "STATUSES", "use the job's newest run with one of these statuses, such as failed,timeout"},
     {"timestamps", 't', FLAG_SWITCH, NULL, "start each line with the time when it was written"},
     END_OF_FLAGS,
 };

@@ -434,8 +434,7 @@ const struct command command_lock_list = {
     .run = run_resource_list,
     .summary = "List locks, their jobs, and the runs that hold them or wait",
     .examples = "chronosctl lock list\n",
-    .details =
-        "A lock that was never set has capacity 1. Other formats than the table list it only while runs use it.\n",
+    .details = "A lock that was never set has capacity 1. With -o, such a lock is listed only while runs use it.\n",
 };
 
 const struct command command_lock_get = {
@@ -450,7 +449,7 @@ const struct command command_lock_get = {
 };
 
 static const struct flag lock_flags[] = {
-    {"capacity", 0, FLAG_NUMBER, "N", "the same as the operand"},
+    {"capacity", 0, FLAG_NUMBER, "N", "another way to give CAPACITY"},
     SCOPE_FLAGS,
     DOCUMENTS_FLAG,
     DRY_RUN_FLAG,
@@ -508,13 +507,13 @@ static const struct flag flags_before_forms[] = {
      "events to send (default: all but blocked, early_warning, unusual, success and report)"},
     JOB_TAG_FLAG,
     {"notify-after-failures", 0, FLAG_NUMBER, "N", "notify only after N failures in a row; 0 removes it"},
-    {"notify-after", 0, FLAG_DURATION, "DURATION", "or when a problem has lasted this long; 0s removes it"},
+    {"notify-after", 0, FLAG_DURATION, "DURATION", "notify only when a problem has lasted this long; 0s removes it"},
     {"report", 0, FLAG_TEXT, "PERIOD", "also send a report: daily, weekly (on Mondays) or none"},
     {"report-at", 0, FLAG_TEXT, "HH:MM", "time of the report (default 08:00)"},
     {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of the report"},
 };
 static const struct flag flags_after_forms[] = {
-    {"email", 0, FLAG_LIST, "ADDRESS", "e-mail; host and from stand in --config; repeatable"},
+    {"email", 0, FLAG_LIST, "ADDRESS", "recipient of e-mail; set host and from with --config; repeatable"},
     {"webhook", 0, FLAG_TEXT, "URL", "URL that gets the events as JSON"},
     {"method", 0, FLAG_TEXT, "METHOD", "HTTP method of the webhook (default POST)"},
     {"header", 0, FLAG_LIST, "'NAME: VALUE'", "HTTP header of the webhook; repeatable"},
@@ -525,8 +524,9 @@ static const struct flag flags_after_forms[] = {
     {"description", 0, FLAG_TEXT, "TEXT", "text for people"},
     {"repeat", 0, FLAG_SWITCH, NULL, "notify of each failure, not only the first one in a row"},
     {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
-    {"group-wait", 0, FLAG_DURATION, "DURATION", "events of this time form one message (default 10s)"},
-    {"job", 'j', FLAG_LIST, "JOB", "add it to this job; a new one covers no others, unless --tag; repeatable"},
+    {"group-wait", 0, FLAG_DURATION, "DURATION", "combine the events within this time into one message (default 10s)"},
+    {"job", 'j', FLAG_LIST, "JOB",
+     "report this job; a new notifier then reports no other jobs, unless you add --tag; repeatable"},
     {"test", 0, FLAG_SWITCH, NULL, "then send a test notification; exit code 4 if its first attempt fails"},
     DOCUMENTS_FLAG,
     DRY_RUN_FLAG,

@@ -249,7 +249,8 @@ static int run_search(struct invocation *invocation)
 }
 
 static const struct flag search_flags[] = {
-    {"ignore-case", 'i', FLAG_SWITCH, NULL, "ignore case (default); --ignore-case=false matches it"},
+    {"ignore-case", 'i', FLAG_SWITCH, NULL,
+     "ignore case (default); --ignore-case=false makes the search case-sensitive"},
     {"since", 0, FLAG_TEXT, "TIME",
      "runs due at this time or later: yesterday, \"monday 06:00\", or 2h for two hours ago"},
     {"until", 0, FLAG_TEXT, "TIME", "runs due before this time"},

@@ -112,5 +112,5 @@ const struct command command_status = {
     .summary = "Show whether anything is wrong: leader, nodes, hosts, runs, problems",
     .examples = "chronosctl status\n"
                 "chronosctl status --check >/dev/null || echo 'look at Chronos'\n",
-    .details = "It shows the 10 worst problems; problem list has all. A run is late after waiting 10 s.\n",
+    .details = "It shows the 10 worst problems; problem list shows all problems. A run is late after waiting 10 s.\n",
 };

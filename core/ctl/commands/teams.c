@@ -142,7 +142,7 @@ static const struct flag team_flags[] = {
     {"max-jobs", 0, FLAG_TEXT, "N", "maximum number of jobs"},
     {"max-running", 0, FLAG_TEXT, "N", "maximum number of concurrent runs in the cluster"},
     {"max-pauses", 0, FLAG_TEXT, "N", "maximum number of current and future pauses"},
-    {"share", 0, FLAG_LIST, "NAME=N", "share of a limit that all teams use, such as call_bytes=2GiB; repeatable"},
+    {"share", 0, FLAG_LIST, "NAME=N", "quota of the team, such as call_bytes=2GiB; repeatable"},
     {"min-interval", 0, FLAG_TEXT, "DURATION", "shortest time between the due times of a job"},
     {"user", 0, FLAG_TEXT, "USER", "system user of the team's commands; must be in allowed_users of the nodes"},
     {"node-tag", 0, FLAG_LIST, "KEY=VALUE", "runs go only to nodes with this tag; repeatable"},

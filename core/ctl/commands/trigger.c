@@ -435,7 +435,8 @@ static int run_execution_replay(struct invocation *invocation)
 
 static const struct flag trigger_flags[] = {
     PARAM_FLAG,
-    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "output of an earlier job, which does not run; repeatable"},
+    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE",
+     "supply an output of an earlier job, without running that job; repeatable"},
     {"config", 0, FLAG_TEXT, "JSON", "options that replace those of the job, for this run only"},
     {"hosts", 0, FLAG_LIST, "HOSTS", "only these of the job's hosts; '!web-3' leaves one out; repeatable"},
     {"force", 0, FLAG_SWITCH, NULL, "run even if the job's concurrency forbids it"},
@@ -460,15 +461,18 @@ const struct command command_job_trigger = {
                 "chronosctl job trigger nightly --wait && echo done\n"
                 "chronosctl job trigger nightly --config '{\"command\": \"make report FORCE=1\"}'\n",
     .details =
-        "--wait prints the result, then the output; of more than 64 KiB, its beginning and end. With -o, it prints only\n"
-        "the run or its id. For a run on all hosts, it prints equal outputs together.\n"
-        "A job with each runs all its sets, unless -p picks some. --wait then waits for all, and -o prints a list.\n",
+        "--wait prints the result, then the output, or its beginning and end if it exceeds 64 KiB. With -o, it\n"
+        "prints only the run or its id. For a run on all hosts, it prints equal outputs together. A job with\n"
+        "parameter sets (--each) runs once for each set, unless -p selects some sets. --wait then waits for all\n"
+        "these runs, and -o prints a list.\n",
 };
 
 static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
-    {"failed-hosts", 0, FLAG_SWITCH, NULL, "only on the hosts that lack the work, with the present version of the job"},
-    {"force", 0, FLAG_SWITCH, NULL, "run even if a resume has repaired the run, or the job's concurrency forbids it"},
+    {"failed-hosts", 0, FLAG_SWITCH, NULL,
+     "only on the hosts that have not succeeded, with the current version of the job"},
+    {"force", 0, FLAG_SWITCH, NULL,
+     "run even if a retry has already done the work, or the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     ROUND_FLAG,

@@ -223,9 +223,9 @@ const struct command command_variable_set = {
                 "chronosctl variable set DB_PASSWORD --secret < password.txt\n"
                 "chronosctl variable set DB_PASSWORD --keep-value --tag team=backend\n"
                 "chronosctl job update nightly --env 'PGPASSWORD=${var:DB_PASSWORD}'\n",
-    .details =
-        "The next attempt of each run gets the new value. Without VALUE and --from-file, the value comes from standard input.\n"
-        "A secret is never taken from the command line, which other users can read. The first secret generates the key.\n",
+    .details = "The next attempt of each run gets the new value. Without VALUE and --from-file, the value comes from\n"
+               "standard input. A secret is never taken from the command line, which other users can read. Chronos\n"
+               "generates the encryption key when you store the first secret.\n",
 };
 
 const struct command command_variable_delete = {

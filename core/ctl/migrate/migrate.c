@@ -394,9 +394,10 @@ const struct command command_migrate_dkron = {
 static const struct flag migrate_kubernetes_flags[] = {
     {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of CronJobs without timeZone (default UTC)"},
     {"form", 0, FLAG_TEXT, "FORM",
-     "pod (runs in Kubernetes), command (on a node), or auto: pod without a command (default)"},
+     "pod (runs in Kubernetes), command (on a node), or auto (default), which chooses pod if the container "
+     "has no command"},
     {"namespace", 0, FLAG_TEXT, "NAME", "namespace of CronJobs that name none"},
-    {"start-at", 0, FLAG_TEXT, "TIME", "the jobs take the due times from then on, such as 10m or 18:00"},
+    {"start-at", 0, FLAG_TEXT, "TIME", "the time at which the jobs take over from the CronJobs, such as 10m or 18:00"},
     {"rights", 0, FLAG_TEXT, "NAMESPACE/ACCOUNT",
      "write no jobs; print the Roles that this service account of Chronos needs"},
     MIGRATE_TAG_FLAG,
@@ -441,8 +442,8 @@ const struct command command_migrate_systemd = {
     .examples = "chronosctl migrate systemd backup.timer --hosts db-1 > jobs.yaml\n"
                 "ssh db-1 systemctl cat backup.timer backup.service | chronosctl migrate systemd - --dry-run\n",
     .details =
-        "TIMER is the name of a timer of this machine, a .timer file with its service beside it, or a file\n"
-        "with the output of `systemctl cat`. The default is all enabled timers of this machine. Standard error, and\n"
-        "comments in the file, name what differs. With --hosts, a job starts its service as a unit if a command would\n"
-        "differ. Disable the timers once the jobs exist, or both run.\n",
+        "TIMER is the name of a timer of this machine, a .timer file with its service beside it, or a file with the\n"
+        "output of `systemctl cat`. The default is all enabled timers of this machine. Standard error, and comments\n"
+        "in the file, name what differs. With --hosts, a job starts the systemd unit if a command could not behave\n"
+        "exactly like it. Disable the timers once the jobs exist, or both run.\n",
 };

@@ -65,9 +65,11 @@ int plan_count_file_warnings(const struct plan *plan);
 /* --- flags.c: those that job apply and job diff share --- */
 
 #define PLAN_FLAGS                                                                                                     \
-    {"source", 0, FLAG_TEXT, "NAME", "the name of this set of files, which then manages its documents"},               \
+    {"source", 0, FLAG_TEXT, "NAME",                                                                                   \
+     "a name for this set of files; the cluster records it as the source of their jobs"},                              \
         {"revision", 0, FLAG_TEXT, "REVISION", "with --source: the commit of the files"},                              \
-        {"prune", 0, FLAG_SWITCH, NULL, "delete what has the source, or the tag of --tag, and is in no file"},         \
+        {"prune", 0, FLAG_SWITCH, NULL,                                                                                \
+         "delete everything of this --source, or the jobs with this --tag, that the files do not have"},               \
     {                                                                                                                  \
         "tag", 0, FLAG_LIST, "KEY=VALUE", "with --prune: only jobs with this tag; repeatable, all must match"          \
     }

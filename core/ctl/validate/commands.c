@@ -65,7 +65,7 @@ static int run_validate(struct invocation *invocation)
     const enum fail_on level = fail_on_level(arguments);
     const bool fails_on_warning = level >= FAIL_ON_WARNING;
     if (level == FAIL_ON_UNKNOWN)
-        return complain_usage("--fail-on %s: it is error or warning, or advice", fail_on);
+        return complain_usage("--fail-on %s: use error, warning or advice", fail_on);
     arguments_take_operands(arguments, "file");
     if (!arguments_has(arguments, "file"))
         return complain_usage("validate needs a file or folder (- for standard input)");
@@ -96,7 +96,7 @@ const struct command command_validate = {
     .operands_max = ARGUMENTS_MAX,
     .flags = validate_flags,
     .run = run_validate,
-    .summary = "Check files and folders of jobs, without a server",
+    .summary = "Check job files, or directories of them, without a server",
     .examples = "chronosctl validate jobs/\n"
                 "chronosctl validate --fail-on warning jobs.yaml calendars.yaml\n",
     .details =

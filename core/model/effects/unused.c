@@ -51,7 +51,7 @@ static void warn_on_hosts(const cJSON *input, const cJSON *stored, struct job_do
     const char *lease = json_get_string(input, "on_lease_loss");
     if (is_unit_component(job->executor) && job->spec.rules.param_names.size > 0)
         warnings_add(&job->warnings, "no_effect", "/params",
-                     "reach only the jobs below, because a unit gets no values");
+                     "reach only the dependent jobs, because a systemd unit gets no parameters");
     const bool is_export = lease != NULL && json_get(input, "catchup_limit") != NULL; /* it has each default */
     if (asks_for_retry && !can_move && !is_export)
         warnings_add(&job->warnings, "no_effect", "/on_node_loss",

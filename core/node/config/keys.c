@@ -50,7 +50,7 @@ const struct config_key config_keys[] = {
      .type = &config_type_path,
      AT(cluster.data_dir),
      .maximum = CONFIG_TEXT_MAX,
-     .help = "Folder for everything that the node stores. A relative path starts at the working directory."},
+     .help = "Directory for everything that the node stores. A relative path starts at the working directory."},
     {.path = "cluster.tags",
      .type = &config_type_tags,
      AT(cluster.tags),
@@ -77,20 +77,20 @@ const struct config_key config_keys[] = {
      COUNTED_BY(cluster_raft.peer_count),
      .flags = KEY_HOST_NAME,
      .maximum = CONFIG_LIST_MAX,
-     .help =
-         "Addresses of nodes that a new node asks to join their cluster. One that answers is enough. A node with data calls them when it has no leader."},
+     .help = "Addresses of nodes that a new node asks to join their cluster. One reachable node is enough. A node "
+             "that has already joined contacts them when it has no leader."},
     {.path = "cluster.raft.bootstrap",
      .type = &config_type_bool,
      AT(cluster_raft.bootstrap),
      .computed = "`true` where `cluster.raft.peers` is empty",
-     .help = "Found a new cluster with this node if its data directory is empty."},
+     .help = "Bootstrap a new cluster with this node if its data directory is empty."},
     {.path = "cluster.raft.bootstrap_expect",
      .type = &config_type_integer,
      AT(cluster_raft.bootstrap_expect),
      .minimum = 0,
      .maximum = BOOTSTRAP_EXPECT_MAX,
-     .help = "Number of nodes in `peers` that found a new cluster together, once all reach each other and none has "
-             "data. Write the same number on all nodes; 0 is off."},
+     .help = "Number of nodes in `peers` that bootstrap a new cluster together, once all reach each other and none "
+             "has data. Write the same number on all nodes; 0 is off."},
     {.path = "cluster.raft.heartbeat_timeout",
      .type = &config_type_duration,
      AT(cluster_raft.heartbeat_timeout_ms),
@@ -116,8 +116,8 @@ const struct config_key config_keys[] = {
      AT(cluster_raft.snapshot_interval_ms),
      .minimum = 1 * MINUTES,
      .maximum = 365 * DAYS,
-     .help = "Time after which a node writes a snapshot if anything has changed. The first one comes after 5 minutes, "
-             "and so does the next while the newest has less than half of all log entries."},
+     .help = "Time after which a node writes a snapshot if anything has changed. A node waits only 5 minutes if it "
+             "has no snapshot, or if its newest snapshot covers less than half of all log entries."},
     {.path = "cluster.raft.retain_snapshots",
      .type = &config_type_integer,
      AT(cluster_raft.retain_snapshots),
@@ -149,16 +149,15 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .help = "Certificate revocation lists (CRL) of that CA, PEM. The node refuses links with these certificates. "
-             "A change takes effect by itself."},
+             "The node reloads the file when it changes."},
 
     {.path = "server.public_url",
      .type = &config_type_url,
      AT(server.public_url),
      .flags = KEY_OPTIONAL,
      .maximum = PUBLIC_URL_MAX,
-     .help =
-         "URL at which people reach the web page, such as `https://chronos.example.com`. Messages link to their runs with it, "
-         "and `ping_url` begins with it. Write the same on all nodes."},
+     .help = "URL at which people reach the web page, such as `https://chronos.example.com`. Messages link to their "
+             "runs with it, and `ping_url` begins with it. Use the same value on all nodes."},
     {.path = "server.http.address",
      .type = &config_type_address,
      AT(server.http_address),
@@ -202,7 +201,7 @@ const struct config_key config_keys[] = {
      AT(server.write_timeout_ms),
      .minimum = 100 * MILLISECONDS,
      .maximum = 1 * HOURS,
-     .help = "Time after which the node closes a connection whose client reads nothing of an answer."},
+     .help = "Time after which the node closes a connection whose client does not read the response."},
     {.path = "server.http.idle_timeout",
      .type = &config_type_duration,
      AT(server.idle_timeout_ms),
@@ -220,15 +219,15 @@ const struct config_key config_keys[] = {
      AT(server.rate_limit),
      .minimum = 0,
      .maximum = 1000000,
-     .help = "Rate limit: requests per second for each token, or for each address without one; `0`: no limit. "
-             "Further ones get status 429."},
+     .help = "Rate limit: requests per second for each token, or for each address without a token. `0` means no "
+             "limit. Further requests get status 429."},
     {.path = "server.http.max_body_bytes",
      .type = &config_type_size,
      AT(server.max_body_bytes),
      .minimum = 1 * KIB,
      .maximum = 1 * GIB,
-     .help =
-         "Largest request body. A larger one gets status 413, except that of a ping. A plan may have 48 times as much."},
+     .help = "Largest request body. A larger request gets status 413, unless it is a ping. The request of `job "
+             "apply` may be 48 times as large."},
     {.path = "server.shutdown_timeout",
      .type = &config_type_duration,
      AT(server.shutdown_timeout_ms),
@@ -248,7 +247,7 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .computed = "`log` in `cluster.data_dir`",
-     .help = "Folder of the Raft log, if it has a disk of its own."},
+     .help = "Directory of the Raft log, if it has a disk of its own."},
     {.path = "storage.min_free",
      .type = &config_type_size,
      AT(storage.min_free_bytes),
@@ -267,7 +266,8 @@ const struct config_key config_keys[] = {
      AT(storage.executions_per_job),
      .minimum = 1,
      .maximum = 1000000,
-     .help = "Number of finished runs to keep for each job, and as many failures and skipped runs besides."},
+     .help = "Number of finished runs to keep for each job. The same number of failures and skipped runs is kept in "
+             "addition."},
     {.path = "storage.executions_kept",
      .type = &config_type_integer,
      AT(storage.executions_kept),
@@ -286,8 +286,8 @@ const struct config_key config_keys[] = {
      AT(storage.trends_max_bytes),
      .minimum = 1 * MIB,
      .maximum = 1024 * TIB,
-     .help = "Largest size of the trends of all jobs together. Beyond it the oldest days are deleted. "
-             "The histories for unusual runs may take as much again."},
+     .help = "Largest size of the trends of all jobs together. Beyond it the oldest days are deleted. The "
+             "statistics for detecting unusual runs have a separate limit of the same size."},
     {.path = "storage.*",
      .type = &config_type_backend_options,
      AT(storage.options),
@@ -301,7 +301,7 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .computed = "`../lib/chronos/plugins` from the program",
-     .help = "Folder with plugins."},
+     .help = "Directory with plugins."},
     {.path = "plugins.load",
      .type = &config_type_plugins,
      AT(plugins.load),
@@ -317,14 +317,14 @@ const struct config_key config_keys[] = {
      AT(executors.max_concurrent),
      .minimum = 1,
      .maximum = 100000,
-     .help = "Largest number of concurrent runs on this node. Further ones wait, and take turns by team and job."},
+     .help = "Largest number of concurrent runs on this node. Further runs wait, and take turns by team and job."},
     {.path = "executors.lease_timeout",
      .type = &config_type_duration,
      AT(executors.lease_timeout_ms),
      .minimum = 5 * SECONDS,
      .maximum = 1 * HOURS,
-     .help = "How long a node continues its runs without an answer from the leader. After 10% more time, the "
-             "lease expires and the runs move to other nodes."},
+     .help = "How long a node continues its runs without a response from the leader. After 10% more time, the lease "
+             "expires and the runs move to other nodes."},
     {.path = "executors.*",
      .type = &config_type_executor_options,
      AT(executors.options),
@@ -336,8 +336,7 @@ const struct config_key config_keys[] = {
      .type = &config_type_zone,
      AT(scheduler.timezone),
      .maximum = ZONE_NAME_MAX,
-     .help = "Time zone of jobs that name none. Each job keeps the one it was created with. Write the same on all "
-             "nodes."},
+     .help = "Default time zone of new jobs. A change does not affect existing jobs. Use the same value on all nodes."},
     {.path = "scheduler.misfire_threshold",
      .type = &config_type_duration,
      AT(scheduler.misfire_threshold_ms),
@@ -392,7 +391,7 @@ const struct config_key config_keys[] = {
      AT(scheduler.retry.initial_interval_ms),
      .minimum = 100 * MILLISECONDS,
      .maximum = 1 * DAYS,
-     .help = "Wait before the second attempt."},
+     .help = "Delay before the first retry."},
     {.path = "scheduler.default_retry_policy.max_interval",
      .type = &config_type_duration,
      AT(scheduler.retry.max_interval_ms),
@@ -460,7 +459,7 @@ const struct config_key config_keys[] = {
      AT(tracing.sample_rate_thousandths),
      .minimum = 0,
      .maximum = 1000,
-     .help = "Share of the runs whose traces are sent, from 0 to 1. Write the same on all nodes."},
+     .help = "Fraction of the runs whose traces are sent, from 0 to 1. Use the same value on all nodes."},
 
     {.path = "logging.level",
      .type = &config_type_choice,
@@ -489,8 +488,8 @@ const struct config_key config_keys[] = {
      AT(auth.tokens_file),
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
-     .help =
-         "File with the tokens of users, one a line. Only its owner may be able to write it. A change takes effect by itself."},
+     .help = "File with the tokens of users, one a line. It must be writable only by its owner. The node reloads "
+             "the file when it changes."},
     {.path = "auth.anonymous",
      .type = &config_type_choice,
      AT(auth.anonymous),
@@ -503,8 +502,9 @@ const struct config_key config_keys[] = {
     {.path = "auth.first_sign_in",
      .type = &config_type_bool,
      AT(auth.first_sign_in),
-     .help = "Require tokens, and let a node without peers start without `tokens_file`. While it has no "
-             "tokens, users, `oidc` or data, each start logs a link that signs in once, within 15 minutes."},
+     .help =
+         "Require tokens, and let a node without peers start without `tokens_file`. While it has no tokens, "
+         "users, `oidc` or data, the node logs a sign-in link at each start. The link works once, within 15 minutes."},
     {.path = "auth.audit_retention",
      .type = &config_type_duration,
      AT(auth.audit_retention_ms),
@@ -541,7 +541,7 @@ const struct config_key config_keys[] = {
      .type = &config_type_text,
      AT(oidc.groups_claim),
      .maximum = PROVIDER_TEXT_MAX,
-     .help = "Claim with the groups of a user. A dot selects a nested member, as for the roles of Keycloak."},
+     .help = "Claim with the groups of a user. A dot selects a nested field, as for the roles of Keycloak."},
     {.path = "auth.oidc.scopes",
      .type = &config_type_text,
      AT(oidc.scopes),
@@ -585,7 +585,7 @@ const struct config_key config_keys[] = {
      AT(backup.directory),
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
-     .help = "Folder for the backups. It must exist, and the node must be able to write there."},
+     .help = "Directory for the backups. It must exist, and the node must be able to write there."},
     {.path = "backup.command",
      .type = &config_type_command,
      AT(backup.command),
@@ -602,7 +602,8 @@ const struct config_key config_keys[] = {
     {.path = "backup.drill",
      .type = &config_type_bool,
      AT(backup.drill),
-     .help = "Restore each new backup in a drill, which needs memory and disk space for a second copy of the state."},
+     .help = "Test each new backup with a trial restore, which needs memory and disk space for a second copy of the "
+             "state."},
 
     {.path = "agents.address",
      .type = &config_type_address,
@@ -617,8 +618,9 @@ const struct config_key config_keys[] = {
      COUNTED_BY(agents.public_address_count),
      .flags = KEY_HOST_NAME,
      .maximum = 4,
-     .help = "Where agents reach this node, such as a load balancer. Empty: `agents.address`; if that is `0.0.0.0`, "
-             "its port at the host of `cluster.raft.advertise`, or at the name of this machine."},
+     .help = "Where agents reach this node, such as a load balancer. The default is `agents.address`. If that is "
+             "`0.0.0.0`, agents use its port with the host of `cluster.raft.advertise`, or else with the name of "
+             "this machine."},
     {.path = "agents.socket",
      .type = &config_type_path,
      AT(agents.socket),
@@ -638,8 +640,8 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .computed = "`../share/chronos/agents` from the program",
-     .help = "Folder with `install.sh` and `chronos-agent-*.tar.gz` of a release. Anybody who reaches `agents.address` "
-             "can download these files, but no others."},
+     .help = "Directory with `install.sh` and `chronos-agent-*.tar.gz` of a release. Anybody who reaches "
+             "`agents.address` can download these files, but no others."},
 
     {.path = "secrets.key_file",
      .type = &config_type_path,
@@ -647,14 +649,15 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .help = "File with the keys that encrypt secret variables, the same on all nodes: lines of 64 hexadecimal "
-             "digits, as `openssl rand -hex 32` makes them. A change takes effect by itself."},
+             "digits, as `openssl rand -hex 32` makes them. The node reloads the file when it changes."},
     {.path = "secrets.references",
      .type = &config_type_references,
      AT(secrets.references),
      COUNTED_BY(secrets.reference_count),
      .maximum = CONFIG_LIST_MAX,
-     .help = "Folders, files and environment variables that references in jobs may use: absolute paths, and names such "
-             "as `HOOK_URL` or `APP_*`. Empty: all but those of the node itself."},
+     .help = "Directories, files and environment variables that references in jobs may use: absolute paths, and "
+             "names such as `HOOK_URL` or `APP_*`. If the list is empty, jobs may use all files and variables "
+             "except the node's own."},
 
     {.path = "security.strict",
      .type = &config_type_bool,

@@ -537,7 +537,8 @@ static const struct health_family {
                   struct buffer *out);
 } health_families[] = {
     {"chronos_job_health", "1, with the job's health in the label.", write_health},
-    {"chronos_job_problems", "Open problems of the job of this kind; no sample: none.", write_problems},
+    {"chronos_job_problems", "Open problems of the job of this kind. The series is absent if there is no such problem.",
+     write_problems},
 };
 enum { ALL_FAMILY_COUNT = FAMILY_COUNT + sizeof health_families / sizeof health_families[0] };
 

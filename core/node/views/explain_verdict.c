@@ -191,7 +191,7 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
         if (rollout.is_all)
             verdict_say(verdict, "The run was not for %s: %s.", e->host, why_left_out(&rollout));
         else
-            verdict_say(verdict, "The run went to another host than %s.", e->host);
+            verdict_say(verdict, "The run went to a host other than %s.", e->host);
         return STATUS_OK;
     }
     if (status != STATUS_OK)
@@ -502,7 +502,7 @@ static void say_schedule(struct verdict *verdict, const struct era *era, int64_t
     static const char *const excluded[] = {
         [ABSENT_MANUAL] = "The job has no schedule (@manually).",
         [ABSENT_AFTER] = "The job has no run or known due time then. It counts from the end of its last run (@after).",
-        [ABSENT_INTERVAL] = "The interval of the schedule has no time then.",
+        [ABSENT_INTERVAL] = "This time does not fall on the interval of the schedule.",
         [ABSENT_MONTH] = "The schedule leaves out this month.",
         [ABSENT_DAY] = "The schedule leaves out this day.",
         [ABSENT_HOUR] = "The schedule leaves out this hour.",

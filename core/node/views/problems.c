@@ -332,7 +332,7 @@ static void say_block(char text[HEALTH_REASON_SIZE], struct state_view *view, co
     if (released_blames_lost_run(problem->blocked.error) && !state_get_spec(view, culprit, &spec, &ignored) &&
         spec.rules.hosts.size > 0 && !state_get_marks(view, culprit, &marks, &ignored) &&
         marks.last_status == RUN_SUCCESS && marks.active == 0)
-        say(text, "; its late success starts no job, so trigger this one");
+        say(text, "; its late success starts no dependent job, so trigger this job");
 }
 
 static void say_work(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem_owner *owner,

@@ -47,8 +47,8 @@ enum {
     X(REPLACED, "replaced", "A newer run took its place.")                                                             \
     X(WAITING, "waiting", "Earlier runs of the job come first.")                                                       \
     X(CAPACITY, "capacity",                                                                                            \
-      "No node has a place for this job: all are taken (executors.max_concurrent), or the last quarter is kept for "   \
-      "jobs and teams that have fewer.")                                                                               \
+      "No node has a free slot for this job: all slots are in use (executors.max_concurrent), or the last quarter "    \
+      "is reserved for jobs and teams that use fewer.")                                                                \
     X(NO_NODE, "no_node", "No running node has the executor and the tags that the job asks for.")                      \
     X(RETRY, "retry", "The last attempt failed, and the next one waits.")                                              \
     X(NODE_LOSS, "node_loss", "The node of the run did not answer for too long.")                                      \

@@ -379,7 +379,7 @@ static int run_cron_adopt(struct invocation *invocation)
 static const struct flag cron_adopt_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "all entries that the other flags select"},
     CRON_FILTER_FLAGS,
-    {"once", 0, FLAG_SWITCH, NULL, "run each ENTRY once, on any of its hosts; this needs the cluster"},
+    {"once", 0, FLAG_SWITCH, NULL, "run each ENTRY on only one of its hosts at each due time; this needs the cluster"},
     {"force", 0, FLAG_SWITCH, NULL, "also adopt on hosts whose cron is not running"},
     CRON_CHANGE_FLAGS,
     END_OF_FLAGS,
@@ -392,7 +392,7 @@ const struct command command_cron_adopt = {
     .operands_max = ARGUMENTS_MAX,
     .flags = cron_adopt_flags,
     .run = run_cron_adopt,
-    .summary = "Turn crontab lines into jobs that their hosts run, also without the cluster",
+    .summary = "Turn crontab lines into jobs that their hosts run, even without the cluster",
     .examples = "chronosctl cron adopt --all --dry-run\n"
                 "chronosctl cron adopt 3f09c2a1 --hosts web-01\n"
                 "chronosctl cron adopt 3f09c2a1 --once\n",

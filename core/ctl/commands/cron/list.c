@@ -331,7 +331,7 @@ static const struct flag cron_list_flags[] = {
     CRON_FILTER_FLAGS,
     {"kind", 0, FLAG_TEXT, "KIND", "only entries of this kind: crontab, timer, anacron or script"},
     {"adoptable", 0, FLAG_SWITCH, NULL, "only entries that some host can adopt"},
-    {"failed", 0, FLAG_SWITCH, NULL, "only watched lines whose last result on some host is no success"},
+    {"failed", 0, FLAG_SWITCH, NULL, "only watched lines whose last run did not succeed on some host"},
     {"reason", 0, FLAG_TEXT, "REASONS", "only entries with one of these reasons on some host, such as edited,comment"},
     {"refusals", 0, FLAG_SWITCH, NULL, "list the hosts whose agent would refuse to replace cron, and why"},
     {"notes", 0, FLAG_SWITCH, NULL, "list the files that were not read, and the hosts without an inventory"},

@@ -274,7 +274,7 @@ static const struct flag host_edit_flags[] = {
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "add or change this tag; repeatable"},
     {"remove-tag", 0, FLAG_LIST, "KEY", "remove this tag; repeatable"},
     {"scope", 0, FLAG_LIST, "KEY=VALUE",
-     "replace the scope that may use it; repeatable; '' leaves only administrators"},
+     "replace the scope that may use it; repeatable; with '', only administrators may use it"},
     END_OF_FLAGS,
 };
 

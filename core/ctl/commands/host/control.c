@@ -129,7 +129,7 @@ const struct command command_run_pause = {
     .operands_min = 1,
     .operands_max = 1,
     .run = run_execution_pause,
-    .summary = "Start no further host of a rollout",
+    .summary = "Pause a run on many hosts, so that no further host starts",
     .examples = "chronosctl run pause deploy\n",
     .details = "Running commands continue; run cancel stops them. To hold the schedule of a job, use pause create.\n",
 };

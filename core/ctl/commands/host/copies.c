@@ -263,7 +263,7 @@ static int run_job_hosts(struct invocation *invocation)
 /* clang-format off */
 #define COPY_FLAGS \
     {"stage", 0, FLAG_TEXT, "STAGES", "only copies at one of these stages, such as failed,stood_down"}, \
-    {"lagging", 0, FLAG_SWITCH, NULL, "only copies that lack a change"}, \
+    {"lagging", 0, FLAG_SWITCH, NULL, "only hosts that have not confirmed the newest change"}, \
     {"limit", 0, FLAG_NUMBER, "N", "show at most N copies (default: all)"}, \
     WIDE_FLAG
 /* clang-format on */

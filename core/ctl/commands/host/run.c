@@ -306,17 +306,18 @@ static int run_host_run(struct invocation *invocation)
 static const struct flag host_run_flags[] = {
     HOST_TAG_FLAG,
     {"scope", 0, FLAG_LIST, "KEY=VALUE",
-     "only hosts that are for this scope; repeatable (default: that of your token)"},
+     "only hosts that are reserved for this scope; repeatable (default: that of your token)"},
     {"user", 0, FLAG_TEXT, "USER", "user that the command runs as; each host must allow it"},
     {"env", 0, FLAG_LIST, "KEY=VALUE", "environment variable of the command; repeatable"},
     {"cwd", 0, FLAG_TEXT, "DIRECTORY", "working directory of the command (default: the user's home)"},
     {"run-timeout", 0, FLAG_DURATION, "DURATION", "timeout on each host (default: scheduler.execution_timeout)"},
-    {"at-once", 0, FLAG_TEXT, "N", "rolling: number or percentage of hosts in a batch (default: all)"},
+    {"at-once", 0, FLAG_TEXT, "N",
+     "number or percentage of hosts that run the command at the same time (default: all)"},
     {"first", 0, FLAG_TEXT, "N", "canary hosts, which must succeed before the others start"},
     {"stop-after", 0, FLAG_TEXT, "N", "number or percentage of failed hosts after which no further one starts"},
     {"wait-for-absent", 0, FLAG_DURATION, "DURATION", "how long to wait for hosts that are offline (default 0s)"},
-    {"wait-between", 0, FLAG_DURATION, "DURATION", "after a host has finished, no further one starts for this long"},
-    {"reboots", 0, FLAG_SWITCH, NULL, "the command reboots its host, which succeeds when it is back"},
+    {"wait-between", 0, FLAG_DURATION, "DURATION", "delay between the end of one host and the start of the next"},
+    {"reboots", 0, FLAG_SWITCH, NULL, "the command reboots the host; the run succeeds when the host is back"},
     END_OF_FLAGS,
 };
 

@@ -373,7 +373,7 @@ const struct command command_host_key_get = {
     .run = run_key_get,
     .summary = "Show the digest of the cluster key that agents trust, and the addresses that they dial",
     .examples = "chronosctl host key get\n",
-    .details = "Each host token has both.\n",
+    .details = "Each host token contains the digest and the addresses.\n",
 };
 
 static const struct flag key_rotate_flags[] = {

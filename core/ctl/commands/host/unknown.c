@@ -259,7 +259,7 @@ const struct command command_host_import = {
     .operands_max = ARGUMENTS_MAX,
     .flags = import_flags,
     .run = run_host_import,
-    .summary = "Take jobs from agents that the cluster has lost in a restore",
+    .summary = "After a restore, import the jobs that only the hosts still have",
     .examples = "chronosctl host import rotate\n",
     .details = "The host must be up, and goes on running the job. Set its calendars and variables first.\n"
                "Read each job before you agree: the host supplies its command, placement and variables.\n",
@@ -268,7 +268,8 @@ const struct command command_host_import = {
 static const struct flag drop_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "all jobs that host jobs --unknown lists"},
     {"host", 0, FLAG_TEXT, "HOST", "only on this host"},
-    {"keep-cron-line", 0, FLAG_SWITCH, NULL, "leave the line of an adopted job a comment, so that nothing runs it"},
+    {"keep-cron-line", 0, FLAG_SWITCH, NULL,
+     "leave the crontab line of an adopted job commented out, so that nothing runs it"},
     END_OF_FLAGS,
 };
 
@@ -279,7 +280,7 @@ const struct command command_host_drop = {
     .operands_max = ARGUMENTS_MAX,
     .flags = drop_flags,
     .run = run_host_drop,
-    .summary = "Make agents give up jobs that the cluster has lost in a restore",
+    .summary = "After a restore, remove the jobs that only the hosts still have",
     .examples = "chronosctl host drop rotate --host web-7\n",
-    .details = "An unknown job ends on the host. A newer one is replaced by the cluster's version.\n",
+    .details = "If the cluster has an older version of the job, the host gets that version instead.\n",
 };

@@ -176,7 +176,8 @@ static const struct flag delete_flags[] = {
     TAG_INSTEAD_FLAG,
     {"yes", 'y', FLAG_SWITCH, NULL, "with --tag: delete without asking"},
     {"cancel", 0, FLAG_SWITCH, NULL, "also cancel active runs"},
-    {"keep-cron-line", 0, FLAG_SWITCH, NULL, "leave the line of an adopted job a comment, so that nothing runs it"},
+    {"keep-cron-line", 0, FLAG_SWITCH, NULL,
+     "leave the crontab line of an adopted job commented out, so that nothing runs it"},
     END_OF_FLAGS,
 };
 
@@ -187,7 +188,7 @@ const struct command command_job_delete = {
     .operands_max = ARGUMENTS_MAX,
     .flags = delete_flags,
     .run = run_job_delete,
-    .summary = "Delete jobs; asks only with --tag",
+    .summary = "Delete jobs; only --tag asks for confirmation",
     .examples = "chronosctl job delete nightly ping\n",
     .details =
         "Active runs continue, unless you add --cancel. Waiting runs are cancelled, and a rollout starts no further host.\n"

@@ -124,8 +124,9 @@ static int ask_before_pruning(const struct plan *plan)
         noun = entry->kind == KIND_JOB ? noun : "document";
     }
     if (isatty(STDIN_FILENO) != 1)
-        return complain_usage("nothing was changed: without a terminal to ask on, --yes deletes %s %s%s",
-                              count == 1 ? "this" : "these", noun, count == 1 ? "" : "s");
+        return complain_usage(
+            "nothing was changed: there is no terminal to ask for confirmation; --yes deletes %s %s%s",
+            count == 1 ? "this" : "these", noun, count == 1 ? "" : "s");
     if (count == 1 ? prompt_confirm("Delete this %s on %s, and apply the files?", noun, server)
                    : prompt_confirm("Delete these %" PRId64 " %ss on %s, and apply the files?", count, noun, server))
         return EXIT_CODE_OK;
@@ -230,8 +231,8 @@ static const struct flag apply_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "print what would be done, change nothing"},
     PLAN_FLAGS,
     {"yes", 0, FLAG_SWITCH, NULL, "with --prune: delete without asking"},
-    {"disown", 0, FLAG_SWITCH, NULL, "the documents of the files have no source any more"},
-    {"fail-on", 0, FLAG_TEXT, "LEVEL", "warning or advice: change nothing if a change has that"},
+    {"disown", 0, FLAG_SWITCH, NULL, "remove the source from the jobs and resources in the files"},
+    {"fail-on", 0, FLAG_TEXT, "LEVEL", "warning or advice: apply nothing if a change causes a message of this level"},
     {"plan", 0, FLAG_TEXT, "FILE", "apply what job diff --save has saved, unless it is outdated"},
     END_OF_FLAGS,
 };

@@ -444,9 +444,9 @@ const struct command command_job_check = {
     .summary = "Check that the jobs of files can start; store and run none",
     .examples = "chronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",
     .details =
-        "The same as validate --can-start.\n"
-        "Checks each job as job apply does. Then each node or host that may get the job checks its account, directory,\n"
-        "programs, variables and files, as the job's user. For a webhook it connects, and sends no request. For a pod, the\n"
-        "node asks the Kubernetes API server with a dry run. The exit code is 1 if a job cannot start; -o name lists these\n"
-        "jobs. The result unknown keeps the exit code 0.\n",
+        "The same as validate --can-start. Checks each job as job apply does. Then each node or host that may get\n"
+        "the job checks its account, directory, programs, variables and files, as the job's user. For a webhook it\n"
+        "connects, and sends no request. For a pod, the node asks the Kubernetes API server with a dry run. The\n"
+        "exit code is 1 if a job cannot start; -o name lists these jobs. If the result is unknown, the exit code is\n"
+        "0.\n",
 };

@@ -90,7 +90,7 @@ static int diff_files(struct invocation *invocation)
     struct plan plan = {.request = NULL};
     struct buffer said;
     if (fail_on_level(&invocation->arguments) == FAIL_ON_UNKNOWN)
-        return complain_usage("--fail-on %s: it is error or warning, or advice", fail_on);
+        return complain_usage("--fail-on %s: use error, warning or advice", fail_on);
     plan_listen(invocation, &said);
     int code = read_manifest(invocation, KIND_JOB, true, &manifest);
     if (code == EXIT_CODE_OK && (code = plan_init(&plan, invocation, &manifest)) == EXIT_CODE_OK &&
@@ -114,7 +114,7 @@ static const struct flag diff_flags[] = {
     JOB_FILES_FLAG,
     PLAN_FLAGS,
     {"fail-on", 0, FLAG_TEXT, "LEVEL",
-     "error, warning or advice: exit with 1 for that, and with 0 for mere differences"},
+     "error, warning or advice: exit with 1 on a message of this level, and with 0 if there are only differences"},
     {"save", 0, FLAG_TEXT, "FILE", "save the plan with the files' content, for job apply --plan"},
     END_OF_FLAGS,
 };
@@ -152,7 +152,7 @@ const struct command command_job_diff = {
                 "chronosctl job diff -f jobs/ --source backend --prune -o markdown --fail-on warning\n"
                 "chronosctl job diff nightly 3\n",
     .details =
-        "With -f, shows what job apply would change, and what follows from that; the exit code is 6 if there is anything.\n"
-        "A viewer's token is enough. With a job, shows its latest change, or compares a version with the current job or\n"
-        "with another version.\n",
+        "With -f, shows what job apply would change, and the effects; the exit code is 6 if there are differences.\n"
+        "A viewer's token is enough. With a job, shows its latest change, or compares a version with the current\n"
+        "job or with another version.\n",
 };

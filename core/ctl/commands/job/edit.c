@@ -63,10 +63,9 @@ static int create_from_files(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     if (manifest.count > 0 && manifest.items[0].kind != KIND_JOB) /* they come first */
-        code =
-            complain_usage("%s: job create takes jobs alone; job apply and job import also take calendars, locks and "
-                           "notifiers",
-                           manifest.items[0].label);
+        code = complain_usage(
+            "%s: job create takes only jobs; job apply and job import also take calendars, locks and notifiers",
+            manifest.items[0].label);
     for (size_t i = 0; i < manifest.count && code != EXIT_CODE_UNREACHABLE && code != EXIT_CODE_USAGE; i++) {
         int one = create_job(invocation, manifest.items[i].label, manifest.items[i].json);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
@@ -194,7 +193,7 @@ static int check_complete(const struct arguments *arguments)
         missing = "--name";
     else if (!arguments_has(arguments, "schedule") && !arguments_has(arguments, "depends-on") &&
              !arguments_has(arguments, "ping-every") && !has_hook_flag(arguments))
-        missing = "--schedule: \"0 9 * * 1-5\", \"@every 5m\" or \"@manually\", say";
+        missing = "--schedule, such as \"0 9 * * 1-5\", \"@every 5m\" or \"@manually\"";
     else if (!arguments_has(arguments, "command") && !arguments_has(arguments, "webhook") &&
              !arguments_has(arguments, "executor") && !arguments_has(arguments, "ping") &&
              !arguments_has(arguments, "ping-every"))
@@ -332,7 +331,7 @@ static int force_handover(struct invocation *invocation, const char *reference, 
     const char *id = json_get_string(job, "id");
     const int code = copies_force_handover(invocation, id != NULL ? id : reference, &answer);
     if (json_get_int(answer, "hosts", 0) > 0)
-        complain(NULL, "the job waits for no old host; until those are back, a due time may run twice");
+        complain(NULL, "the job does not wait for its old hosts; until they are back, a due time may run twice");
     cJSON_DeleteItemFromObjectCaseSensitive(job, "handover");
     cJSON_Delete(answer);
     return code;

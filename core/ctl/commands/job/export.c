@@ -445,8 +445,8 @@ static int run_job_export(struct invocation *invocation)
 
 static const struct flag export_flags[] = {
     {"file", 'f', FLAG_TEXT, "FILE", "file to write (default: standard output)"},
-    {"ping-urls", 0, FLAG_SWITCH, NULL, "keep the secret URL of each job with ping, for its senders"},
-    {"hook-urls", 0, FLAG_SWITCH, NULL, "likewise of each job with a hook"},
+    {"ping-urls", 0, FLAG_SWITCH, NULL, "include the secret ping URLs, so that they still work after an import"},
+    {"hook-urls", 0, FLAG_SWITCH, NULL, "include the secret hook URLs, so that they still work after an import"},
     JOB_FILTER_FLAGS,
     END_OF_FLAGS,
 };

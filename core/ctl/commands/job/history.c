@@ -86,7 +86,7 @@ static int run_job_history(struct invocation *invocation)
 }
 
 static const struct flag history_flags[] = {
-    {"limit", 0, FLAG_NUMBER, "N", "at most so many rows (default 50)"},
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N rows (default 50)"},
     {"wide", 0, FLAG_SWITCH, NULL, "more columns, and exact times"},
     END_OF_FLAGS,
 };

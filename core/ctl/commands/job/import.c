@@ -84,7 +84,7 @@ static int run_job_import(struct invocation *invocation)
                *conflict = given != NULL ? given : "fail";
     arguments_take_operands(&invocation->arguments, "file");
     if (strcmp(conflict, "fail") != 0 && strcmp(conflict, "skip") != 0 && strcmp(conflict, "replace") != 0)
-        return complain_usage("--on-conflict %s: it is fail, skip or replace", conflict);
+        return complain_usage("--on-conflict %s: use fail, skip or replace", conflict);
     if (!arguments_has(&invocation->arguments, "file"))
         return complain_usage("job import needs -f FILE (-f - for standard input)");
     if (manifest_read_export(&invocation->arguments, &import.manifest, &err) != STATUS_OK) {
@@ -108,8 +108,9 @@ static int run_job_import(struct invocation *invocation)
 
 static const struct flag import_flags[] = {
     JOB_FILES_FLAG,
-    {"on-conflict", 0, FLAG_TEXT, "POLICY", "a job exists and is different: fail (default), skip or replace"},
-    {"skip-missing-secrets", 0, FLAG_SWITCH, NULL, "leave out and list what needs a masked secret"},
+    {"on-conflict", 0, FLAG_TEXT, "POLICY", "if a different job of that name exists: fail (default), skip or replace"},
+    {"skip-missing-secrets", 0, FLAG_SWITCH, NULL,
+     "skip and list the jobs and resources whose secrets are masked in the file"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "print what would be done, change nothing"},
     END_OF_FLAGS,
 };

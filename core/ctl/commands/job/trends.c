@@ -190,6 +190,6 @@ const struct command command_job_trends = {
     .run = run_job_trends,
     .summary = "Show a job's results and durations day by day, and since when it is slower",
     .examples = "chronosctl job trends nightly --since 90d\n",
-    .details = "Days are those of UTC, and reach back 400 days. Durations, OUTPUT and CPU are those of successes.\n"
+    .details = "Days are in UTC, and Chronos keeps 400 of them. Durations, OUTPUT and CPU count only successful runs.\n"
                "LATE, OUTPUT and CPU are medians, and MEMORY is the peak.\n",
 };

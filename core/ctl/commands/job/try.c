@@ -148,7 +148,7 @@ static const struct flag job_try_flags[] = {
     JOB_FILES_FLAG,
     {"job", 0, FLAG_TEXT, "JOB", "the job to try, if the file has several"},
     {"on", 0, FLAG_TEXT, "NAME", "run on this host or node of the job's placement"},
-    {"all", 0, FLAG_SWITCH, NULL, "run a job for all hosts or nodes on all of them, after a confirmation"},
+    {"all", 0, FLAG_SWITCH, NULL, "if the job runs on all hosts or nodes, try it on all of them; asks first"},
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask for confirmation"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "only say where it would run"},
     END_OF_FLAGS,

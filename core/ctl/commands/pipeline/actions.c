@@ -225,7 +225,9 @@ const struct command command_pipeline_backfill = {
     .run = run_pipeline_backfill,
     .summary = "Run a pipeline for past due times, or show its backfills",
     .examples = "chronosctl pipeline backfill extract --since \"monday 00:00\"\n",
-    .details = "This is job backfill for the first job. With several first jobs, backfill each, and then their join.\n",
+    .details =
+        "This is job backfill for the first job. With several first jobs, backfill each of them, and then the job\n"
+        "that depends on them all.\n",
 };
 
 static const struct flag pause_flags[] = {PAUSE_TERMS_FLAGS, DRY_RUN_FLAG, END_OF_FLAGS};

@@ -289,5 +289,5 @@ const struct command command_pipeline_get = {
     .run = run_pipeline_get,
     .summary = "Show the steps, last rounds and problems of a pipeline",
     .examples = "chronosctl pipeline get extract\n",
-    .details = "A due time with several rounds names its worst one. chronosctl round get draws a round.\n",
+    .details = "If a due time has several rounds, the worst round is shown. chronosctl round get draws a round.\n",
 };

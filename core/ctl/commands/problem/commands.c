@@ -172,7 +172,7 @@ static void say_dismissed(struct invocation *invocation, const cJSON *answer)
     if (job != NULL && remaining > 0)
         buffer_appendf(&invocation->out, "; job \"%s\" has %" PRId64 " more", job, remaining);
     else if (job != NULL)
-        buffer_appendf(&invocation->out, "; job \"%s\" has no other one", job);
+        buffer_appendf(&invocation->out, "; job \"%s\" has no other problem", job);
     buffer_append_char(&invocation->out, '\n');
 }
 
@@ -290,7 +290,7 @@ static int run_dismiss(struct invocation *invocation)
 /* --- flags and help --- */
 
 static const struct flag list_flags[] = {
-    {"job", 'j', FLAG_TEXT, "JOB", "only problems of this job, also if another job's problem blocks it"},
+    {"job", 'j', FLAG_TEXT, "JOB", "only problems of this job, including the problem of another job that blocks it"},
     JOB_TAG_FLAG,
     {"limit", 0, FLAG_NUMBER, "N", "at most this many (default: all)"},
     WIDE_FLAG,
@@ -298,7 +298,7 @@ static const struct flag list_flags[] = {
 };
 static const struct flag dismiss_flags[] = {
     {"comment", 'm', FLAG_TEXT, "TEXT", "the reason, for the audit log and the notifiers; required"},
-    {"all", 0, FLAG_SWITCH, NULL, "each problem of the jobs; without a job, all problems"},
+    {"all", 0, FLAG_SWITCH, NULL, "all problems of the named jobs, or of all jobs if you name no job"},
     JOB_TAG_FLAG,
     {"due", 0, FLAG_TEXT, "TIME", "only this due time of the problem"},
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before dismissing with --tag, or all problems"},
@@ -325,7 +325,7 @@ const struct command command_problem_get = {
     .run = run_get,
     .summary = "Show a problem, with the last lines of its output",
     .examples = "chronosctl problem get export\n",
-    .details = "JOB means its problem if it has exactly one.\n",
+    .details = "You can name a job if it has exactly one problem.\n",
 };
 
 const struct command command_problem_dismiss = {
@@ -338,5 +338,5 @@ const struct command command_problem_dismiss = {
     .summary = "Close problems that nobody needs to solve",
     .examples = "chronosctl problem dismiss export --comment 'the customer has left'\n"
                 "chronosctl problem dismiss --tag team=billing --comment 'the database was down'\n",
-    .details = "JOB means its problem if it has exactly one. New unfinished work opens a new problem.\n",
+    .details = "You can name a job if it has exactly one problem. New unfinished work opens a new problem.\n",
 };

@@ -276,7 +276,7 @@ static const struct flag create_flags[] = {
     {"host", 0, FLAG_TEXT, "HOST", "only what happens on this host; a name, or a pattern such as 'web-*'"},
     {"until", 0, FLAG_TEXT, "TIME", "end, such as 18:00 or \"monday 06:00\", in this machine's time zone"},
     {"for", 0, FLAG_DURATION, "DURATION", "duration, instead of --until"},
-    {"comment", 'm', FLAG_TEXT, "TEXT", "the reason, for people; required"},
+    {"comment", 'm', FLAG_TEXT, "TEXT", "a comment that says why; required"},
     END_OF_FLAGS,
 };
 
@@ -291,7 +291,8 @@ const struct command command_mute_create = {
     .examples = "chronosctl mute create export --until \"monday 09:00\" --comment \"the vendor is down\"\n"
                 "chronosctl mute create --host web-1 --for 2h --comment \"new disk\"\n",
     .details =
-        "The jobs keep running, and their problems stay listed. A problem that outlasts the mute is sent then.\n",
+        "The jobs keep running, and their problems stay listed. If a problem is still open when the mute ends, the\n"
+        "notifiers report it.\n",
 };
 
 const struct command command_mute_list = {

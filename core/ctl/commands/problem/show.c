@@ -210,7 +210,7 @@ void problems_tell_of_deletion(const cJSON *page)
 {
     const cJSON *problems = json_get(page, "problems"), *problem;
     cJSON_ArrayForEach(problem, problems)
-        complain(NULL, "its problem is deleted with it: %s: %s", json_get_text(problem, "subject"),
+        complain(NULL, "its open problem is deleted too: %s: %s", json_get_text(problem, "subject"),
                  json_get_text(problem, "cause"));
 
     const int64_t more = json_get_int(page, "total", 0) - cJSON_GetArraySize(problems);

@@ -234,7 +234,7 @@ static const struct flag resume_flags[] = {
     {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
     {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},
     {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE",
-     "an output of a marked step, or one that the round lacks; repeatable"},
+     "supply an output of a --mark-done step, or another missing output; repeatable"},
     {"comment", 0, FLAG_TEXT, "TEXT", "the reason, for the audit log"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what each step would do and which jobs have changed, start nothing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
@@ -249,12 +249,13 @@ const struct command command_round_retry = {
     .operands_max = ARGUMENTS_MAX,
     .flags = resume_flags,
     .run = run_round_retry,
-    .summary = "Repeat the failed steps of a round, and all below them",
+    .summary = "Repeat the failed steps of a round, and the steps that depend on them",
     .examples = "chronosctl round retry extract --dry-run\n"
                 "chronosctl round retry extract --wait\n"
                 "chronosctl round retry exec_01k5 --from transform\n"
                 "chronosctl round retry extract --mark-done extract --with-output extract.file=/srv/day.csv\n",
-    .details = "The steps get the round's parameters, outputs and due time, and use the jobs as they are now.\n"
-               "A step with `all` runs only on the hosts or nodes that lack its work; with --from, on all.\n"
-               "Several rounds are resumed in the given order; with --wait, each when the one before has ended.\n",
+    .details =
+        "The steps get the round's parameters, outputs and due time, and use the jobs as they are now. A step for\n"
+        "all hosts or nodes runs only where it has not succeeded, unless you name it with --from. Several rounds\n"
+        "are retried in the given order. With --wait, each round starts when the previous round has ended.\n",
 };

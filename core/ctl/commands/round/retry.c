@@ -277,12 +277,13 @@ static int run_retry(struct invocation *invocation)
 }
 
 static const struct flag retry_flags[] = {
-    {"all", 0, FLAG_SWITCH, NULL, "each problem of the job; without a job, of all jobs"},
+    {"all", 0, FLAG_SWITCH, NULL, "all problems of the named job, or of all jobs if you name no job"},
     JOB_TAG_FLAG,
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before a retry with --tag, or of all jobs"},
     {"force", 0, FLAG_SWITCH, NULL, "even if the job has succeeded for a later time"},
-    {"include-lost", 0, FLAG_SWITCH, NULL, "also lost and unknown work, which may have been done"},
-    {"param", 'p', FLAG_LIST, "NAME=VALUE", "correct a value; a success closes the problem"},
+    {"include-lost", 0, FLAG_SWITCH, NULL,
+     "also retry runs whose result is unknown, although they may have done their work"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "retry with this corrected parameter; a success closes the problem"},
     {"comment", 0, FLAG_TEXT, "TEXT", "why, for the audit log; --param needs it"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "show the plan, start nothing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the work to its end; exit code 4 if some of it does not succeed"},
@@ -302,7 +303,8 @@ const struct command command_retry = {
                 "chronosctl retry --tag team=billing --yes --wait\n"
                 "chronosctl retry export -p region=us --comment \"the trigger had a typo\"\n",
     .details =
-        "Only the steps, hosts, nodes, due times and calls without a success run. They get the values and due\n"
-        "time of that work, and use the jobs as they are now. For a job that has succeeded, it retries the later step that failed.\n"
-        "With several jobs, --tag or --all alone, it retries each of their problems, and ends with totals.\n",
+        "The retry includes only the steps, hosts, nodes, due times and calls that have not succeeded. They get the\n"
+        "original parameters and due time, and use the current version of each job. If you name a job that has\n"
+        "succeeded, the command retries the dependent job that failed. With several jobs, --tag or --all alone, it\n"
+        "retries each of their problems, and ends with totals.\n",
 };

@@ -184,7 +184,7 @@ static int run_round_cancel(struct invocation *invocation)
 /* --- flags and help --- */
 
 static const struct flag list_flags[] = {
-    {"job", 'j', FLAG_TEXT, "JOB", "only rounds with a step of this job, also its single runs"},
+    {"job", 'j', FLAG_TEXT, "JOB", "only rounds that include this job, and its runs outside any pipeline"},
     {"status", 0, FLAG_LIST, "STATUSES",
      "any of pending, running, success, failed, cancelled, skipped; join them with commas"},
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only rounds with a step whose job has this tag; repeatable, all must match"},
@@ -221,8 +221,9 @@ const struct command command_round_get = {
     .summary = "Draw a round, with the status and time of each step",
     .examples = "chronosctl round get extract\n"
                 "chronosctl round get exec_01k5 --wait\n",
-    .details = "Lines lead down from a step to those that depend on it. The bars show when each step ran, without the\n"
-               "times in which none did. A round of more than 50 steps is folded around those that need attention.\n",
+    .details =
+        "Lines lead down from a step to those that depend on it. The bars show when each step ran, and leave out\n"
+        "idle time. If a round has more than 50 steps, only the parts that need attention are shown.\n",
 };
 
 const struct command command_round_cancel = {

@@ -59,8 +59,10 @@ static void write_copies(const struct api *api, struct buffer *out)
     for (int stage = 0; stage < COPY_STAGE_COUNT; stage++)
         if (stage != COPY_DROPPED)
             sample(out, name, "stage", copy_stage_name((enum copy_stage)stage), (uint64_t)counts.stages[stage]);
-    gauge(out, "chronos_host_copies_lagging", "Copies that lack a change.", counts.lagging);
-    gauge(out, "chronos_pending_handovers", "Jobs that wait for their old hosts.", counts.handovers);
+    gauge(out, "chronos_host_copies_lagging",
+          "Copies of autonomous jobs whose host has not confirmed the newest change.", counts.lagging);
+    gauge(out, "chronos_pending_handovers",
+          "Autonomous jobs that have moved, and wait for their old hosts to give them up.", counts.handovers);
 }
 
 static void write_ends(const struct api *api, struct buffer *out)
@@ -79,7 +81,7 @@ static void write_links(const struct api *api, struct buffer *out)
     if (api->config.agent_server != NULL)
         agent_server_stats_get(api->config.agent_server, &stats);
     gauge(out, "chronos_agent_links", "Connections of agents to this node.", stats.connections);
-    gauge(out, "chronos_agent_links_max", "Their limit; 0 if this node takes no agents.",
+    gauge(out, "chronos_agent_links_max", "Limit of agent connections to this node; 0 if it accepts no agents.",
           stats.is_listening ? stats.connections_max : 0);
     metrics_head(out, handshakes, "counter", "TLS handshakes with agents, by kind.");
     sample(out, handshakes, "kind", "full", stats.handshakes_full);

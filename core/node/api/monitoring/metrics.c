@@ -59,9 +59,9 @@ static uint32_t reachable_count(const struct cluster_status *status)
 
 static void clock_metrics(struct buffer *out, const struct cluster_status *status, bool agrees)
 {
-    metrics_head(
-        out, "chronos_clock_ahead_seconds", "gauge",
-        "How far a member's clock is ahead of this node's. The leader reports all members, others the leader.");
+    metrics_head(out, "chronos_clock_ahead_seconds", "gauge",
+                 "How far a member's clock is ahead of this node's. The leader reports all members, and other nodes "
+                 "report only the leader.");
     for (uint32_t i = 0; i < status->member_count; i++)
         if (status->members[i].is_clock_known)
             buffer_appendf(out, "chronos_clock_ahead_seconds{node=\"%s\"} %.15g\n", status->members[i].name,
@@ -90,7 +90,7 @@ static void cluster_metrics(const struct api *api, struct buffer *out)
     if (reachable_count(&status) < status.member_count) /* so that `chronos_raft_peers < 3` fires */
         buffer_appendf(out, "chronos_raft_peers{state=\"reachable\"} %u\n", reachable_count(&status));
     gauge(out, "chronos_raft_peers_reachable", "Members that answer, this node included.", reachable_count(&status));
-    gauge(out, "chronos_raft_term", "Term of this node.", (double)status.term);
+    gauge(out, "chronos_raft_term", "Raft election term of this node.", (double)status.term);
     gauge(out, "chronos_raft_commit_index", "Newest committed log entry.", (double)status.commit_index);
     gauge(out, "chronos_raft_applied_index", "Newest applied log entry.", (double)status.applied_index);
     gauge(out, "chronos_raft_last_contact_seconds", "Time since the last contact with the leader; 0 on the leader.",
@@ -160,8 +160,8 @@ static void scheduler_metrics(const struct api *api, struct buffer *out)
                        (unsigned long long)hook_events_count(api, result));
     counter(out, "chronos_slots_decided_total", "Due times for which the scheduler proposed a run.",
             stats.decided_due_times);
-    counter(out, "chronos_decisions_stale_total", "Decisions that were repeated, because the state had changed.",
-            stats.stale_decisions);
+    counter(out, "chronos_decisions_stale_total",
+            "Scheduling decisions that were repeated because the state had changed.", stats.stale_decisions);
 }
 
 /* Shows the usual reasons for dropped due times from the start: Prometheus does not see the first increase of a series
@@ -198,7 +198,7 @@ static void run_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_executors_wedged", "Executor instances that do not return from a call.",
           (double)stats.wedged_instances);
     metrics_head(out, "chronos_plugin_strikes_total", "counter",
-                 "Strikes of jobs whose runs crashed an executor here.");
+                 "Executor crashes on this node that were attributed to a job.");
     uint64_t strikes = 0;
     const char *plugin;
     for (uint32_t i = 0; (plugin = runner_strikes(api->config.runner, i, &strikes)) != NULL; i++)
@@ -234,21 +234,22 @@ static void http_metrics(const struct api *api, struct buffer *out)
     http_server_stats(api->server, &stats);
     events_stats(api->monitoring->events, &events);
     counter(out, "chronos_http_requests_total", "HTTP requests received.", stats.requests);
-    histogram(out, "chronos_http_request_seconds", "Time from a complete HTTP request to the beginning of its answer.",
-              &stats.request_times);
-    metrics_head(out, "chronos_http_responses_total", "counter", "HTTP answers, by class.");
+    histogram(out, "chronos_http_request_seconds",
+              "Time from a complete HTTP request to the beginning of its response.", &stats.request_times);
+    metrics_head(out, "chronos_http_responses_total", "counter", "HTTP responses, by class.");
     for (int class = 1; class < 6; class ++)
         buffer_appendf(out, "chronos_http_responses_total{class=\"%dxx\"} %llu\n", class,
                        (unsigned long long)stats.responses_by_class[class]);
     gauge(out, "chronos_http_connections", "Open HTTP connections.", stats.connections_open);
     gauge(out, "chronos_event_listeners", "Clients that read GET /api/v1/events.", events.listeners);
-    counter(out, "chronos_events_written_total", "Events made into text for listeners.", events.written);
+    counter(out, "chronos_events_written_total", "Events that were serialized for the clients of the event stream.",
+            events.written);
     counter(out, "chronos_http_connections_total", "HTTP connections accepted.", stats.connections_accepted);
     counter(out, "chronos_http_connections_refused_total", "HTTP connections refused because of a limit.",
             stats.connections_refused);
     counter(out, "chronos_http_timeouts_total", "HTTP connections closed because a deadline passed.", stats.timeouts);
     counter(out, "chronos_http_slow_readers_closed_total",
-            "HTTP connections closed because too many bytes of answers waited.", stats.connections_shed);
+            "HTTP connections closed because their clients read the responses too slowly.", stats.connections_shed);
     counter(out, "chronos_http_unauthenticated_total", "HTTP requests refused without a valid token.",
             api->unauthenticated_count);
 }
@@ -258,18 +259,19 @@ static void trace_metrics(const struct api *api, struct buffer *out)
     struct exporter_stats stats;
     trace_stats(api->config.trace, &stats);
     counter(out, "chronos_trace_spans_sent_total", "Spans that the collector has taken.", stats.sent);
-    counter(out, "chronos_trace_spans_dropped_total", "Spans that were dropped because too many waited, or refused.",
-            stats.dropped);
+    counter(out, "chronos_trace_spans_dropped_total",
+            "Spans that were dropped because too many waited, or that the collector refused.", stats.dropped);
     gauge(out, "chronos_trace_spans_waiting", "Spans that wait for the collector.", stats.waiting);
 }
 
 static void loop_metrics(struct buffer *out)
 {
     const struct turn_stats *stats = turn_stats();
-    duration(out, "chronos_loop_stall_seconds", "Processor time of turns of the event loop that took more than 100 ms.",
+    duration(out, "chronos_loop_stall_seconds", "CPU time of turns of the event loop that took more than 100 ms.",
              stats->stalls, stats->stalls_ns);
     metrics_head(out, "chronos_loop_longest_turn_seconds", "gauge",
-                 "Processor time of the longest turn of the event loop since the start, by the work that took most.");
+                 "CPU time of the longest turn of the event loop since the start. The label names the task that took "
+                 "most of it.");
     for (uint32_t i = 0; i < stats->count; i++)
         buffer_appendf(out, "chronos_loop_longest_turn_seconds{work=\"%s\"} %.4f\n", stats->longest[i].work,
                        (double)stats->longest[i].ns / 1e9);

@@ -534,9 +534,10 @@ static enum status plan_job(struct retry_planner *p)
         status =
             error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
     if (!status && found.count > 1 && p->request->params != NULL)
-        status = error_set(p->err, STATUS_CONFLICT,
-                           "the job %s has %u problems, and a correction is for one; name it by its id (problem list)",
-                           name, found.count);
+        status = error_set(
+            p->err, STATUS_CONFLICT,
+            "the job %s has %u problems, and you can correct only one at a time; name it by its id (problem list)",
+            name, found.count);
     if (!status && found.count > 1 && !p->request->takes_all)
         status =
             error_set_field(p->err, STATUS_CONFLICT, "/all",

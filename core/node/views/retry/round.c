@@ -176,9 +176,10 @@ static enum status check_following_target(struct retry_planner *p, struct round_
         plan_suggest(p, "pause list");
     else
         plan_suggest(p, "job enable %s", spec.name);
-    return error_set(p->err, STATUS_CONFLICT,
-                     "the job %s is %s, so its step would be skipped; change that first, or retry the job above it",
-                     p->plan->job_name, state);
+    return error_set(
+        p->err, STATUS_CONFLICT,
+        "the job %s is %s, so its step would be skipped; change that first, or retry the job that it depends on",
+        p->plan->job_name, state);
 }
 
 static enum status check_steps(struct survey *s, const struct resume_plan *plan)

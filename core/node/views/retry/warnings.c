@@ -41,7 +41,8 @@ enum status warn_of_missing_times(struct warnings *warnings, struct state_view *
     id_format(PROBLEM_ID_PREFIX, &problem.id, id);
     warnings_add(
         warnings, "problem_stays_open", "",
-        "a trigger runs for the present time, so the problem of the missing due times stays; to run those: chronosctl retry %s",
+        "a trigger runs for the present time, so the missing due times stay a problem; to run them: chronosctl "
+        "retry %s",
         id);
     return STATUS_OK;
 }
@@ -67,7 +68,8 @@ enum status warn_of_uncounted_steps(struct warnings *warnings, struct state_view
     if (differs)
         warnings_add(
             warnings, "step_does_not_count", "/every_run_counts",
-            "is set on %s, so a later success covers a failed due time of that step; set it on each step that needs each time",
+            "is set on %s, so a later success covers a failed due time of that step; set it on each step that must "
+            "succeed for every due time",
             counts ? "this job but not on a step below it" : "a job above this step but not here");
     return link_walk_end(&walk, status);
 }

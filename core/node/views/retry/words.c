@@ -108,7 +108,7 @@ static enum status warn_of_own_disabling(struct warnings *warnings, struct state
     const enum status status = spec->enabled ? STATUS_OK : state_get_marks(view, spec->serial, &marks, err);
     if (!status && (marks.flags & MARKS_DISABLED_ITSELF) != 0)
         warnings_add_about(warnings, "stays_disabled", "", SUBJECT("job", spec->name),
-                           "%s has disabled itself, and stays disabled; job enable changes that", spec->name);
+                           "%s has disabled itself, and stays disabled; enable it with job enable", spec->name);
     return status;
 }
 

@@ -155,10 +155,11 @@ enum status check_drained(struct retry_planner *p, const struct host_work *work,
     if (!status)
         status = find_drained(p, work, &spec, awaits_drained, &counted, name);
     if (!status && name[0] != '\0' && counted == hosts->lacking.count + hosts->lost.count)
-        status = error_set(p->err, STATUS_CONFLICT,
-                           "each host that lacks the work of %s is drained, such as %s; end the drain (host drain "
-                           "--undo), or remove the host, and retry then",
-                           spec.name, name);
+        status = error_set(
+            p->err, STATUS_CONFLICT,
+            "each host that lacks the work of %s is drained, such as %s; end the drain (host drain --undo), or "
+            "remove the host, and then retry",
+            spec.name, name);
     else if (!status && name[0] != '\0')
         warnings_add_about(&p->plan->words.warnings, "work_left_out", "", SUBJECT("host", name),
                            "%s does not run on drained hosts, such as %s", spec.name, name);
@@ -445,7 +446,8 @@ static enum status plan_settled(struct retry_planner *p, const struct missing_wo
         id_format(PROBLEM_ID_PREFIX, &p->request->advised->id, id);
         plan_suggest(p, "problem dismiss %s --comment done", id);
     }
-    return error_set(p->err, STATUS_CONFLICT, "no host that the job has now lacks this work; dismiss the problem");
+    return error_set(p->err, STATUS_CONFLICT,
+                     "none of the job's current hosts still needs this run; dismiss the problem");
 }
 
 static enum status plan_run(struct retry_planner *p, const struct missing_work *work, struct earlier *e)

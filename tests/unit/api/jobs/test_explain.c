@@ -129,7 +129,7 @@ static void runs_and_skips(void **state)
     expect("2027-01-15T10:00:00+01:00", "ran", "", "It ran on n1 and succeeded.");
     (void)fire_now("2027-01-15T11:00:00Z", NULL);
     expect("2027-01-15T11:00", "waiting", "capacity",
-           "or the last quarter is kept for jobs and teams that have fewer.");
+           "or the last quarter is reserved for jobs and teams that use fewer.");
 }
 
 static void a_run_by_hand_counts(void **state)
