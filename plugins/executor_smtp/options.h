@@ -12,7 +12,7 @@ static const struct chronos_option smtp_options[] = {
      "How the connection is encrypted. Chronos sends nothing if the server can't do it."},
     {"ca_file", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
      "PEM file with the CA certificates to trust, an absolute path. Default: those of the system."},
-    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256", "User name. Without it, Chronos does not log in."},
+    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..256", "User name. Omit it if the server needs no login."},
     {"password", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, NULL, "Password of that user."},
     {"helo_name", CHRONOS_OPTION_STRING, 0, NULL, "1..253",
      "Name with which the node greets the server (EHLO). Default: its host name, with the domain from /etc/hosts."},
