@@ -270,7 +270,7 @@ class Retries(SetsCase):
         self.assertIn("already succeeded", self.say(*correct, "region=eu", "--force", "--wait"))
         self.assertEqual((self.did(), self.subjects()), (["eu"], []))
 
-    def test_only_a_later_success_of_the_same_set_needs_force(self):
+    def test_a_later_success_of_a_set_needs_no_force_if_every_run_counts(self):
         self.job(every_run_counts=True)
         self.step("load", "job", every_run_counts=True)
         for job, word in ("job", "us"), ("load", "load-us"):
@@ -280,8 +280,9 @@ class Retries(SetsCase):
             self.trigger("job", params=SETS[0])
             self.assertNotIn("later time", self.say("retry", job, "--dry-run"))
             self.trigger("job", params=SETS[1])
-            self.assertEqual(self.needs(f"jobs/{job}"), "force")
-            self.say("retry", job, "--force", "--wait")
+            self.assertNotEqual(self.subjects(), [])
+            self.say("retry", job, "--wait")
+            self.assertEqual(self.subjects(), [])
 
     def test_only_a_later_success_of_the_same_call_needs_force(self):
         self.job(each=None, schedule="@manually", calls={"dependents": True})
