@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "lib/base/clock.h"
+#include "ctl/client/servers.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/system_clock.h"
@@ -96,7 +97,10 @@ static const char *server_list(const struct arguments *arguments)
         return variable;
     if (getenv("CHRONOS_SERVER") != NULL)
         complain(NULL, "warning: CHRONOS_SERVER is ignored; the variable is CHRONOSCTL_SERVER");
-    return default_server;
+
+    /* A session belongs to the address at which the user has signed in. */
+    const char *local = session_file_has_any() ? NULL : server_find_local_socket();
+    return local != NULL ? local : default_server;
 }
 
 /* The value of the flag or the variable; NULL: neither is set. */

@@ -50,6 +50,29 @@ static int32_t check_param(const struct chronos_param *param, bool saving, struc
     return CHRONOS_OK;
 }
 
+static int32_t check_exec(const struct chronos_run *run, bool saving, struct chronos_error *err)
+{
+    static const char *const of_new[] = {"image", "entrypoint", "network", "memory", "cpus", "volumes"};
+    const char *name = run_param_text(run, "exec");
+
+    for (size_t i = 0; i < sizeof(of_new) / sizeof(of_new[0]); i++) {
+        if (run_param(run, of_new[i]) != NULL) {
+            return plugin_error(err, CHRONOS_INVALID, 0, "%s: cannot be combined with exec, whose container exists",
+                                of_new[i]);
+        }
+    }
+    if (run_param(run, "args") == NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "args: exec needs a command, such as [sh, -c, date]");
+    }
+
+    const bool is_name = is_image(name) && name[0] != '.' && strpbrk(name, "/:@") == NULL;
+    const bool is_unresolved = saving && text_has_secret(name);
+    if (!is_name && !is_unresolved) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "exec: write the name or id of a running container");
+    }
+    return CHRONOS_OK;
+}
+
 static int32_t check(const struct chronos_run *run, bool saving, struct chronos_error *err)
 {
     int32_t status = CHRONOS_OK;
@@ -57,8 +80,11 @@ static int32_t check(const struct chronos_run *run, bool saving, struct chronos_
     for (uint32_t i = 0; i < run->n_params && status == CHRONOS_OK; i++) {
         status = check_param(&run->params[i], saving, err);
     }
+    if (status == CHRONOS_OK && run_param(run, "exec") != NULL) {
+        return check_exec(run, saving, err);
+    }
     if (status == CHRONOS_OK && run_param_text(run, "image") == NULL) {
-        status = plugin_error(err, CHRONOS_INVALID, 0, "image: is missing");
+        status = plugin_error(err, CHRONOS_INVALID, 0, "image: is required, unless exec names a running container");
     }
     return status;
 }
@@ -73,7 +99,7 @@ int32_t container_job_check(const struct chronos_run *run, struct chronos_error 
 /* An array of the values of an option; no member without them. */
 static bool add_list(cJSON *to, const char *member, const struct chronos_run *run, const char *name)
 {
-    cJSON *list = NULL;
+    cJSON *list = cJSON_GetObjectItemCaseSensitive(to, member);
     bool fits = true;
 
     for (uint32_t i = 0; i < run->n_params && fits; i++) {
@@ -187,6 +213,48 @@ static char *write_request(const struct chronos_run *run)
     return text;
 }
 
+/* See container_exec.c. The engine makes this shell the leader of a process group. A variable marks the processes that
+ * leave that group, as those of setsid and timeout do. The shell may kill its watcher in the middle of kill_all, so the
+ * watcher first tells it to do the same. */
+static const char supervisor[] =
+    "exec 3<&0 </dev/null\n"
+    "_mark=_CHRONOS_RUN=$CHRONOS_EXECUTION_ID-$$- _cancelled=\n"
+    "kill_all() {\n"
+    "  for _file in $(grep -ls \"$_mark\" /proc/[0-9]*/environ); do\n"
+    "    _file=${_file#/proc/}\n"
+    "    kill -9 \"${_file%/*}\"\n"
+    "  done\n"
+    "  kill -9 -$$\n"
+    "}\n"
+    "trap _cancelled=1 TERM\n"
+    "(trap '' TERM; while read -r _line; do kill -15 -$$; done; kill -15 $$; kill_all) <&3 >/dev/null 2>&1 &\n"
+    "(export \"$_mark\"; exec \"$@\") 3<&-\n"
+    "_code=$?\n"
+    "exec 2>/dev/null\n"
+    "kill -9 $!\n"
+    "wait\n"
+    "[ -z \"$_cancelled\" ] || kill_all\n"
+    "exit $_code\n";
+
+static char *write_exec_request(const struct chronos_run *run)
+{
+    const char *const shell[] = {"/bin/sh", "-c", supervisor, "chronos"};
+    cJSON *request = cJSON_Parse("{\"AttachStdin\":true,\"AttachStdout\":true,\"AttachStderr\":true}");
+
+    if (request == NULL) {
+        return NULL;
+    }
+    bool fits = cJSON_AddItemToObjectCS(request, "Cmd", cJSON_CreateStringArray(shell, sizeof(shell) / sizeof(*shell)));
+    fits &= add_list(request, "Cmd", run, "args");
+    fits &= add_text(request, "User", run_param_text(run, "user"));
+    fits &= add_text(request, "WorkingDir", run_param_text(run, "directory"));
+    fits &= add_environment(request, run);
+
+    char *text = fits ? cJSON_PrintUnformatted(request) : NULL;
+    cJSON_Delete(request);
+    return text;
+}
+
 /* ---- Life ---- */
 
 int32_t container_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
@@ -198,11 +266,15 @@ int32_t container_job_new(const struct chronos_run *run, void **ret, struct chro
         return status;
     }
     struct container_job *job = calloc(1, sizeof(*job));
-    if (job != NULL) {
+    const char *running = run_param_text(run, "exec");
+    if (job != NULL && running != NULL) {
+        job->running = strdup(running);
+        job->request = write_exec_request(run);
+    } else if (job != NULL) {
         job->image = strdup(run_param_text(run, "image"));
         job->request = write_request(run);
     }
-    if (job == NULL || job->image == NULL || job->request == NULL) {
+    if (job == NULL || (job->image == NULL && job->running == NULL) || job->request == NULL) {
         container_job_free(job);
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     }
@@ -222,5 +294,6 @@ void container_job_free(void *given)
     }
     text_free_secret(job->request); /* its environment may have secrets */
     free(job->image);
+    free(job->running);
     free(job);
 }

@@ -11,8 +11,8 @@
 enum container_pull { PULL_MISSING, PULL_ALWAYS, PULL_NEVER };
 
 struct container_job {
-    char *image;
-    char *request; /* JSON */
+    char *image, *running; /* one of them; the second is the container of `exec` */
+    char *request;         /* JSON */
     enum container_pull pull;
 };
 

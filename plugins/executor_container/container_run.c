@@ -15,31 +15,14 @@
 #include "node_login.h"
 #include "owner.h"
 #include "pull_stream.h"
+#include "work.h"
 
-enum {
-    ID_SIZE = 80,
-    PATH_SIZE = ENGINE_PATH_SIZE,
-    REASON_SIZE = 16 * 1024,
-    NS_PER_MS = 1000000,
-    WAIT_MS = 60000,
-    CONFIRM_MS = 3000, /* after the end of the grace period; the node gives up later */
-    KILLED = 137
-};
-
-struct work {
-    const struct container_job *job;
-    struct run_thread *thread;
-    struct run_end *end;
-    struct engine engine;
-    char id[ID_SIZE];
-    struct frames frames;
-    int64_t give_up_ns; /* 0: no such time */
-};
+enum { PATH_SIZE = ENGINE_PATH_SIZE, REASON_SIZE = 16 * 1024, KILLED = 137 };
 
 /* ---- Requests ---- */
 
 /* Waits for the end of a request. False: the run is cancelled, and `stops` says to end then. */
-static bool finish_call(struct work *w, struct engine_call *call, bool stops)
+bool work_finish_call(struct work *w, struct engine_call *call, bool stops)
 {
     for (engine_turn(&w->engine); !call->is_over; engine_turn(&w->engine)) {
         enum run_wish wish = run_wish(w->thread);
@@ -69,7 +52,7 @@ static bool fails_with(struct work *w, const char *what, const char *reason)
 }
 
 /* Always false. */
-static bool fails(struct work *w, const struct engine_call *call, const char *what)
+bool work_fails(struct work *w, const struct engine_call *call, const char *what)
 {
     char *reason = engine_reason(call), silent[RUN_MESSAGE_SIZE];
 
@@ -79,18 +62,18 @@ static bool fails(struct work *w, const struct engine_call *call, const char *wh
     return false;
 }
 
-static bool begin(struct work *w, struct engine_call *call, const char *method, const char *path, const char *json)
+bool work_begin(struct work *w, struct engine_call *call, const char *method, const char *path, const char *json)
 {
     return engine_begin(&w->engine, call, method, path, json) ||
            run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no memory for a request");
 }
 
 /* Any answer will do: a proxy before the engine may refuse this request and allow the others. */
-static bool agree_on_version(struct work *w)
+bool work_agree_on_version(struct work *w)
 {
     struct engine_call call = {.easy = NULL};
-    bool is_good = engine_begin_ping(&w->engine, &call) && finish_call(w, &call, true) &&
-                   (call.status != 0 || fails(w, &call, ""));
+    bool is_good = engine_begin_ping(&w->engine, &call) && work_finish_call(w, &call, true) &&
+                   (call.status != 0 || work_fails(w, &call, ""));
 
     engine_end(&w->engine, &call);
     return is_good;
@@ -124,7 +107,7 @@ static bool begin_pull(struct work *w, struct pull *p)
                    has_tag ? "" : "&tag=latest"); /* without a tag Docker gets all of them */
     curl_free(name);
     p->call = (struct engine_call){.header = p->header, .on_data = on_progress, .arg = &p->stream};
-    return begin(w, &p->call, "POST", path, NULL);
+    return work_begin(w, &p->call, "POST", path, NULL);
 }
 
 /* The words of Docker, Podman and the usual registries. */
@@ -174,7 +157,7 @@ static bool pull(struct work *w)
     if (!(p.name.is_short && w->engine.is_podman) && node_login_find(&p.name, w->thread, &p.login, p.problem)) {
         p.header = login_header(&p.login, &p.name);
     }
-    bool is_good = run_wish(w->thread) == RUN_GO_ON && begin_pull(w, &p) && finish_call(w, &p.call, true);
+    bool is_good = run_wish(w->thread) == RUN_GO_ON && begin_pull(w, &p) && work_finish_call(w, &p.call, true);
     pull_stream_end(&p.stream);
     if (is_good && (p.stream.has_failed || p.call.failed != CURLE_OK || p.call.status != 200)) {
         is_good = pull_fails(w, &p);
@@ -188,7 +171,7 @@ static bool pull(struct work *w)
 
 /* ---- Container ---- */
 
-static bool keep_id(struct work *w, const char *body)
+bool work_keep_id(struct work *w, const char *body)
 {
     cJSON *answer = cJSON_Parse(body);
     const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(answer, "Id"));
@@ -206,12 +189,13 @@ static bool create(struct work *w, bool may_pull)
 {
     struct engine_call call = {.easy = NULL};
     /* Not ended by a cancel: the engine might make a container whose id the plugin never gets. */
-    bool is_good = begin(w, &call, "POST", "/containers/create", w->job->request) && finish_call(w, &call, false);
+    bool is_good =
+        work_begin(w, &call, "POST", "/containers/create", w->job->request) && work_finish_call(w, &call, false);
 
     if (is_good && call.status != 201) {
-        is_good = may_pull && call.status == 404 ? false : fails(w, &call, "the container cannot be created");
+        is_good = may_pull && call.status == 404 ? false : work_fails(w, &call, "the container cannot be created");
     } else if (is_good) {
-        is_good = keep_id(w, call.body != NULL ? call.body : "");
+        is_good = work_keep_id(w, call.body != NULL ? call.body : "");
     }
     engine_end(&w->engine, &call);
     return is_good;
@@ -233,7 +217,7 @@ static void keep_owner(struct work *w)
 static bool prepare(struct work *w)
 {
     keep_owner(w);
-    if (!agree_on_version(w) || (w->job->pull == PULL_ALWAYS && !pull(w))) {
+    if (!work_agree_on_version(w) || (w->job->pull == PULL_ALWAYS && !pull(w))) {
         return false;
     }
     if (create(w, w->job->pull == PULL_MISSING)) {
@@ -252,7 +236,7 @@ static void on_text(void *arg, int stream, const char *data, size_t size)
     run_output(arg, stream == 2 ? CHRONOS_STREAM_STDERR : CHRONOS_STREAM_STDOUT, data, size);
 }
 
-static void on_frames(void *arg, const char *data, size_t size)
+void work_on_frames(void *arg, const char *data, size_t size)
 {
     frames_add(arg, data, size);
 }
@@ -269,8 +253,8 @@ static bool put_outputs_file(struct work *w)
     }
     archive_write_empty(archive);
     path_of(w, "/archive?path=/", path);
-    bool is_good = begin(w, &call, "PUT", path, archive) && finish_call(w, &call, true) &&
-                   (call.status == 200 || fails(w, &call, "the file for outputs cannot be made"));
+    bool is_good = work_begin(w, &call, "PUT", path, archive) && work_finish_call(w, &call, true) &&
+                   (call.status == 200 || work_fails(w, &call, "the file for outputs cannot be made"));
     engine_end(&w->engine, &call);
     return is_good;
 }
@@ -282,7 +266,7 @@ static bool read_outputs(struct work *w, const struct engine_call *call)
     size_t size;
 
     if (call->failed != CURLE_OK || call->status != 200) {
-        return fails(w, call, "$" OUTPUTS_VARIABLE " cannot be read");
+        return work_fails(w, call, "$" OUTPUTS_VARIABLE " cannot be read");
     }
     return (archive_read(call->body, call->size, &text, &size) &&
             run_outputs_read(run_outputs_of(w->thread), text, size, problem)) ||
@@ -298,7 +282,8 @@ static bool get_outputs(struct work *w)
         return true;
     }
     path_of(w, "/archive?path=/" CONTAINER_OUTPUTS_FILE, path);
-    bool is_good = begin(w, &call, "GET", path, NULL) && finish_call(w, &call, false) && read_outputs(w, &call);
+    bool is_good =
+        work_begin(w, &call, "GET", path, NULL) && work_finish_call(w, &call, false) && read_outputs(w, &call);
     if (!is_good) {
         run_outputs_clear(run_outputs_of(w->thread));
     }
@@ -319,9 +304,9 @@ static bool attach(struct work *w, struct calls *calls)
     char path[PATH_SIZE];
     long status = 0;
 
-    calls->output = (struct engine_call){.on_data = on_frames, .arg = &w->frames};
+    calls->output = (struct engine_call){.on_data = work_on_frames, .arg = &w->frames};
     path_of(w, "/attach?stream=1&stdout=1&stderr=1", path);
-    if (!begin(w, &calls->output, "POST", path, NULL)) {
+    if (!work_begin(w, &calls->output, "POST", path, NULL)) {
         return false;
     }
     for (engine_turn(&w->engine); status == 0 && !calls->output.is_over; engine_turn(&w->engine)) {
@@ -334,7 +319,7 @@ static bool attach(struct work *w, struct calls *calls)
             run_woken(w->thread);
         }
     }
-    return (status == 200 && !calls->output.is_over) || fails(w, &calls->output, "the container cannot start");
+    return (status == 200 && !calls->output.is_over) || work_fails(w, &calls->output, "the container cannot start");
 }
 
 static bool start(struct work *w)
@@ -343,9 +328,9 @@ static bool start(struct work *w)
     char path[PATH_SIZE];
 
     path_of(w, "/start", path);
-    bool is_good = begin(w, &call, "POST", path, NULL) && finish_call(w, &call, false);
+    bool is_good = work_begin(w, &call, "POST", path, NULL) && work_finish_call(w, &call, false);
     if (is_good && call.status >= 300) {
-        is_good = fails(w, &call, "the container cannot start");
+        is_good = work_fails(w, &call, "the container cannot start");
     }
     engine_end(&w->engine, &call);
     return is_good;
@@ -363,7 +348,7 @@ static void pass_wish(struct work *w, struct calls *calls)
     calls->told = wish;
     engine_end(&w->engine, &calls->stop);
     path_of(w, wish == RUN_FORCE ? "/kill" : "/stop?t=3600", path); /* the grace period is the run's own */
-    (void)begin(w, &calls->stop, "POST", path, NULL);
+    (void)work_begin(w, &calls->stop, "POST", path, NULL);
     if (wish == RUN_FORCE) {
         w->give_up_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
     }
@@ -389,7 +374,7 @@ static bool ran_out_of_memory(struct work *w)
     char path[PATH_SIZE];
 
     path_of(w, "/json", path);
-    bool is_known = begin(w, &call, "GET", path, NULL) && finish_call(w, &call, false) && call.body != NULL;
+    bool is_known = work_begin(w, &call, "GET", path, NULL) && work_finish_call(w, &call, false) && call.body != NULL;
     cJSON *answer = is_known ? cJSON_Parse(call.body) : NULL;
     bool is_true =
         cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(answer, "State"), "OOMKilled"));
@@ -460,7 +445,7 @@ static void start_and_follow(struct work *w)
     char path[PATH_SIZE];
 
     path_of(w, "/wait", path);
-    if (attach(w, &calls) && start(w) && begin(w, &calls.wait, "POST", path, NULL)) {
+    if (attach(w, &calls) && start(w) && work_begin(w, &calls.wait, "POST", path, NULL)) {
         if (follow(w, &calls)) {
             check_output(w, &calls);
             conclude(w, &calls);
@@ -480,7 +465,7 @@ static void remove_container(struct work *w)
     char path[PATH_SIZE];
 
     path_of(w, "?force=1&v=1", path);
-    if (!begin(w, &call, "DELETE", path, NULL) || !finish_call(w, &call, false) || call.status >= 300) {
+    if (!work_begin(w, &call, "DELETE", path, NULL) || !work_finish_call(w, &call, false) || call.status >= 300) {
         run_say(w->thread, "the container could not be removed\n");
     }
     engine_end(&w->engine, &call);
@@ -490,7 +475,10 @@ void container_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct work w = {.job = job, .thread = thread, .end = ret, .frames = {.text = on_text, .arg = thread}};
 
-    if (engine_init(&w.engine, engine_socket(run_host(thread)))) {
+    const bool has_engine = engine_init(&w.engine, engine_socket(run_host(thread)));
+    if (has_engine && w.job->running != NULL) {
+        container_exec(&w);
+    } else if (has_engine) {
         if (prepare(&w) && put_outputs_file(&w)) {
             start_and_follow(&w);
         }

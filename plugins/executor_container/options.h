@@ -9,8 +9,7 @@ static const struct chronos_option container_options[] = {
      "Socket of the engine. Default: /run/podman/podman.sock, or /var/run/docker.sock if only that exists."},
     {"auth_file", CHRONOS_OPTION_STRING, 0, NULL, "1..4095",
      "File with logins for registries. Default: those that docker login and podman login write for the node's user."},
-    {"image", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..512",
-     "The image, such as docker.io/library/alpine:3."},
+    {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
     {"args", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..1000",
      "Arguments, instead of the image's own."},
     {"entrypoint", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..100",
@@ -27,6 +26,8 @@ static const struct chronos_option container_options[] = {
      "Bind mounts from the node: /srv/data:/data, or /srv/data:/data:ro to read only."},
     {"pull", CHRONOS_OPTION_ENUM, PER_JOB, "missing", "missing|always|never",
      "When the engine pulls the image from its registry."},
+    {"exec", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_ADMINISTRATOR | CHRONOS_OPTION_VALUES_NEVER, NULL,
+     "1..256", "Instead of an image: the name of a running container, which executes args. It needs /bin/sh."},
 };
 
 #define CONTAINER_DESCRIPTION                                                                                          \

@@ -115,6 +115,38 @@ class EngineCases:
         self.assertEqual(self.node.get(f"/api/v1/executions/{run}/output").body, b"ready\nbye\n")
         self.assertEqual(self.left(), [])
 
+    def test_3_exec_in_a_running_container(self):
+        def client(*words):
+            return subprocess.run([*self.CLIENT, *words], check=True, capture_output=True, text=True).stdout
+
+        def begin(name, script, container="app", **config):
+            node.create(name=name, schedule="@manually", container={"exec": container, "args": ["sh", "-c", script], **config})
+            return node.trigger(name)["id"]
+
+        def sleepers():
+            return client("exec", "app", "busybox", "ps", "-o", "args").splitlines().count("sleep 777")
+
+        client("run", "--detach", "--name", "app", "--network", "none", "--stop-signal", "KILL", "--env", "OWN=app", IMAGE, "sleep", "1000")
+        self.addCleanup(client, "rm", "--force", "app")
+        node = self.enterContext(Node(self.config.replace("20s", "2s")))
+        run = node.ended(begin("good", "cat; echo $OWN $COLOUR $(id -u) $PWD", environment={"COLOUR": "red"}, user="1234", directory="/tmp"))
+        self.assertEqual((run["status"], run["output"]), ("success", "app red 1234 /tmp\n"), run)
+        self.assertEqual(node.ended(begin("bad", "exit 3"))["error"], "exit code 3")
+        self.assertRegex(node.ended(begin("nowhere", "true", container="none"))["error"], "(?i)no such container")
+
+        run = begin("polite", "trap 'echo bye; exit 1' TERM; busybox setsid sleep 777 & wait")
+        wait_for(sleepers, "the command to start")
+        node.post(f"/api/v1/executions/{run}/cancel")
+        self.assertEqual((node.ended(run)["status"], node.ended(run)["output"], sleepers()), ("cancelled", "bye\n", 0))
+
+        begin("stubborn", "trap '' TERM; echo ready; busybox setsid sleep 777 & sleep 777")
+        wait_for(lambda: sleepers() == 2, "the command to start")
+        node.patch("/api/v1/jobs/stubborn", {"timeout": "30s", "concurrency": "allow"})
+        run = node.ended(node.trigger("stubborn")["id"])
+        self.assertEqual((run["status"], run["output"][:6], sleepers()), ("timeout", "ready\n", 2), run)
+        node.kill9()
+        wait_for(lambda: sleepers() == 0, "the command of the crashed node to end")
+
     def test_4_a_killed_node_removes_its_containers_and_no_others(self):
         def start_job(node):
             node.create(name="busy", schedule="@manually", container=IMAGE, args=["sh", "-c", "echo ready; exec sleep 1000"], network="none",

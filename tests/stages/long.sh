@@ -150,6 +150,7 @@ part_published() { # the other files of a release and its signature; its rpms un
 part_peers() { # Docker with a registry, Keycloak and Postfix
     check "tools for the peers" sh packaging/install-dependencies.sh long || return
     check "Docker and a registry" python3 -B tests/docker/test_docker.py
+    check "the guide for cron in a container" python3 -B tests/docker/guide.py
     peers tests/integration/keycloak.py tests/integration/postfix.py
 }
 

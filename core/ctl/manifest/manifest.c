@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/manifest/command_file.h"
-#include "ctl/manifest/folder.h"
+#include "model/files/command_file.h"
+#include "model/files/folder.h"
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/fd.h"
@@ -101,15 +101,28 @@ static enum status inline_scripts(struct manifest *manifest, size_t first, struc
     return status;
 }
 
+static char last_empty[FILE_PATH_SIZE];
+
+const char *manifest_last_empty_directory(void)
+{
+    return last_empty[0] != '\0' ? last_empty : NULL;
+}
+
+static void warn_of_skipped(const char *path, const char *message)
+{
+    file_warnings_add(&(struct file_warning){.code = "file_skipped", .message = message, .file = path});
+}
+
 /* Reads a file, or the files of a directory. */
 static enum status add_path(struct manifest *manifest, const char *path, struct command_files *scripts,
                             struct error *err)
 {
+    const struct folder_options options = {.warn = warn_of_skipped, .last_empty = last_empty};
     struct stat facts;
     const bool is_directory = strcmp(path, "-") != 0 && stat(path, &facts) == 0 && S_ISDIR(facts.st_mode);
     const cJSON *last = manifest->paths->child != NULL ? manifest->paths->child->prev : NULL;
     if (is_directory)
-        TRY(report_error(manifest, path, folder_list(path, manifest->paths, err), err));
+        TRY(report_error(manifest, path, folder_list(path, &options, manifest->paths, err), err));
     else if (!cJSON_AddItemToArray(manifest->paths, cJSON_CreateString(path)))
         return error_no_memory(err);
 

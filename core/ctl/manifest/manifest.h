@@ -21,6 +21,9 @@ must_use enum status manifest_read_export(const struct arguments *arguments, str
 must_use enum status manifest_read_as(const struct arguments *arguments, struct manifest empty, bool names,
                                       struct manifest *ret, struct error *err);
 
+/* The last directory without any entry that these functions have met; NULL: none. */
+const char *manifest_last_empty_directory(void);
+
 /* Appends the items of a text, as if it were one file with this name. */
 must_use enum status manifest_add(struct manifest *manifest, const char *text, size_t size, const char *label,
                                   struct error *err);

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "ctl/plan/plan.h"
+#include "ctl/manifest/manifest.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
-#include "ctl/manifest/folder.h"
 
 static bool has_tags(const cJSON *job, const cJSON *tags)
 {
@@ -76,10 +76,10 @@ int plan_read_flags(struct plan *plan)
 
 int plan_check_directories(const struct plan *plan)
 {
-    if (folder_last_empty() == NULL || plan_count(plan, "delete") == 0)
+    if (manifest_last_empty_directory() == NULL || plan_count(plan, "delete") == 0)
         return EXIT_CODE_OK;
     complain(
-        folder_last_empty(),
+        manifest_last_empty_directory(),
         "the directory is empty, and --prune would delete what it may have had; check out its files, or remove the directory");
     return EXIT_CODE_REFUSED;
 }

@@ -644,10 +644,13 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
 static bool begin_output(const struct attempts *attempts, struct attempt *attempt)
 {
     struct error err;
-    return (attempt->watch != NULL ||
-            output_watch_new(run_values_of(buffer_bytes(&attempt->values)).expect, &attempt->watch)) &&
-           capture_new(attempts->budget, attempts->captured_max, attempts->tail_bytes, &attempt->capture, &err) ==
-               STATUS_OK;
+    const bool has_begun = (attempt->watch != NULL ||
+                            output_watch_new(run_values_of(buffer_bytes(&attempt->values)).expect, &attempt->watch)) &&
+                           capture_new(attempts->budget, attempts->captured_max, attempts->tail_bytes,
+                                       &attempt->capture, &err) == STATUS_OK;
+    if (has_begun && attempt->logs_output)
+        capture_echo(attempt->capture, attempt->job_name, &attempt->execution);
+    return has_begun;
 }
 
 static int32_t note_dropped(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)

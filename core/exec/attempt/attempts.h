@@ -66,6 +66,7 @@ struct attempt {
     int64_t timeout_ms;            /* 0: none */
     bool outlives_lease;           /* it continues if the node loses its lease */
     uint32_t places;               /* see chronos_run */
+    bool logs_output;              /* see exec/attempt/jobs_file/echo.h */
     bool has_teams;                /* the cluster has any */
     /* It survived a restart of this node (reattach.h). An attempt that attaches uses `found`, its version and time. */
     bool is_found;

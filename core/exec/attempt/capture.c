@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "exec/attempt/jobs_file/echo.h"
 #include "exec/attempt/output_marks.h"
 
 enum { DIGEST_SIZE = sizeof((struct run_report *)0)->output_digest };
@@ -21,7 +22,8 @@ enum { GAP_LINE_MAX = CAPTURE_GAP_LINE_MAX }; /* of GAP_LINE with the longest nu
 struct capture {
     atomic_uint references;
     struct capture_budget *budget;
-    pthread_mutex_t lock; /* for all fields below; while holding it, take no other lock */
+    pthread_mutex_t lock; /* for all fields below; while holding it, take only that of the echo */
+    struct echo *echo;    /* NULL: none */
     struct buffer kept;   /* before the close: the first part, and after `capacity` is reached a ring behind it */
     size_t capacity, first_max, least_last;
     bool is_full;            /* a part was overwritten */
@@ -72,6 +74,11 @@ enum status capture_new(struct capture_budget *budget, size_t limit_bytes, size_
     return STATUS_OK;
 }
 
+void capture_echo(struct capture *capture, const char *job, const struct id *run)
+{
+    capture->echo = echo_new(job, run);
+}
+
 struct capture *capture_ref(struct capture *capture)
 {
     atomic_fetch_add(&capture->references, 1);
@@ -85,6 +92,7 @@ void capture_unref(struct capture *capture)
     atomic_fetch_sub(&capture->budget->kept_bytes, (int64_t)capture->kept.size);
     atomic_fetch_sub(&capture->budget->marks, (int64_t)capture->marks.capacity);
     EVP_MD_CTX_free(capture->digesting);
+    echo_free(capture->echo);
     output_marks_deinit(&capture->marks);
     buffer_deinit(&capture->kept);
     (void)pthread_mutex_destroy(&capture->lock);
@@ -221,6 +229,8 @@ enum status capture_append(struct capture *capture, int64_t at_ms, int32_t strea
     bool open = capture->digesting != NULL;
     if (open)
         add_mark(capture, at_ms, stream);
+    if (capture->echo != NULL)
+        echo_write(capture->echo, stream, (struct bytes){data, size});
     size_t kept = open ? add(capture, data, size) : 0;
     (void)pthread_mutex_unlock(&capture->lock);
     if (!open)
@@ -277,6 +287,8 @@ void capture_close(struct capture *capture)
             (void)EVP_DigestFinal_ex(capture->digesting, capture->digest, NULL); /* fails only without a digest set */
         EVP_MD_CTX_free(capture->digesting);
         capture->digesting = NULL;
+        echo_free(capture->echo);
+        capture->echo = NULL;
     }
     (void)pthread_mutex_unlock(&capture->lock);
 }

@@ -28,6 +28,8 @@ struct capture_budget {
  * is used up, the last part is shorter, but at least `tail_bytes`. */
 must_use enum status capture_new(struct capture_budget *budget, size_t limit_bytes, size_t tail_bytes,
                                  struct capture **ret, struct error *err);
+/* Also sends all output to the log. Call it before another thread has the capture. */
+void capture_echo(struct capture *capture, const char *job, const struct id *run);
 struct capture *capture_ref(struct capture *capture);
 void capture_unref(struct capture *capture); /* accepts NULL */
 

@@ -29,6 +29,7 @@ static const char *find_option(const struct plugin_params *params, const char *n
 struct reading {
     const struct plugin_params *params;
     const struct chronos_host *host;
+    const struct inherited *inherited;
     struct passwd *user; /* NULL: not looked up yet, or unknown */
     struct passwd entry;
     char memory[16 << 10];
@@ -68,6 +69,8 @@ static const char *find_variable(void *arg, const char *name)
     struct reading *reading = arg;
 
     const char *value = find_option(reading->params, "env", name);
+    if (value == NULL)
+        value = inherited_get(reading->inherited, name);
     if (value != NULL)
         return value;
     for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
@@ -146,7 +149,8 @@ static enum status parse_file(struct reading *reading, const char *path, struct 
 }
 
 enum status env_file_read(const struct plugin_params *params, const struct chronos_host *host,
-                          plugin_secret_found found, void *arg, struct dotenv **ret, struct error *err)
+                          const struct inherited *inherited, plugin_secret_found found, void *arg, struct dotenv **ret,
+                          struct error *err)
 {
     const char *given = find_option(params, "env_file", NULL);
     if (given == NULL)
@@ -154,7 +158,7 @@ enum status env_file_read(const struct plugin_params *params, const struct chron
 
     auto_buffer struct buffer path = {.limit = PATH_MAX};
     TRY(make_path(given, find_option(params, "cwd", NULL), &path, err));
-    struct reading reading = {.params = params, .host = host};
+    struct reading reading = {.params = params, .host = host, .inherited = inherited};
     TRY(parse_file(&reading, path.data, ret, err));
 
     const struct dotenv *file = *ret;

@@ -25,6 +25,7 @@ struct job {
     const cJSON *session_variables;
     char timezone[ZONE_TEXT_SIZE];
     bool has_schedule;
+    bool is_of_jobs_file; /* see exec/attempt/jobs_file/ */
     char executor[EXECUTOR_TEXT_SIZE];
     int64_t timeout_ms; /* 0: none */
     uint32_t max_attempts;

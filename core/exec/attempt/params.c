@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "exec/attempt/env_file.h"
+#include "exec/attempt/jobs_file/inherited.h"
 #include "exec/attempt/json_references.h"
 #include "exec/attempt/run_values.h"
 #include "exec/attempt/secret_forms.h"
@@ -218,7 +219,10 @@ enum status run_params(const struct plugin_instance *instance, struct attempt *a
     if (status == STATUS_OK)
         status = plugin_params_check_files(&params, err);
     if (status == STATUS_OK && component->isolated == NULL && strcmp(component->id, "shell") == 0)
-        status = env_file_read(&params, &instance->host, collect, &c.secrets, &env_file, err);
+        status =
+            env_file_read(&params, &instance->host, inherited_of(attempt->job), collect, &c.secrets, &env_file, err);
+    if (status == STATUS_OK)
+        status = inherited_find_secrets(attempt->job, collect, &c.secrets, err);
     if (status == STATUS_OK)
         status = masker_new(&c.secrets, &masker, err);
     if (status != STATUS_OK) {

@@ -7,7 +7,9 @@
 #include <chronos/plugin.h>
 
 #include "exec/attempt/job.h"
+#include "exec/attempt/jobs_file/inherited.h"
 #include "lib/base/json_get.h"
+#include "lib/sandbox/command_uses.h"
 
 /* No option can have these names. plugins/run_params.h knows the first, and executors ignore the second. */
 #define PARAM_VARIABLE "$variable"
@@ -61,6 +63,23 @@ static void add_file(struct run_variables *variables, const struct job *job)
     }
 }
 
+/* --- the node's own environment, which gives way to both --- */
+
+static void add_inherited(struct run_variables *variables, const struct job *job)
+{
+    const struct inherited *inherited = inherited_of(job);
+    const uint32_t own_count = variables->count;
+    for (uint32_t i = 0; i < inherited->count; i++) {
+        const struct dotenv_variable *variable = &inherited->variables[i];
+        const bool is_of_other_user =
+            command_is_among(variable->name, " HOME USER LOGNAME ") && json_get(job->config, "user") != NULL;
+        if (!is_of_other_user && find_in_env(variables->params, own_count, variable->name) == NULL)
+            variables->params[variables->count++] = make_param("env", variable->name, variable->value);
+    }
+    if (inherited->directory != NULL && json_get(job->config, "cwd") == NULL)
+        variables->params[variables->count++] = make_param("cwd", NULL, inherited->directory);
+}
+
 /* --- facts --- */
 
 static void add_fact(struct run_variables *variables, const char *name, const char *value)
@@ -95,7 +114,7 @@ static void add_facts(struct run_variables *variables, const struct run_facts *f
 
 bool run_variables_give(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
 {
-    size_t capacity = (size_t)run->n_params + FACTS_MAX;
+    size_t capacity = (size_t)run->n_params + FACTS_MAX + inherited_of(attempt->job)->count + 1;
     if (variables->file != NULL)
         capacity += variables->file->count;
     variables->params = malloc(capacity * sizeof *variables->params + capacity);
@@ -114,6 +133,7 @@ bool run_variables_give(struct run_variables *variables, const struct attempt *a
 
     if (variables->file != NULL)
         add_file(variables, attempt->job);
+    add_inherited(variables, attempt->job);
     add_facts(variables, &attempt->facts, attempt->scheduled_ms);
 
     run->params = variables->params;

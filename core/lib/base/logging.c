@@ -326,3 +326,19 @@ void log_write(enum log_level level, const struct log_field *fields)
         atomic_fetch_add(&logger.dropped, 1);
     errno = saved_errno;
 }
+
+bool log_write_waiting(enum log_level level, const struct log_field *fields, int wait_ms)
+{
+    struct line line;
+    struct pollfd ready = {.fd = atomic_load(&logger.fd), .events = POLLOUT};
+    compose(&line, level, fields, atomic_load(&logger.format) == LOG_FORMAT_JSON);
+    if (clock_poll(&ready, 1, wait_ms) != 1)
+        return false;
+
+    (void)pthread_mutex_lock(&logger.writing);
+    const bool is_full_again = poll(&ready, 1, 0) != 1;
+    if (!is_full_again && !write_line(ready.fd, &line))
+        atomic_fetch_add(&logger.dropped, 1);
+    (void)pthread_mutex_unlock(&logger.writing);
+    return !is_full_again;
+}

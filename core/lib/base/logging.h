@@ -58,6 +58,8 @@ enum log_level log_lowest(void);
 void log_set_lowest(enum log_level lowest); /* any thread */
 /* fields[0].key is the event's name and its value is unused. The fields end at the first whose key is NULL. */
 void log_write(enum log_level level, const struct log_field *fields);
+/* For the output of jobs, which log_tail must not keep. Waits for a slow reader; false: the line is not written yet. */
+bool log_write_waiting(enum log_level level, const struct log_field *fields, int wait_ms);
 uint64_t log_dropped_count(void);
 /* Appends the newest lines, at most LOG_TAIL_MAX bytes, also those that could not be written. */
 void log_tail(struct buffer *out);

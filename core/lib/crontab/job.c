@@ -78,9 +78,8 @@ static void write_command(struct json_writer *w, const struct cron_entry *entry)
     json_array_end(w);
 }
 
-static void write_environment(struct json_writer *w, const struct cron_entry *entry)
+static void write_environment(struct json_writer *w, const struct cron_entry *entry, const char *home)
 {
-    const char *home = cron_entry_variable(entry, "HOME");
     struct buffer name;
     buffer_init(&name, CRON_ENTRY_SIZE_MAX);
     if (home != NULL)
@@ -94,6 +93,14 @@ static void write_environment(struct json_writer *w, const struct cron_entry *en
     }
     json_object_end(w);
     buffer_deinit(&name);
+}
+
+void cron_job_write_work(struct json_writer *w, const struct cron_entry *entry, const char *cwd)
+{
+    write_command(w, entry);
+    if (*entry->input != '\0')
+        write_literal(w, "stdin", entry->input);
+    write_environment(w, entry, cwd);
 }
 
 cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, const char *name)
@@ -117,10 +124,7 @@ cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, co
     if (entry->vixie)
         json_member_string(&w, "day_match", "vixie");
     write_literal(&w, "user", entry->user);
-    write_command(&w, entry);
-    if (*entry->input != '\0')
-        write_literal(&w, "stdin", entry->input);
-    write_environment(&w, entry);
+    cron_job_write_work(&w, entry, cron_entry_variable(entry, "HOME"));
     buffer_append_string(&out, manners);
     json_object_end(&w);
     cJSON *document = out.failed == STATUS_OK ? cJSON_ParseWithLength(out.data, out.size) : NULL;

@@ -4,6 +4,7 @@
 
 #include <cjson/cJSON.h>
 
+#include "lib/base/json.h"
 #include "lib/crontab/entry.h"
 
 enum { CRON_JOB_NAME_SIZE = 64 };
@@ -12,6 +13,9 @@ enum { CRON_JOB_NAME_SIZE = 64 };
 void cron_job_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE]);
 /* The same for a watched job. */
 void cron_line_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE]);
+
+/* Writes command, input and variables into the open object of a job. `cwd` may be NULL. */
+void cron_job_write_work(struct json_writer *w, const struct cron_entry *entry, const char *cwd);
 
 /* The document as a client would send it, with `name`, `cron_entry`, `autonomous` and `placement`, and with the masks
  * of the entry. It has `cwd` only if the file sets HOME: the host starts it in the user's home. NULL: out of memory, or

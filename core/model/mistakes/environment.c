@@ -7,6 +7,7 @@
 #include "lib/options/secret_text.h"
 #include "lib/sandbox/command_uses.h"
 #include "model/mistakes/checks.h"
+#include "state/sources/jobs_file.h"
 
 enum {
     VARIABLE_SIZE = 64,
@@ -113,6 +114,8 @@ bool finds_unset_variable(const struct review *review, struct mistake *out)
     const struct script *script = &review->shell.script;
     if (script->dollar_count == 0 || has_unknown_environment(review))
         return false;
+    if (json_get(json_get(json_get(review->job->input, "placement"), "tags"), JOBS_FILE_TAG_KEY) != NULL)
+        return false; /* the job inherits the environment of its node */
 
     int searches = 0;
     for (uint32_t i = 0; i < script->dollar_count && searches < VARIABLES_JUDGED_MAX; i++) {

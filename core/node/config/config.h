@@ -17,6 +17,8 @@
 #include "lib/base/logging.h"
 #include "model/settings.h"
 
+#define NODE_NAME_FILE "node-name" /* in the data directory: the default of cluster.node_id */
+
 enum auth_anonymous { ANONYMOUS_NONE, ANONYMOUS_READ };
 
 enum config_isolation {
@@ -143,6 +145,12 @@ struct config {
         uint32_t max_connections;
         char *install_directory; /* default: beside the program, ../share/chronos/agents */
     } agents;
+    struct { /* what follows from --jobs; no key sets it */
+        bool is_used;
+        bool has_socket;                          /* for chronosctl; also on a node that has joined such a node */
+        bool has_timezone;                        /* scheduler.timezone is set */
+        int64_t log_bytes_max, output_free_bytes; /* for a small volume; otherwise 0 */
+    } jobs;
     bool security_strict;
 };
 
@@ -162,6 +170,7 @@ struct config_sources {
     const struct config_override *overrides;
     uint32_t override_count;
     const char *program_directory; /* directory of the executable, for plugins.directory */
+    const char *jobs, *dialect;    /* the options of these names; NULL: not given */
 };
 
 /* Reports every problem in one sentence ("chronos.yaml:14: cluster.raft.election_timeout: ..."), at most 50. Returns

@@ -234,7 +234,8 @@ static void check_local_administrator(struct loader *loader)
 {
     static const char local[] = "auth.local_administrator", socket[] = "server.http.unix_socket";
     const struct config *config = loader->config;
-    if (config->auth.local_administrator && config->server.unix_socket == NULL && both_known(loader, local, socket))
+    const bool has_socket = config->jobs.has_socket || config->server.unix_socket != NULL;
+    if (config->auth.local_administrator && !has_socket && both_known(loader, local, socket))
         refuse_pair(loader, local, socket, "needs server.http.unix_socket, on which it works");
 }
 

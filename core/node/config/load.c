@@ -321,9 +321,13 @@ static enum status load(const struct config_sources *sources, bool has_text, con
         apply_environment(&loader, sources->environment);
     apply_overrides(&loader, sources->overrides, sources->override_count);
     const bool needs_tokens = !has_text && apply_member_file(&loader);
+    if (!has_text)
+        apply_kept_name(&loader);
+    if (sources->jobs != NULL)
+        apply_jobs_option(&loader);
     compute_defaults(&loader, sources->program_directory);
     check_config(&loader);
-    loader.config->auth.enabled |= needs_tokens;
+    loader.config->auth.enabled |= needs_tokens || sources->jobs != NULL;
     choose_backend(&loader);
     return loader_finish(&loader, ret);
 }

@@ -37,6 +37,13 @@ bool loader_out_of_memory(struct loader *loader); /* reports it and returns fals
 /* apply.c: apply a whole tree, or one value given as text; both report errors. */
 void apply_tree(struct loader *loader, const struct tree *root);
 void apply_text(struct loader *loader, const struct config_key *key, const char *text);
+/* jobs_file.c; call them after all sources of the user. */
+void apply_kept_name(struct loader *loader);
+void apply_jobs_option(struct loader *loader);
+/* A cluster that began with --jobs needs tokens but may have none, so its new member would admit nobody. */
+void inherit_local_socket(struct loader *loader);
+/* values_tags.c */
+void add_jobs_tag(struct loader *loader);
 /* environment.c */
 void apply_environment(struct loader *loader, const char *const *environment);
 /* key_pairs.c: checks rules between several keys, after all sources were applied. */

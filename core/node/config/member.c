@@ -75,6 +75,8 @@ bool apply_member_file(struct loader *loader)
         apply_setting(loader, "cluster.raft.bootstrap", "false");
     config->cluster_raft.bootstrap_expect = 0;
     config->cluster_raft.is_pinned = config->cluster_raft.tls_cert_file == NULL;
+    if (json_has_true(file, "local_socket"))
+        inherit_local_socket(loader);
     return json_has_true(file, "needs_tokens");
 }
 

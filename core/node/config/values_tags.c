@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "lib/base/limits.h"
+#include "lib/base/array.h"
 #include "node/config/values.h"
+#include "state/sources/jobs_file.h"
 
 static const char key_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/";
 
@@ -64,6 +66,24 @@ static char *take_element(struct loader *loader, const struct config_key *key, c
 static int compare_texts(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void add_jobs_tag(struct loader *loader)
+{
+    struct config *config = loader->config;
+    if (config->cluster.tag_count == NODE_TAGS_MAX) {
+        (void)loader_refuse(loader, "cluster.tags", 0, "needs one of the %d tags of the node", NODE_TAGS_MAX);
+        return;
+    }
+
+    char *tag = strdup(JOBS_FILE_TAG);
+    if (tag == NULL || !ARRAY_RESIZE(&config->cluster.tags, config->cluster.tag_count + 1)) {
+        free(tag);
+        (void)loader_out_of_memory(loader);
+        return;
+    }
+    config->cluster.tags[config->cluster.tag_count++] = tag;
+    qsort(config->cluster.tags, config->cluster.tag_count, sizeof tag, compare_texts);
 }
 
 /* A mapping has unique keys, but a list may not. The texts are sorted, so equal keys are neighbours. */

@@ -7,11 +7,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "exec/attempt/jobs_file/echo.h"
+#include "exec/attempt/jobs_file/inherited.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/daemon/bus_error.h"
 #include "node/daemon/crash_handlers.h"
 #include "node/daemon/drill.h"
+#include "node/daemon/jobs_file/process.h"
 #include "node/daemon/log_output.h"
 #include "node/daemon/node_internal.h"
 #include "node/daemon/parts.h"
@@ -55,6 +58,7 @@ static void on_cluster_stopped(void *arg)
     zone_watch_close(&node->zone_watch);
     key_watch_close(&node->key_watch);
     condition_watch_close(&node->condition_watch);
+    jobs_watch_close(&node->jobs_watch);
     job_review_close(&node->job_review);
     turn_watch_close(&node->turn_watch);
     backup_executor_close();
@@ -215,6 +219,14 @@ static enum status start_signals(struct node *node, struct error *err)
     return failed == 0 ? STATUS_OK : error_set(err, STATUS_INTERNAL, "install signal handlers");
 }
 
+static enum status start_jobs_file(struct node *node, struct error *err)
+{
+    TRY(jobs_process_keep_name(node->config, err));
+    TRY(inherited_record(node->sources->environment, plugin_secret_resolver_jobs.arg, err));
+    TRY(echo_start(err));
+    return jobs_watch_start(&node->jobs_watch, node, begin_stopping, err);
+}
+
 static enum status start(struct node *node, struct error *err)
 {
     static const struct parts_endings endings = {
@@ -225,6 +237,8 @@ static enum status start(struct node *node, struct error *err)
         status = parts_listen(node, err);
     if (status == STATUS_OK)
         status = start_signals(node, err);
+    if (status == STATUS_OK && node->sources->jobs != NULL)
+        status = start_jobs_file(node, err);
     if (status != STATUS_OK)
         return status;
     parts_attach(node);
@@ -247,6 +261,10 @@ static enum status finish(struct node *node, struct error *err)
 {
     enum status status = STATUS_OK;
     parts_free(node);
+    echo_stop();
+    jobs_content_deinit(&node->jobs_watch.content);
+    if (node->jobs_watch.fatal.code != STATUS_OK)
+        status = error_set(err, STATUS_INVALID, "%s", node->jobs_watch.fatal.message);
     if (node->end.why == DAEMON_BEGINS_ANEW && node->aside != NULL)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);
     config_free(node->reloaded);
@@ -269,6 +287,8 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     raise_file_limit();
     key_watch_init(&node.key_watch, &node);
     enum status status = log_output_open(config, err);
+    if (status == STATUS_OK && sources->jobs != NULL)
+        status = jobs_process_read(config, sources, &node.jobs_watch, err);
     if (status == STATUS_OK)
         status = checks_security(config, report, arg, err);
     if (status == STATUS_OK)

@@ -174,7 +174,7 @@ static int64_t follow_clock(struct leader *leader, const struct cluster_status *
     return outage_watch_look(&leader->outages, leader->scheduler, &clock, now);
 }
 
-enum { REFUSED_RETRY_MS = 1000 };
+enum { REFUSED_RETRY_MS = 1000, JOBS_FILE_RETRY_MS = 10 };
 
 static int64_t on_run(void *arg, int64_t now)
 {
@@ -189,6 +189,8 @@ static int64_t on_run(void *arg, int64_t now)
     if (twin_hold_step(&leader->hold))
         return now + REFUSED_RETRY_MS;
     cluster_status_get(leader->cluster, &cluster);
+    if (leader->awaits_jobs && cluster.member_count <= 1)
+        return now + JOBS_FILE_RETRY_MS;
     if (cluster.disk != DISK_OK && !leader->was_disk_low)
         scheduler_sweep_soon(leader->scheduler);
     leader->was_disk_low = cluster.disk != DISK_OK;

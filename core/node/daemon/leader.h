@@ -26,6 +26,7 @@ struct leader {
     bool was_disk_low;
     struct twin_hold hold;
     struct outage_watch outages;
+    bool awaits_jobs;     /* of --jobs: a lone node must not catch up a job that its file no longer has */
     bool holds_due_times; /* this node is alone and stops: its next start decides the pending due times */
 };
 

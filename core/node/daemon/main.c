@@ -18,6 +18,7 @@
 #include "node/config/warnings.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/drill.h"
+#include "node/daemon/jobs_file/process.h"
 #include "node/daemon/join_option.h"
 #include "node/daemon/options.h"
 #include "node/daemon/startup_checks.h"
@@ -27,7 +28,7 @@
 #include "node/daemon/store_repair_command.h"
 
 enum { EXIT_USAGE = 2, EXIT_DATA = 65, EXIT_CONFIG = 78, EXIT_SECOND_CLUSTER = 79 };
-enum { PATH_SIZE = 4096, HEAP_ARENAS = 2, ARGUMENTS_MAX = 256 };
+enum { PATH_SIZE = 4096, HEAP_ARENAS = 2, MAPPED_BYTES_MIN = 128 << 10, ARGUMENTS_MAX = 256 };
 
 extern char **environ;
 
@@ -94,6 +95,8 @@ static struct config_sources sources_of(const struct options *options)
         .overrides = options->overrides,
         .override_count = options->override_count,
         .program_directory = program_directory(),
+        .jobs = options->jobs,
+        .dialect = options->dialect,
     };
 }
 
@@ -367,6 +370,14 @@ int main(int argc, char **argv)
     if (options.action == ACTION_STORE_CHECK || options.action == ACTION_STORE_CONVERT ||
         options.action == ACTION_STORE_DUMP || options.action == ACTION_STORE_REPAIR)
         return use_store(&options);
+#ifdef M_MMAP_THRESHOLD
+    if (options.jobs != NULL) /* glibc would raise it, and then clear 3 MiB of tables that a small node never uses */
+        (void)mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES_MIN);
+#endif
+    if (options.jobs != NULL && jobs_process_leave_init(&err) != STATUS_OK) {
+        (void)fprintf(stderr, "chronos: cannot start: %s\n", err.message);
+        return EXIT_FAILURE;
+    }
     struct config *config = load(&options);
     if (config == NULL)
         return EXIT_CONFIG;

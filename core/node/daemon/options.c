@@ -19,6 +19,9 @@ const char options_help[] =
     "127.0.0.1:8080 and stores its data in ./chronos-data.\n"
     "\n"
     "  -f, --config FILE         configuration file (YAML)\n"
+    "  --jobs PATH               run the jobs of a crontab, a YAML file or a directory, and reload it\n"
+    "                            when it changes. They get this environment, and log their output\n"
+    "  --dialect NAME            with --jobs: cron or supercronic, for lines that these read differently\n"
     "  --data-dir DIR            data directory (cluster.data_dir)\n"
     "  --http-address ADDRESS    address of the HTTP API (server.http.address): 127.0.0.1:8080\n"
     "  --log-level LEVEL         debug, info, warn or error (logging.level)\n"
@@ -77,6 +80,8 @@ static const char *const known_options[] = {"--config",
                                             "--check",
                                             "--join",
                                             "--join-token",
+                                            "--jobs",
+                                            "--dialect",
                                             NULL};
 
 static enum status unknown(const char *argument, struct error *err)
@@ -206,6 +211,12 @@ static enum status parse_one(int argc, char **argv, int *i, struct options *opti
     const char *token = value == NULL ? value_of("--join-token", argc, argv, i, &missing) : NULL;
     if (token != NULL)
         options->join_token = value = token;
+    const char *jobs = value == NULL ? value_of("--jobs", argc, argv, i, &missing) : NULL;
+    if (jobs != NULL)
+        options->jobs = value = jobs;
+    const char *dialect = value == NULL ? value_of("--dialect", argc, argv, i, &missing) : NULL;
+    if (dialect != NULL)
+        options->dialect = value = dialect;
     const char *print = value == NULL ? value_of("--print", argc, argv, i, &missing) : NULL;
     if (print != NULL) {
         options->print = value = print;
@@ -245,9 +256,23 @@ bool options_sets(const struct options *options, const char *key)
     return false;
 }
 
+static enum status check_jobs(const struct options *options, struct error *err)
+{
+    if (options->jobs != NULL && options->drill_file != NULL)
+        return error_set(err, STATUS_INVALID, "a drill runs no jobs: leave out --jobs");
+    if (options->dialect == NULL)
+        return STATUS_OK;
+    if (options->jobs == NULL)
+        return error_set(err, STATUS_INVALID, "--dialect needs --jobs PATH");
+    if (strcmp(options->dialect, "cron") != 0 && strcmp(options->dialect, "supercronic") != 0)
+        return error_set(err, STATUS_INVALID, "--dialect takes cron or supercronic");
+    return STATUS_OK;
+}
+
 static enum status check_together(const struct options *options, struct error *err)
 {
     struct address address;
+    TRY(check_jobs(options, err));
     if (options->join != NULL && (strlen(options->join) > NODE_ADDRESS_MAX ||
                                   address_split(options->join, &address) != NULL || !address_is_callable(&address)))
         return error_set(err, STATUS_INVALID, "--join takes the address of a node's link, as in 10.0.0.1:7000");

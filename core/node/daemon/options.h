@@ -28,11 +28,12 @@ struct options {
     uint32_t override_count;
     const char *restore_file; /* --restore-snapshot; NULL: not given */
     bool restore_catch_up;
-    const char *drill_file; /* --drill; NULL: not given */
-    const char *join;       /* --join; NULL: not given */
-    const char *join_token; /* --join-token; NULL: not given */
-    bool is_check;          /* --check: the drill ends by itself */
-    bool as_restore;        /* STORE_REPAIR */
+    const char *drill_file;     /* --drill; NULL: not given */
+    const char *join;           /* --join; NULL: not given */
+    const char *join_token;     /* --join-token; NULL: not given */
+    const char *jobs, *dialect; /* NULL: not given */
+    bool is_check;              /* --check: the drill ends by itself */
+    bool as_restore;            /* STORE_REPAIR */
 };
 
 /* INVALID with a message that names the argument and the nearest known one. Strings are borrowed from argv. */

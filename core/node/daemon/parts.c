@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/zoneinfo.h"
+#include "node/daemon/jobs_file/process.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
 #include "node/daemon/store_shrink.h"
@@ -84,6 +85,7 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
         .backend = node->plugins.backend,
         .backend_options = config->storage.options,
         .min_free_bytes = config->storage.min_free_bytes,
+        .log_bytes_max = config->jobs.log_bytes_max,
         .raft_address = config->cluster_raft.address,
         .raft_advertise = config->cluster_raft.advertise,
         .peers = (const char *const *)config->cluster_raft.peers,
@@ -216,6 +218,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .captured_output_bytes = config->output.captured_bytes,
         .output_retention_ms = config->output.retention_ms,
         .min_free_bytes = config->storage.min_free_bytes,
+        .output_free_bytes = config->jobs.output_free_bytes,
         .keeps_newest_output = config->storage.executions_kept > 0,
         .trace_sample_rate = node->trace != NULL ? config->tracing.sample_rate_thousandths : 0,
         .keys = node->keys,
@@ -382,6 +385,8 @@ static enum status listen_http(struct node *node, struct error *err)
     publish_http(node, port);
     if (has_port)
         find_page(node, port);
+    if (node->config->jobs.has_socket && node->restore.drill == DRILL_NONE)
+        jobs_process_listen(node->config, node->server, port);
     if (node->config->server.unix_socket != NULL) {
         status = http_server_listen_unix(node->server, node->config->server.unix_socket, err);
         if (status != STATUS_OK)

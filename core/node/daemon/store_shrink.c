@@ -6,6 +6,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/time_order.h"
 #include "node/runner/local_store.h"
 #include "replication/cluster/store_convert.h"
 #include "state/retention/history.h"
@@ -46,7 +47,8 @@ void store_shrink_output(const struct config *config, const struct plugin_compon
                                                 .local_tables = local_open_tables,
                                                 .keeps = keeps_row,
                                                 .keeps_arg = &retention};
-    if (!store_shrink_begin(stores.data_dir, "local", config->storage.min_free_bytes) ||
+    if (!store_shrink_begin(stores.data_dir, "local",
+                            later(config->storage.min_free_bytes, config->jobs.output_free_bytes)) ||
         state_view_begin(state, &view, &ignored) != STATUS_OK)
         return;
     store_shrink(&stores, "local");

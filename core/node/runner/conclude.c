@@ -63,12 +63,23 @@ static void say_dropped(struct runner *runner, const struct attempt *attempt, co
         LOG_STRING("job", attempt->job_name), LOG_U64("bytes", capture_total(capture)));
 }
 
+static bool has_room(const struct runner *runner)
+{
+    if (runner->config.output_free_bytes == 0)
+        return true;
+
+    struct cluster_status cluster;
+    cluster_status_get(runner->cluster, &cluster);
+    return cluster.disk_free_bytes < 0 || cluster.disk_free_bytes >= runner->config.output_free_bytes;
+}
+
 /* If the disk is low, output is dropped first: the space is needed for log, state and outbox. */
 static bool may_store(struct runner *runner, const struct attempt *attempt, const struct capture *capture)
 {
     struct cluster_status cluster;
     cluster_status_get(runner->cluster, &cluster);
-    bool may = cluster.disk == DISK_OK && local_writer_takes_output(runner->writer, capture_kept(capture).size);
+    bool may = has_room(runner) && cluster.disk == DISK_OK &&
+               local_writer_takes_output(runner->writer, capture_kept(capture).size);
     if (!may)
         say_dropped(runner, attempt, capture);
     return may;
@@ -102,7 +113,7 @@ static void keep_output(struct runner *runner, struct attempt *attempt)
     struct local_key key = local_key(&attempt->execution, attempt->number);
     if (stored)
         local_writer_put_output(runner->writer, &key, capture);
-    else if (takes && !more)
+    else if (takes && !more && has_room(runner))
         local_writer_put_marks(runner->writer, &key, capture);
     capture_unref(capture); /* the attempt has its own reference until its report is committed */
 }

@@ -113,6 +113,16 @@ void runner_follow_keys(struct runner *runner)
     attempts_wake(&runner->attempts); /* the loop announces */
 }
 
+void runner_announce_jobs(struct runner *runner, const char digest[NODE_JOBS_DIGEST_SIZE])
+{
+    if (strcmp(digest, runner->jobs_digest) == 0)
+        return;
+
+    memcpy(runner->jobs_digest, digest, sizeof runner->jobs_digest);
+    runner->announce_wanted = true;
+    attempts_wake(&runner->attempts); /* the loop announces */
+}
+
 void announce(struct runner *runner)
 {
     struct error err;
@@ -129,6 +139,7 @@ void announce(struct runner *runner)
     const uint32_t detaching = detaching_of(runner, &node);
     node.detaching = cluster_feature_level(runner->cluster) >= DETACH_LEVEL ? detaching : 0;
     runner->is_detaching_untold = node.detaching != detaching;
+    memcpy(node.jobs_digest, runner->jobs_digest, sizeof node.jobs_digest);
     name_keys(runner, node.keys);
     memcpy(runner->announced_keys, node.keys, sizeof node.keys);
     buffer_clear(command);

@@ -10,6 +10,7 @@
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
 #include "state/jobs/selection.h"
+#include "state/sources/jobs_file.h"
 
 void job_cache_init(struct job_cache *cache)
 {
@@ -132,6 +133,7 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
     job->outlives_lease = read_outlives_lease(job->document);
     memcpy(job->timezone, spec->timezone, sizeof job->timezone);
     job->has_schedule = spec_has_schedule(spec);
+    job->is_of_jobs_file = jobs_file_has_placed(text);
     job->text_bytes = sizeof *job + text.size;
     job->name = "";
     if (values_read_job(job, text, err) != STATUS_OK)

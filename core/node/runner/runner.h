@@ -41,6 +41,7 @@ struct runner_config {
     int64_t captured_output_bytes;
     int64_t output_retention_ms;
     int64_t min_free_bytes;       /* storage.min_free */
+    int64_t output_free_bytes;    /* with less free space, long output is not stored */
     bool keeps_newest_output;     /* of each job's newest success and failure, at any age */
     uint32_t trace_sample_rate;   /* see trace_is_sampled; 0: no traces are sent */
     const struct keyring *keys;   /* of secret variables; borrowed until runner_free; NULL: none */
@@ -60,6 +61,8 @@ struct runner_ops runner_ops(struct runner *runner);
 void runner_node(const struct runner *runner, struct node_row *ret);
 /* Announces the row again if the keys for secrets have changed. The runner also checks that after each batch. */
 void runner_follow_keys(struct runner *runner);
+/* The same for the file of --jobs. Needs feature level 5. */
+void runner_announce_jobs(struct runner *runner, const char digest[NODE_JOBS_DIGEST_SIZE]);
 /* Whether this node can run attempts of the executor now, as in its row. */
 bool runner_offers(const struct runner *runner, const char *executor);
 /* "ok", "wedged" (a call does not return), "failed" or "quarantined"; NULL: this node does not have the executor.

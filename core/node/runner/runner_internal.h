@@ -124,6 +124,7 @@ struct runner {
     /* announced_is_withdrawal: the NODE_UP in flight has capacity 0. */
     bool announce_wanted, announce_in_flight, announced_is_withdrawal;
     char announced_keys[NODE_KEYS_SIZE];
+    char jobs_digest[NODE_JOBS_DIGEST_SIZE];
     bool is_drained;            /* as its row says */
     bool is_detaching_untold;   /* the feature level was too low to announce which executors detach */
     bool has_held_waits;        /* see detach_tell_held */

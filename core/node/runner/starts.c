@@ -75,6 +75,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     attempt->timeout_ms = attempt->job->timeout_ms;
+    attempt->logs_output = attempt->job->is_of_jobs_file;
     attempt->outlives_lease = attempt->job->outlives_lease;
     if (!instance_takes_runs(instance)) {
         attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);

@@ -232,6 +232,7 @@ static enum status write_welcome(const struct admission *admission, struct json_
 
     json_member_string(w, "name", admission->name);
     json_member_bool(w, "needs_tokens", config->auth.enabled);
+    json_member_bool(w, "local_socket", config->jobs.has_socket && config->auth.local_administrator);
     json_member_string(w, "agents_address", config->agents.address);
     roster_write_json(&trust->file.roster, w);
 

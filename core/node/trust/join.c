@@ -133,6 +133,7 @@ static enum status take_welcome(const struct call *call, const cJSON *welcome, s
         forget_own_cluster(join);
     memcpy(file->name, name, strlen(name) + 1);
     file->needs_tokens = json_has_true(welcome, "needs_tokens");
+    file->has_local_socket = json_has_true(welcome, "local_socket");
     protocol_digest(join->token.secret, sizeof join->token.secret, file->used_token);
 
     const cJSON *peer;

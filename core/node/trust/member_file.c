@@ -39,6 +39,7 @@ static bool decode(const cJSON *json, struct member_file *file)
             return false;
 
     file->needs_tokens = json_has_true(json, "needs_tokens");
+    file->has_local_socket = json_has_true(json, "local_socket");
     file->has_old_data = json_has_true(json, "has_old_data");
     file->sign_in_version = json_get_int(json, "sign_in_version", 0);
     buffer_append_string(&file->sign_in, json_get_text(json, "sign_in"));
@@ -94,6 +95,7 @@ enum status member_file_write(const char *data_dir, const struct member_file *fi
     }
 
     json_member_bool(&w, "needs_tokens", file->needs_tokens);
+    json_member_bool(&w, "local_socket", file->has_local_socket);
     json_member_bool(&w, "has_old_data", file->has_old_data);
     json_member_int(&w, "sign_in_version", file->sign_in_version);
     json_member_string(&w, "sign_in", file->sign_in.size > 0 ? file->sign_in.data : "");

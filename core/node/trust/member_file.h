@@ -12,7 +12,8 @@ struct member_file {
     char address[NODE_ADDRESS_MAX + 1], advertise[NODE_ADDRESS_MAX + 1], agents_address[NODE_ADDRESS_MAX + 1];
     char peers[ROSTER_PINS_MAX * (NODE_ADDRESS_MAX + 1)]; /* with commas; "": the join is complete */
     bool needs_tokens;
-    bool has_old_data; /* log and state are from before the join; the next start moves them aside */
+    bool has_local_socket; /* the node that admitted it had the socket of --jobs */
+    bool has_old_data;     /* log and state are from before the join; the next start moves them aside */
     uint8_t used_token[ROSTER_DIGEST_SIZE];
 
     /* Private keys. `next_seed` is for a rotation: it is on disk before any other node hears of it. */

@@ -17,6 +17,7 @@ struct cluster_config {
     const struct plugin_component *backend;
     const cJSON *backend_options;
     int64_t min_free_bytes;
+    int64_t log_bytes_max;    /* see log_config */
     const char *raft_address; /* where other nodes connect; NULL: this node has no links */
     /* Where other nodes reach this one; NULL with raft_address: at one of `peers`, see own_address.h. */
     const char *raft_advertise;

@@ -26,6 +26,7 @@ static enum status open_log(const struct cluster_config *config, struct cluster_
                              .is_settled = !state_mark_is_there(stores->dirs.data.path),
                              .state_directory = stores->dirs.data.path,
                              .own_directory = config->log_dir,
+                             .log_bytes_max = config->log_bytes_max,
                              .min_free_bytes = config->min_free_bytes};
     return log_open(&log, &stores->log, err);
 }

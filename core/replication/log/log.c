@@ -131,6 +131,7 @@ enum status log_start(struct log *log, void (*notify)(void *arg), void *arg, str
                                        .directories = {log->directory, log->state_directory},
                                        .own_directory = log->config.own_directory,
                                        .min_free_bytes = log->config.min_free_bytes,
+                                       .log_bytes_max = log->config.log_bytes_max,
                                        .notify = notify,
                                        .notify_arg = arg};
     return log_writer_start(&writer, &log->writer, err);

@@ -19,6 +19,7 @@ struct log_config {
     const char *state_directory; /* its file system is watched too; NULL: the log will not be started */
     const char *own_directory;   /* storage.log_dir, borrowed; NULL: none. It and state_directory have a reserve */
     int64_t min_free_bytes;      /* below this, the log keeps no entries that a snapshot has */
+    int64_t log_bytes_max;       /* nor does it above this size; 0: no such size */
 };
 
 /* Reads and verifies every entry; CORRUPT names the damaged one. In an empty directory it creates an empty log with

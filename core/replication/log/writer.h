@@ -18,6 +18,7 @@ struct log_writer_config {
     const char *directories[2]; /* of log and state, to watch their file systems; borrowed, may be the same */
     const char *own_directory;  /* this and the next as in log_config */
     int64_t min_free_bytes;
+    int64_t log_bytes_max;
     void (*notify)(void *arg); /* called on any thread when a result can be taken; must not block */
     void *notify_arg;
 };

@@ -5,11 +5,11 @@
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
 
-enum { NODE_FIELD_DETACHING = 1, NODE_FIELD_KEYS, NODE_FIELD_DRAINED };
+enum { NODE_FIELD_DETACHING = 1, NODE_FIELD_KEYS, NODE_FIELD_DRAINED, NODE_FIELD_JOBS };
 
 static bool has_fields(const struct node_row *node)
 {
-    return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0;
+    return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0 || node->jobs_digest[0] != '\0';
 }
 
 static void put_node_fields(struct buffer *out, const struct node_row *node)
@@ -25,6 +25,8 @@ static void put_node_fields(struct buffer *out, const struct node_row *node)
         put_field(out, NODE_FIELD_KEYS, (struct bytes){node->keys, strlen(node->keys)});
     if (node->drained_ms != 0)
         put_field(out, NODE_FIELD_DRAINED, (struct bytes){drained, sizeof drained});
+    if (node->jobs_digest[0] != '\0')
+        put_field(out, NODE_FIELD_JOBS, (struct bytes){node->jobs_digest, strlen(node->jobs_digest)});
     fields_end(out, begin);
 }
 
@@ -81,6 +83,8 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
             memcpy(node.keys, value.data, value.size);
         else if (tag == NODE_FIELD_DRAINED && value.size == 8)
             node.drained_ms = (int64_t)(load_le64(value.data) & INT64_MAX);
+        else if (tag == NODE_FIELD_JOBS && value.size == sizeof node.jobs_digest - 1)
+            memcpy(node.jobs_digest, value.data, value.size);
     r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)

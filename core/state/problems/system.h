@@ -30,7 +30,8 @@ enum system_end {
     X(AGENT_FAILOVER, "agent_failover", "has no failover for its hosts", ENDS_WITH_CAUSE) \
     X(NODE_DRAINED,   "node_drained",   "is still drained",              ENDS_WITH_CAUSE) \
     X(SOURCE,         "source",         "has a conflict",                ENDS_WITH_DISMISSAL) \
-    X(RESTORE,        "restore",        "needs a review",                ENDS_WITH_DISMISSAL)
+    X(RESTORE,        "restore",        "needs a review",                ENDS_WITH_DISMISSAL) \
+    X(JOBS_FILE,      "jobs_file",      "cannot apply its jobs file",    ENDS_WITH_CAUSE)
 /* clang-format on */
 #define X(symbol, ...) SYSTEM_##symbol,
 enum system_kind { SYSTEM_KIND_TABLE(X) SYSTEM_KIND_COUNT };

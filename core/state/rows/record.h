@@ -403,6 +403,8 @@ struct dropped_range {
     int64_t decided_ms;
 };
 
+enum { NODE_JOBS_DIGEST_SIZE = 17 };
+
 /* Table `nodes`, key = name. */
 enum { NODE_EXECUTORS_MAX = 32 };
 enum { NODE_KEYS_SIZE = SECRET_KEYS_MAX * 17 + 1 };
@@ -419,8 +421,9 @@ struct node_row {
     char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE]; /* sorted */
     uint32_t detaching; /* level 3, 0 below it: bit i is set if attempts of executors[i] can outlive the node */
     /* Level 5: */
-    char keys[NODE_KEYS_SIZE]; /* keyring_names of its keys for secrets */
-    int64_t drained_ms;        /* state/nodes/maintenance.h: when its drain began; 0: it takes runs */
+    char keys[NODE_KEYS_SIZE];               /* keyring_names of its keys for secrets */
+    int64_t drained_ms;                      /* state/nodes/maintenance.h: when its drain began; 0: it takes runs */
+    char jobs_digest[NODE_JOBS_DIGEST_SIZE]; /* of its file of --jobs; "": none, or not announced yet */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

@@ -1,1 +1,2 @@
 chronos_unit_test(cron_table SOURCES test_table.c USES chronos_crontab)
+chronos_unit_test(cron_dialects SOURCES test_dialects.c USES chronos_crontab)

@@ -14,7 +14,6 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
-#include "ctl/manifest/folder.h"
 
 static bool is_for_programs(const struct invocation *invocation)
 {
@@ -164,8 +163,9 @@ static int apply_plan(struct plan *plan)
     const bool is_dry_run = arguments_switch(arguments, "dry-run", false);
     const bool asks = arguments_switch(arguments, "prune", false) && !arguments_switch(arguments, "yes", false);
     const bool fails_on_warning = arguments_has(arguments, "fail-on");
-    int code = !is_dry_run && (asks || fails_on_warning || folder_last_empty() != NULL) ? look_first(plan, asks)
-                                                                                        : EXIT_CODE_OK;
+    int code = !is_dry_run && (asks || fails_on_warning || manifest_last_empty_directory() != NULL)
+                   ? look_first(plan, asks)
+                   : EXIT_CODE_OK;
     if (code == EXIT_CODE_OK)
         code = plan_set(plan, "show", cJSON_CreateString(is_for_programs(plan->invocation) ? "documents" : "all"));
     if (code == EXIT_CODE_OK)

@@ -6,6 +6,7 @@
 #include "ctl/commands/executions.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "state/sources/jobs_file.h"
 
 /* The leader keeps its role if the other nodes have a full disk or a wrong clock, which this program cannot see. */
 enum { HANDOVER_WAIT_MS = 15000 };
@@ -37,6 +38,20 @@ static bool some_node_takes_runs(const cJSON *page)
         if (takes_runs(node))
             return true;
     return false;
+}
+
+static bool has_jobs_file(const cJSON *node)
+{
+    return json_get(json_get(node, "tags"), JOBS_FILE_TAG_KEY) != NULL;
+}
+
+static bool strands_jobs_file(const cJSON *page, const cJSON *drained)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(page, "nodes"))
+        if (takes_runs(node) && has_jobs_file(node))
+            return false;
+    return has_jobs_file(drained);
 }
 
 static bool has_successor(const cJSON *page)
@@ -140,6 +155,9 @@ static int show_result(struct invocation *invocation, const char *name)
     const bool is_drained = json_get_string(node, "drained_at") != NULL;
     if (is_drained && !some_node_takes_runs(page))
         complain(NULL, "warning: no other node takes runs, so they wait until node drain --undo");
+    else if (is_drained && strands_jobs_file(page, node))
+        complain(NULL,
+                 "warning: no other node with --jobs takes runs, so the file's jobs wait until node drain --undo");
 
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", name);

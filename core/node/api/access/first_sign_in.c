@@ -41,6 +41,11 @@ static enum status refuse_row(void *arg, struct bytes key, struct bytes row, str
     return error_set(err, STATUS_CONFLICT, "the node has data");
 }
 
+static bool counts_as_data(enum resource_kind kind, bool has_jobs_file)
+{
+    return has_jobs_file ? kind == RESOURCE_TOKEN || kind == RESOURCE_VARIABLE : kind != RESOURCE_SESSION;
+}
+
 /* Readers of the log must not get at jobs or secrets because a token has expired or a file is not mounted. Sessions and
  * the job of the backups do not count. False also if the state cannot be read. */
 static bool is_empty(const struct api *api)
@@ -52,9 +57,11 @@ static bool is_empty(const struct api *api)
         state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return false;
     const bool has_backups = state_find_job(&view, BACKUP_JOB, strlen(BACKUP_JOB), &id, &ignored) == STATUS_OK;
-    bool has_data = state_count_jobs(&view) > (has_backups ? 1 : 0);
+    const bool has_file = api->config.config->jobs.is_used; /* its log has the output of the jobs anyway */
+    bool has_data = !has_file && state_count_jobs(&view) > (has_backups ? 1 : 0);
     for (enum resource_kind kind = 0; kind < RESOURCE_KIND_COUNT && !has_data; kind++)
-        has_data = kind != RESOURCE_SESSION && resource_rows_load(&view, kind, refuse_row, NULL, &ignored) != STATUS_OK;
+        has_data =
+            counts_as_data(kind, has_file) && resource_rows_load(&view, kind, refuse_row, NULL, &ignored) != STATUS_OK;
     state_view_end(&view);
     return !has_data;
 }

@@ -11,6 +11,7 @@
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/finished.h"
 #include "node/api/jobs/protection.h"
+#include "node/api/request/file_rights.h"
 #include "node/api/request/job_rights.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -412,7 +413,9 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
     if (present != NULL) {
         put.expected_version = present->row.version;
         put.resets_mark = moves_due_times(&present->spec, &job->spec);
-        if (present->row.enabled && (put.resets_mark || !job->spec.enabled))
+        /* A time that is due would run the placeholder of a removed line. */
+        const bool retires = caller_is_jobs_file(edit->change.caller) && jobs_file_has_retired(put.document);
+        if (present->row.enabled && !retires && (put.resets_mark || !job->spec.enabled))
             status = edit_find_due(edit, present->row.serial, &decision, &put.due, err);
     }
     if (status)
@@ -516,6 +519,8 @@ static enum status build_create(struct change *change, struct state_view *view, 
     if (status)
         return status;
     status = job_rights_check(change->api, change->caller, buffer_bytes(&job.text), NULL, err);
+    if (status == STATUS_OK)
+        status = file_rights_check_job(edit_state(edit), change->caller, NULL, buffer_bytes(&job.text), err);
     status = status ? change_final(change, status) : store(edit, NULL, &job, err);
     job_document_deinit(&job);
     return status;
@@ -610,6 +615,23 @@ static bool hides_secrets(const struct edit *edit, const struct job_document *jo
     return hides;
 }
 
+/* `job check` begins with a plan that rechecks. If such a plan is applied, its write is refused. */
+static bool tries_job_of_file(const struct edit *edit, const struct job_current *present)
+{
+    const bool rechecks = change_is_drafted(&edit->change) && edit->change.part->rechecks;
+    if (edit->instead == NULL && !rechecks)
+        return false;
+    return json_get(json_get(json_get(present->document, "placement"), "tags"), JOBS_FILE_TAG_KEY) != NULL;
+}
+
+/* A check or trial saves nothing, and gets the environment of the file. An administrator may try an edit of it. */
+static bool may_try_in_file(const struct edit *edit, const struct job_current *present, const cJSON *document)
+{
+    if (!tries_job_of_file(edit, present))
+        return false;
+    return edit->change.caller->role == ROLE_ADMINISTRATOR || json_members_equal(document, present->document, "config");
+}
+
 /* `document`: the text of `job`. For a blind caller it lacks the secrets, as that of `present` does. */
 static enum status check_and_store(struct edit *edit, const struct job_current *present, cJSON *input,
                                    struct job_document *job, const cJSON *document, struct error *err)
@@ -631,6 +653,9 @@ static enum status check_and_store(struct edit *edit, const struct job_current *
         buffer_append_string(edit->change.out, "{}");
         return job_rights_check_parsed(edit->change.api, edit->change.caller, document, present->document, err);
     }
+    if (status == STATUS_OK && !looks_same && !may_try_in_file(edit, present, document))
+        status = file_rights_check_job(edit_state(edit), edit->change.caller, present->spec.name,
+                                       buffer_bytes(&job->text), err);
     if (status == STATUS_OK && !looks_same && change_is_by_hand(&edit->change))
         status = warn_of_source(edit, present, err);
     if (status == STATUS_OK && present->spec.rules.set_count > 0)
@@ -656,6 +681,8 @@ static enum status check_and_store(struct edit *edit, const struct job_current *
 static enum status replace(struct edit *edit, const struct job_current *present, cJSON *input, struct error *err)
 {
     struct job_document job;
+    if (tries_job_of_file(edit, present))
+        TRY(jobs_file_place(input, err));
     enum status status = parse_document(edit, input, present->document, &job, err);
     if (status)
         return status;

@@ -9,6 +9,7 @@
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/replay.h"
+#include "node/api/request/file_rights.h"
 #include "node/api/request/host_rights.h"
 #include "node/api/request/job_rights.h"
 #include "node/api/request/job_scope.h"
@@ -276,6 +277,7 @@ static enum status check_overrides(struct edit *edit, const struct job_current *
     cJSON *overrides = json_get(change->json, "config");
     const cJSON *present_config = json_get(present->document, "config");
     struct plugin_params params;
+    TRY(file_rights_check_job(edit_state(edit), change->caller, present->spec.name, (struct bytes){NULL, 0}, err));
     enum status status = job_rights_check_overrides(change->caller, executor, present_config, overrides, err);
     if (status == STATUS_OK)
         status = host_rights_check(change->caller, present->document, err);

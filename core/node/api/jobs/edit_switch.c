@@ -2,6 +2,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/protection.h"
+#include "node/api/request/file_rights.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "model/autonomous.h"
@@ -39,6 +40,8 @@ static enum status write_deletion(struct edit *edit, const struct job_current *p
     if (is_adopted && change->caller->role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN,
                          "deleting an adopted job changes crontabs, so only an administrator may do it");
+    if (!json_has_string(present->document, "description", JOBS_FILE_RETIRED))
+        TRY(file_rights_check_job(edit_state(edit), change->caller, present->spec.name, (struct bytes){NULL, 0}, err));
     enum status status = protection_check_deletion(change->caller, present, err);
     if (status == STATUS_OK)
         status = depends_check_none(edit_state(edit), present->row.serial, &change->caller->scope, err);

@@ -49,12 +49,14 @@ static void handle_ready(void *arg, const struct http_request *request, const st
     struct buffer body;
     (void)match;
     cluster_status_get(api->config.cluster, &status);
-    if (api->draining || !status.is_ready || status.is_behind || agent_server_is_starting(api->config.agent_server)) {
+    if (api->draining || !status.is_ready || api->is_loading_jobs || status.is_behind ||
+        agent_server_is_starting(api->config.agent_server)) {
         answer_problem(api, request->token, request->request_id,
                        api->draining ? STATUS_SHUTTING_DOWN : STATUS_NOT_READY,
-                       api->draining      ? "this node is shutting down"
-                       : !status.is_ready ? "no leader yet"
-                                          : "this node has not caught up with the cluster yet",
+                       api->draining          ? "this node is shutting down"
+                       : !status.is_ready     ? "no leader yet"
+                       : api->is_loading_jobs ? "this node has not loaded its jobs file yet"
+                                              : "this node has not caught up with the cluster yet",
                        NULL);
         return;
     }

@@ -86,6 +86,7 @@ void plan_free_items(struct plan *plan)
 {
     for (uint32_t i = 0; i < plan->count; i++) {
         struct plan_item *item = plan->items[i];
+        free(item->own_text);
         free(item->name);
         free(item->previous_name);
         free(item->executor);
@@ -143,6 +144,8 @@ struct source_row plan_source_of(const struct plan *plan, const struct plan_item
     struct source_row source = plan->source;
     if (item->stays_unmanaged || source.source[0] == '\0')
         return (struct source_row){.source = ""};
+    if (caller_is_jobs_file(plan_caller(plan)))
+        source.revision[0] = '\0'; /* see JOBS_FILE_SOURCE */
     source.disables = item->disables;
     source.declares = plan->has_record && item->declares;
     source.fingerprint = item->fingerprint;

@@ -85,7 +85,7 @@ static enum status ask_for_lock(struct plan *plan, struct error *err)
 {
     if (plan->api->draining)
         return error_set(err, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
-    if (!http_token_live(plan->api->server, plan->operation->token))
+    if (!plan_has_client(plan))
         return error_set(err, STATUS_CANCELLED, "the client has left");
 
     struct source_lock lock;
@@ -148,7 +148,7 @@ static void describe(struct plan *plan)
         const struct plan_item *item = plan->items[i];
         changes += item->result == RESULT_DONE && item->version != item->stored.version;
     }
-    if (changes == 0 || plan->source.revision[0] == '\0')
+    if (changes == 0 || plan->source.revision[0] == '\0' || caller_is_jobs_file(plan_caller(plan)))
         return;
 
     auto_buffer struct buffer after = {.limit = AUDIT_CHANGE_MAX};

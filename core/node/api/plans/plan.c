@@ -196,6 +196,7 @@ static struct plan *plan_new(struct api *api, const struct http_request *request
     if (plan == NULL)
         return NULL;
     plan->api = api;
+    plan->now_ms = cluster_wall_ms(api->config.cluster);
     plan->set.is_blind = api->caller.role < ROLE_EDITOR;
     plan->has_peer = request->peer != NULL;
     if (plan->has_peer)

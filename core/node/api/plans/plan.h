@@ -14,6 +14,7 @@
 #define CHRONOS_NODE_API_PLANS_PLAN_H
 
 #include "lib/base/jobs/job_graph.h"
+#include "node/api/request/file_rights.h"
 #include "node/api/resources/resource.h"
 #include "node/forecast/effects.h"
 #include "node/views/managed.h"
@@ -45,6 +46,7 @@ struct plan_item {
     uint32_t rank;     /* an item begins when all of lower ranks have ended */
     uint32_t position; /* within its rank */
     struct bytes text; /* borrowed from the request; empty: the item is pruned */
+    char *own_text;    /* holds `text` for retire.c */
     char *name, *previous_name;
     char *executor; /* NULL: the job has a short form, which names one that this node has */
     const struct job_node *node;
@@ -199,6 +201,11 @@ static inline const struct caller *plan_caller(const struct plan *plan)
     return &plan->operation->caller;
 }
 
+static inline bool plan_has_client(const struct plan *plan)
+{
+    return subrequest_has(plan->operation->token) || http_token_live(plan->api->server, plan->operation->token);
+}
+
 static inline const char *plan_stored_name(const struct plan_item *item)
 {
     return item->is_renamed ? item->previous_name : item->name;
@@ -227,12 +234,13 @@ uint64_t plan_stamp(const struct plan_item *item);
 void plan_check_recorded(struct plan *plan, const struct outcome *outcome); /* stops the plan after a failure */
 struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item);
 
-/* --- read.c, prune.c: scans --- */
+/* --- read.c, prune.c, retire.c: scans --- */
 
 must_use enum status plan_read(struct plan *plan, struct error *err);
 /* Adds what depends on the state, and sorts the items. */
 must_use enum status plan_arrange(struct plan *plan, struct state_view *view, struct error *err);
 must_use enum status plan_add_pruned(struct plan *plan, struct state_view *view, struct error *err);
+must_use enum status plan_retire_pruned(struct plan *plan, struct state_view *view, struct error *err);
 
 /* --- record.c --- */
 

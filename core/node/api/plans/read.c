@@ -294,7 +294,10 @@ static enum status read_options(struct plan *plan, const cJSON *json, struct err
     for (const char *const *list = lists; *list != NULL; list++)
         if (!is_absent_or_read(field_get(&fields, *list)))
             field_refuse(&fields, *list, "must be a list");
-    read_source_text(&fields, "source", plan->source.source);
+    if (caller_is_jobs_file(plan_caller(plan)))
+        memcpy(plan->source.source, JOBS_FILE_SOURCE, sizeof JOBS_FILE_SOURCE);
+    else
+        read_source_text(&fields, "source", plan->source.source);
     read_source_text(&fields, "revision", plan->source.revision);
     read_prune(plan, &fields);
     plan->disowns = field_bool(&fields, "disown", false);
@@ -436,6 +439,8 @@ enum status plan_arrange(struct plan *plan, struct state_view *view, struct erro
         status = plan_read_record(plan, view, err);
     if (status == STATUS_OK && plan->prunes)
         status = plan_add_pruned(plan, view, err);
+    if (status == STATUS_OK && caller_is_jobs_file(plan_caller(plan)))
+        status = plan_retire_pruned(plan, view, err);
     if (status == STATUS_OK)
         status = complete_graph(plan, view, err);
     if (status == STATUS_OK)

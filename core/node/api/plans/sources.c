@@ -5,13 +5,15 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "state/sources/jobs_file.h"
 #include "state/tables.h"
 
 static void write_head(struct json_writer *w, const char *name, const struct source_head *head)
 {
     json_object_begin(w);
     json_member_string(w, "name", name);
-    json_member_string(w, "revision", head->revision[0] != '\0' ? head->revision : NULL);
+    const bool has_revision = head->revision[0] != '\0' && strcmp(name, JOBS_FILE_SOURCE) != 0;
+    json_member_string(w, "revision", has_revision ? head->revision : NULL);
     json_member_time(w, "deployed_at", head->at_ms);
     json_member_string(w, "deployed_by", head->by[0] != '\0' ? head->by : NULL);
     json_key(w, "scope");

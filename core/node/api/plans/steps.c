@@ -196,7 +196,7 @@ static void go_on(struct operation *operation)
         return;
     if (plan->api->draining)
         plan_stop(plan, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
-    else if (!plan->has_written && !http_token_live(plan->api->server, operation->token))
+    else if (!plan->has_written && !plan_has_client(plan))
         plan_stop(plan, STATUS_CANCELLED, "the client has left");
     while (may_begin(plan)) {
         begin_step(plan, plan->repeated_count > 0 ? plan->repeated[--plan->repeated_count] : plan->items[plan->next++]);

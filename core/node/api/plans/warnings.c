@@ -258,6 +258,8 @@ enum status plan_check_taking(const struct plan *plan, struct plan_item *item, s
 {
     const bool is_stored_job = item->kind == PLAN_JOB && item->stored.version > 0;
     const bool gives_source = plan->source.source[0] != '\0' || plan->disowns;
+    if (gives_source && item->stored.version > 0)
+        TRY(file_rights_check(view, plan_caller(plan), plan_kinds[item->kind].managed, plan_stored_name(item), err));
     if (!is_stored_job || !gives_source || plan_caller(plan)->role == ROLE_ADMINISTRATOR)
         return STATUS_OK;
 

@@ -23,7 +23,8 @@ struct api {
     struct indexes indexes;
     uint64_t applied_index;
     bool draining;
-    char common[160]; /* the first headers of every answer, up to the applied index */
+    bool is_loading_jobs; /* of --jobs, for the first time */
+    char common[160];     /* the first headers of every answer, up to the applied index */
 
     struct route *routes;    /* api_routes() with the configured path of the metrics */
     char (*route_names)[96]; /* "GET /api/v1/jobs", for turn_switch */

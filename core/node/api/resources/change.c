@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/file_rights.h"
 #include "node/job/masks.h"
 #include "model/resource_scope.h"
 #include "node/views/managed.h"
@@ -270,6 +271,7 @@ static enum status warn_of_source(struct resource_edit *edit, struct state_view 
     TRY(managed_read(view, resource_managed_kind(edit->type), edit->name, &managed, err));
     if (source_allows_edit(&managed.source, present->row.document, buffer_bytes(&edit->written)))
         return STATUS_OK;
+    TRY(file_rights_check(view, edit->change.caller, resource_managed_kind(edit->type), edit->name, err));
     return managed_warn(view, resource_managed_kind(edit->type), edit->name, &edit->warnings, err);
 }
 
@@ -280,6 +282,8 @@ static enum status build_from(struct resource_edit *edit, struct state_view *vie
     enum status status = check_present(edit, present, err);
     if (status)
         return status;
+    if (edit->action == RESOURCE_REMOVE && present != NULL)
+        TRY(file_rights_check(view, change->caller, resource_managed_kind(edit->type), edit->name, err));
     if (edit->action == RESOURCE_REPLACE) {
         change->action = present != NULL ? change->type->action : change->type->new_action;
         change->http_status = present != NULL ? 200 : 201;

@@ -10,6 +10,7 @@
 #include "lib/base/clock.h"
 #include "lib/schedule/schedule.h"
 #include "state/hosts/rows.h"
+#include "state/sources/jobs_file.h"
 #include "state/tables.h"
 
 enum {
@@ -335,10 +336,25 @@ static bool is_about(const char *subject, const char *node)
     return strncmp(subject, node_prefix, strlen(node_prefix)) == 0 && strcmp(subject + strlen(node_prefix), node) == 0;
 }
 
+/* Such a node ends its own problem. */
+static bool has_jobs_file(const struct condition_facts *facts, const char *subject)
+{
+    for (uint32_t i = 0; i < facts->cluster->member_count; i++) {
+        const char *name = facts->cluster->members[i].name;
+        struct node_row node;
+        struct error ignored; /* the node has not announced itself yet */
+        if (is_about(subject, name))
+            return state_get_node(facts->view, name, &node, &ignored) != STATUS_OK || jobs_file_is_on(&node);
+    }
+    return false;
+}
+
 bool condition_is_judged(const struct condition_facts *facts, enum system_kind kind, const char *subject)
 {
     for (uint32_t i = 0; i < facts->cluster->member_count && kind == SYSTEM_CERTIFICATE; i++)
         if (is_about(subject, facts->cluster->members[i].name))
             return is_about(subject, facts->node);
+    if (kind == SYSTEM_JOBS_FILE)
+        return facts->cluster->is_leader && !has_jobs_file(facts, subject);
     return facts->cluster->is_leader && kind <= SYSTEM_NODE_DRAINED; /* later kinds have other reporters */
 }

@@ -1,4 +1,4 @@
-#include "ctl/manifest/command_file.h"
+#include "model/files/command_file.h"
 
 #include <errno.h>
 #include <libgen.h>

@@ -1,4 +1,4 @@
-#include "ctl/manifest/folder.h"
+#include "model/files/folder.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -8,23 +8,15 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "ctl/terminal/problem.h"
 #include "lib/base/file.h"
 #include "lib/base/nearest.h"
-#include "ctl/manifest/file_warnings.h"
 
 struct listing {
+    const struct folder_options *options;
     cJSON *paths;
     uint32_t entries, files;
     struct error *err;
 };
-
-static char last_empty[FILE_PATH_SIZE];
-
-const char *folder_last_empty(void)
-{
-    return last_empty[0] != '\0' ? last_empty : NULL;
-}
 
 static bool has_ending(const char *name, const char *ending)
 {
@@ -32,7 +24,7 @@ static bool has_ending(const char *name, const char *ending)
     return size >= wanted && strcasecmp(name + size - wanted, ending) == 0;
 }
 
-static bool is_file_of_jobs(const char *name)
+bool folder_is_file_of_jobs(const char *name)
 {
     static const char *const endings[] = {".yaml", ".yml", ".json", ".ndjson", ".jsonl"};
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
@@ -42,7 +34,7 @@ static bool is_file_of_jobs(const char *name)
 }
 
 /* --prune would delete the jobs of such a file. */
-static void warn_of_ending(const char *path, const char *name)
+static void warn_of_ending(const struct listing *l, const char *path, const char *name)
 {
     static const char *const endings[] = {"yaml", "yml", "json"};
     const char *dot = strrchr(name, '.');
@@ -51,7 +43,7 @@ static void warn_of_ending(const char *path, const char *name)
             char message[ERROR_MESSAGE_SIZE];
             (void)snprintf(message, sizeof message, "the file is skipped because of its extension; did you mean .%s?",
                            endings[i]);
-            file_warnings_add(&(struct file_warning){.code = "file_skipped", .message = message, .file = path});
+            l->options->warn(path, message);
             return;
         }
 }
@@ -64,6 +56,14 @@ static int is_visible(const struct dirent *entry)
 static int compare_entries(const struct dirent **a, const struct dirent **b)
 {
     return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static bool is_left_out(const struct listing *l, const struct stat *directory)
+{
+    struct stat other;
+    if (l->options->left_out == NULL || stat(l->options->left_out, &other) != 0)
+        return false;
+    return other.st_dev == directory->st_dev && other.st_ino == directory->st_ino;
 }
 
 static enum status list(struct listing *l, const char *folder, int depth);
@@ -81,9 +81,11 @@ static enum status add_entry(struct listing *l, const char *folder, const char *
     if (!is_known && errno != ENOENT)
         return error_set_errno(l->err, STATUS_INVALID, errno, "%s", path);
     if (is_known && S_ISDIR(facts.st_mode))
-        return list(l, path, depth + 1);
-    if (!is_file_of_jobs(name)) {
-        warn_of_ending(path, name);
+        return is_left_out(l, &facts) ? STATUS_OK : list(l, path, depth + 1);
+    const bool is_other_kind = l->options->takes_also != NULL && l->options->takes_also(name);
+    if (!folder_is_file_of_jobs(name) && !is_other_kind) {
+        if (l->options->warn != NULL)
+            warn_of_ending(l, path, name);
         return STATUS_OK;
     }
     l->files++;
@@ -100,8 +102,8 @@ static enum status list(struct listing *l, const char *folder, int depth)
     const int count = scandir(folder, &entries, NULL, compare_entries);
     if (count < 0)
         return error_set_errno(l->err, STATUS_INVALID, errno, "%s", folder);
-    if (count <= 2) /* "." and ".." */
-        (void)snprintf(last_empty, sizeof last_empty, "%s", folder);
+    if (count <= 2 && l->options->last_empty != NULL) /* "." and ".." */
+        (void)snprintf(l->options->last_empty, FILE_PATH_SIZE, "%s", folder);
     for (int i = 0; i < count; i++) {
         if (status == STATUS_OK && is_visible(entries[i]))
             status = add_entry(l, folder, entries[i]->d_name, depth);
@@ -111,11 +113,12 @@ static enum status list(struct listing *l, const char *folder, int depth)
     return status;
 }
 
-enum status folder_list(const char *folder, cJSON *paths, struct error *err)
+enum status folder_list(const char *folder, const struct folder_options *options, cJSON *paths, struct error *err)
 {
-    struct listing listing = {.paths = paths, .err = err};
+    struct listing listing = {.options = options, .paths = paths, .err = err};
     const enum status status = list(&listing, folder, 0);
     if (status == STATUS_OK && listing.files == 0)
-        return error_set(err, STATUS_NOT_FOUND, "%s: the folder has no YAML or JSON file", folder);
+        return error_set(err, STATUS_NOT_FOUND, "%s: the folder has no %sYAML or JSON file", folder,
+                         options->takes_also != NULL ? "crontab, " : "");
     return status;
 }

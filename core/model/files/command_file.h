@@ -1,9 +1,9 @@
-/* `command_file` in a job file: chronosctl sends the content of that file as `command`.
+/* `command_file` in a job file: the content of that file becomes `command`.
  *
  * A job file may come from a pull request, and a plan prints the command. So the script must be below the directory
  * that the user has named, after all links are resolved. */
-#ifndef CHRONOS_CTL_MANIFEST_COMMAND_FILE_H
-#define CHRONOS_CTL_MANIFEST_COMMAND_FILE_H
+#ifndef CHRONOS_MODEL_FILES_COMMAND_FILE_H
+#define CHRONOS_MODEL_FILES_COMMAND_FILE_H
 
 #include <cjson/cJSON.h>
 

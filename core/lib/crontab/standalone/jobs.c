@@ -1,0 +1,321 @@
+/* Reads a crontab in two passes, because supercronic gives each line the last value of each variable in the file.
+ * No message quotes a command or a value, because these may contain secrets. */
+#include "lib/crontab/standalone/jobs.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/encoding.h"
+#include "lib/base/json_get.h"
+#include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/job.h"
+#include "lib/crontab/lines.h"
+#include "lib/crontab/masks.h"
+
+#define BLANKS " \t"
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+
+struct reading {
+    struct crontab_jobs *jobs;
+    bool is_second_pass;
+    cJSON *all, *above; /* the variables of the whole file, and those above the present line */
+    struct error *err;
+};
+
+/* --- variables --- */
+
+/* Cron refuses A="x" y. For supercronic, it is a value with quotes. */
+static bool take_loose_variable(const char *line, struct buffer *name, struct buffer *value)
+{
+    const size_t name_size = strcspn(line, "=" BLANKS);
+    const char *at = line + name_size + strspn(line + name_size, BLANKS);
+    if (*at != '=')
+        return false;
+    buffer_append(name, line, name_size);
+
+    at += 1 + strspn(at + 1, BLANKS);
+    const size_t size = strlen(at);
+    const bool is_quoted = size >= 2 && strchr("\"'", *at) != NULL && at[size - 1] == *at;
+    buffer_append(value, at + is_quoted, size - 2 * (size_t)is_quoted);
+    return true;
+}
+
+static enum status set_variable(const struct reading *r, const char *name, const char *value)
+{
+    if (name[0] == '\0' || name[strspn(name, NAME_CHARACTERS)] != '\0')
+        return error_set(r->err, STATUS_INVALID, "the name of a variable must consist of letters, digits and \"_\"");
+    if (strncmp(value, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0)
+        return error_set(r->err, STATUS_INVALID, "the value begins with a no-break space; remove it");
+
+    cJSON *variables = r->is_second_pass ? r->above : r->all;
+    cJSON_DeleteItemFromObjectCaseSensitive(variables, name);
+    if (cJSON_GetArraySize(variables) == CRONTAB_VARIABLES_MAX)
+        return error_set(r->err, STATUS_TOO_LARGE, "a crontab has at most %d variables", CRONTAB_VARIABLES_MAX);
+    if (cJSON_AddStringToObject(variables, name, value) == NULL)
+        return error_no_memory(r->err);
+
+    if (!r->is_second_pass || value[0] == '\0')
+        return STATUS_OK;
+    if (strcmp(name, "MAILTO") == 0)
+        r->jobs->warn(r->jobs, "MAILTO sends no mail; add a notifier");
+    if (strcmp(name, "USER") == 0)
+        r->jobs->warn(r->jobs, "USER does not change the user of the jobs");
+    return STATUS_OK;
+}
+
+static enum status write_environment(const struct reading *r, struct buffer *out)
+{
+    const enum cron_dialect dialect = r->jobs->dialect;
+    const cJSON *variables = dialect == CRON_DIALECT_CRON ? r->above : r->all, *variable;
+    cJSON_ArrayForEach(variable, variables) {
+        if (dialect == CRON_DIALECT_UNNAMED && !json_has_string(r->above, variable->string, variable->valuestring))
+            return error_set(r->err, STATUS_INVALID,
+                             "a later line sets %.64s; cron does not apply that to this line, but supercronic "
+                             "does" CRON_DIALECT_ADVICE,
+                             variable->string);
+        buffer_appendf(out, "%s=%s", variable->string, variable->valuestring);
+        buffer_append_char(out, '\0');
+    }
+    if (out->failed)
+        return error_set(r->err, out->failed, "the variables have more than %d bytes", CRON_ENTRY_SIZE_MAX);
+    return STATUS_OK;
+}
+
+/* --- the command --- */
+
+static bool begins_with_field(const char *command)
+{
+    static const char *const days[] = {"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"};
+    const size_t size = strcspn(command, BLANKS);
+    for (size_t i = 0; i < sizeof days / sizeof *days; i++)
+        if (strncmp(command, days[i], 3) == 0 && strchr(",-#" BLANKS, command[3]) != NULL)
+            return true;
+    return *command != '/' && strspn(command, "0123456789*?,-/") == size;
+}
+
+static enum status check_command(const char *text, struct error *err)
+{
+    if (*text == '\0')
+        return error_set(err, STATUS_INVALID, "the line has no command");
+    if (!isascii((unsigned char)*text))
+        return error_set(err, STATUS_INVALID, "the command begins with a special character, such as a no-break space");
+    if (begins_with_field(text))
+        return error_set(err, STATUS_INVALID,
+                         "a field stands where the command should begin; cron has five fields, and supercronic also "
+                         "has six (minute to year) or seven (second to year), with years from 1970 to 2099");
+    if (strncmp(text, "root", 4) == 0 && strspn(text + 4, BLANKS) > 0)
+        return error_set(err, STATUS_INVALID, "the line names a user, as in /etc/cron.d; remove \"root\"");
+    return STATUS_OK;
+}
+
+static enum status read_command(const struct reading *r, const struct cron_timing *timing, struct buffer *command,
+                                struct buffer *input)
+{
+    const char *text = timing->command;
+    TRY(check_command(text, r->err));
+
+    bool has_backslashes, has_input = false;
+    if (r->jobs->dialect == CRON_DIALECT_SUPERCRONIC || timing->field_count > 5)
+        buffer_append_string(command, text);
+    else
+        has_input = crontab_split_command(text, false, command, input, &has_backslashes);
+    if (command->failed || input->failed)
+        return error_no_memory(r->err);
+
+    if (r->jobs->dialect == CRON_DIALECT_CRON || strcmp(cron_text_of(command), text) == 0)
+        return STATUS_OK;
+    return error_set(r->err, STATUS_INVALID, "cron %s, but supercronic runs the command as written" CRON_DIALECT_ADVICE,
+                     has_input ? "ends the command at % and sends the rest as input"
+                               : "removes a backslash before % or another backslash");
+}
+
+/* --- the job --- */
+
+/* The name must not tell anything about a secret, and should outlast a change of it. */
+static enum status make_name(const struct reading *r, const char *command, struct buffer *out)
+{
+    auto_buffer struct buffer masked = {.limit = JOB_DOCUMENT_MAX};
+    struct cron_masks masks;
+    cron_masks_init(&masks);
+    cron_mask_text(&masks, command, &masked);
+    cron_masks_deinit(&masks);
+
+    char name[CRON_JOB_NAME_SIZE];
+    const struct id id = cron_entry_id((struct bytes){cron_text_of(&masked), masked.size});
+    cron_job_name(&(struct cron_entry){.command = cron_text_of(&masked)}, &id, name);
+    cJSON *count = json_get(r->jobs->names, name);
+    if (count == NULL)
+        count = cJSON_AddNumberToObject(r->jobs->names, name, 0);
+    if (count == NULL || masked.failed)
+        return error_no_memory(r->err);
+
+    buffer_append_string(out, name);
+    if (++count->valueint > 1)
+        buffer_appendf(out, "-%d", count->valueint);
+    return out->failed ? error_no_memory(r->err) : STATUS_OK;
+}
+
+static enum status give(const struct reading *r, const char *list, const struct buffer *text)
+{
+    if (text->failed)
+        return error_set(r->err, text->failed, "the job of this line is too large");
+    return r->jobs->add(r->jobs, list, buffer_bytes(text), r->err);
+}
+
+/* The search for a due time gives up after 8 years. The day before suits each time zone. */
+static void write_start(const struct cron_timing *timing, struct json_writer *job)
+{
+    int year = CRON_YEAR_FIRST;
+    while (year < CRON_YEAR_LAST && !timing->years[year - CRON_YEAR_FIRST])
+        year++;
+
+    char text[CRON_JOB_NAME_SIZE];
+    (void)snprintf(text, sizeof text, "%d-12-31T00:00:00Z", year - 1);
+    if (year > CRON_YEAR_FIRST)
+        json_member_string(job, "start_at", text);
+}
+
+/* A schedule has no years, so a calendar holds them. Lines with the same years share it. */
+static enum status write_years(const struct reading *r, const struct cron_timing *timing, struct json_writer *job)
+{
+    char name[CRON_JOB_NAME_SIZE];
+    (void)snprintf(name, sizeof name, "years-%016llx",
+                   (unsigned long long)hash64(0, timing->years, sizeof timing->years));
+    write_start(timing, job);
+    json_key(job, "only");
+    json_array_begin(job);
+    json_string(job, name);
+    json_array_end(job);
+    if (json_get(r->jobs->names, name) != NULL)
+        return STATUS_OK;
+    if (cJSON_AddNullToObject(r->jobs->names, name) == NULL)
+        return error_no_memory(r->err);
+
+    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
+    const char *separator = "";
+    buffer_appendf(&text, "{\"name\":\"%s\",\"days\":[", name);
+    for (int year = CRON_YEAR_FIRST; year <= CRON_YEAR_LAST; year++) {
+        if (!timing->years[year - CRON_YEAR_FIRST])
+            continue;
+        buffer_appendf(&text, "%s\"%d-01-01/%d-12-31\"", separator, year, year);
+        separator = ",";
+    }
+    buffer_append_string(&text, "]}");
+    return give(r, "calendars", &text);
+}
+
+static enum status write_job(const struct reading *r, const struct cron_timing *timing, const struct cron_entry *entry)
+{
+    /* Neither program has a timeout or retries. The window covers the restart of a container. */
+    static const char policies[] = ",\"timeout\":\"365d\",\"on_node_loss\":\"fail\",\"missed_run_policy\":"
+                                   "\"execute_one\",\"catchup_window\":\"5m\",\"retry_policy\":{\"max_attempts\":1}";
+    auto_buffer struct buffer name = {.limit = JOB_NAME_MAX};
+    TRY(make_name(r, entry->command, &name));
+
+    const char *zone = cron_entry_variable(entry, "CRON_TZ");
+    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
+    struct json_writer w = json_writer_on(&text);
+    json_object_begin(&w);
+    json_member_string(&w, "name", name.data);
+    json_member_string(&w, "schedule", timing->schedule);
+    json_member_string(&w, "timezone", zone != NULL && *zone != '\0' ? zone : r->jobs->zone);
+    json_member_string(&w, "concurrency", r->jobs->dialect == CRON_DIALECT_CRON ? "allow" : "forbid");
+    if (timing->needs_both_days)
+        json_member_string(&w, "day_match", "vixie");
+    if (timing->has_years)
+        TRY(write_years(r, timing, &w));
+    cron_job_write_work(&w, entry, NULL);
+    buffer_append_string(&text, policies);
+    json_object_end(&w);
+    return give(r, "jobs", &text);
+}
+
+static enum status read_entry(const struct reading *r, const char *line)
+{
+    struct cron_timing timing = {.command = ""};
+    TRY(cron_timing_read(line, r->jobs->dialect, &timing, r->err));
+    if (timing.field_count == 6 && !timing.has_years)
+        r->jobs->warn(r->jobs, "six fields begin with the minute and end with the year; for seconds, write seven");
+
+    auto_buffer struct buffer command = {.limit = CRON_ENTRY_SIZE_MAX};
+    auto_buffer struct buffer input = {.limit = CRON_ENTRY_SIZE_MAX};
+    auto_buffer struct buffer environment = {.limit = CRON_ENTRY_SIZE_MAX};
+    TRY(read_command(r, &timing, &command, &input));
+    TRY(write_environment(r, &environment));
+
+    const struct cron_entry entry = {.command = cron_text_of(&command),
+                                     .input = cron_text_of(&input),
+                                     .environment = {cron_text_of(&environment), environment.size}};
+    return write_job(r, &timing, &entry);
+}
+
+/* --- lines --- */
+
+static struct bytes trim(struct bytes line)
+{
+    line = text_without_mark(line.data, line.size);
+    const char *at = line.data, *end = at + line.size;
+    while (at < end && isblank((unsigned char)*at))
+        at++;
+    while (end > at && end[-1] == '\r')
+        end--;
+
+    const char *last = end;
+    while (last > at && isblank((unsigned char)last[-1]))
+        last--;
+    const bool is_escaped = last < end && last > at && last[-1] == '\\';
+    return (struct bytes){at, (size_t)(last - at) + is_escaped};
+}
+
+static enum status read_line(const struct reading *r, struct bytes bytes)
+{
+    if (memchr(bytes.data, '\r', bytes.size) != NULL)
+        return error_set(r->err, STATUS_INVALID, "a carriage return is inside the line; end lines with LF or CRLF");
+    if (bytes.size == 0 || *(const char *)bytes.data == '#')
+        return STATUS_OK;
+    if (memchr(bytes.data, '\0', bytes.size) != NULL || !utf8_valid(bytes.data, bytes.size, NULL))
+        return error_set(r->err, STATUS_INVALID, "this is not UTF-8 text; save the file as UTF-8");
+    if (bytes.size >= CRON_ENTRY_SIZE_MAX)
+        return error_set(r->err, STATUS_TOO_LARGE, "a line has fewer than %d bytes", CRON_ENTRY_SIZE_MAX);
+
+    auto_free char *line = strndup(bytes.data, bytes.size);
+    if (line == NULL)
+        return error_no_memory(r->err);
+
+    auto_buffer struct buffer name = {.limit = CRON_ENTRY_SIZE_MAX};
+    auto_buffer struct buffer value = {.limit = CRON_ENTRY_SIZE_MAX};
+    const bool is_variable = r->jobs->dialect == CRON_DIALECT_CRON ? crontab_take_variable(line, &name, &value)
+                                                                   : take_loose_variable(line, &name, &value);
+    if (name.failed || value.failed)
+        return error_no_memory(r->err);
+    if (is_variable)
+        return set_variable(r, cron_text_of(&name), cron_text_of(&value));
+    if (r->is_second_pass)
+        return read_entry(r, line);
+    return STATUS_OK;
+}
+
+static enum status read_lines(const struct reading *r, struct bytes text)
+{
+    struct bytes line;
+    r->jobs->line = 0;
+    for (size_t at = 0; cron_next_line(text, &at, &line);) {
+        r->jobs->line++;
+        TRY(read_line(r, trim(line)));
+    }
+    return STATUS_OK;
+}
+
+enum status crontab_jobs_read(struct crontab_jobs *jobs, struct bytes text, struct error *err)
+{
+    auto_json cJSON *all = cJSON_CreateObject();
+    auto_json cJSON *above = cJSON_CreateObject();
+    if (all == NULL || above == NULL)
+        return error_no_memory(err);
+
+    struct reading reading = {.jobs = jobs, .all = all, .above = above, .err = err};
+    TRY(read_lines(&reading, text));
+    reading.is_second_pass = true;
+    return read_lines(&reading, text);
+}

@@ -1,0 +1,26 @@
+/* The jobs of a crontab that a node runs by itself (chronos --jobs). A job's name follows from its command alone, so
+ * it outlasts changes of the schedule, the variables and the order of the lines. Pure. */
+#ifndef CHRONOS_LIB_CRONTAB_STANDALONE_JOBS_H
+#define CHRONOS_LIB_CRONTAB_STANDALONE_JOBS_H
+
+#include <cjson/cJSON.h>
+
+#include "lib/base/buffer.h"
+#include "lib/crontab/standalone/timing.h"
+
+enum { CRONTAB_VARIABLES_MAX = 256 };
+
+struct crontab_jobs {
+    enum cron_dialect dialect;
+    const char *zone; /* unless the file sets CRON_TZ */
+    cJSON *names;     /* an object that begins empty; it keeps the names of several files unique */
+    /* Gets each document as JSON, borrowed. `list` is "jobs" or "calendars". */
+    enum status (*add)(struct crontab_jobs *jobs, const char *list, struct bytes document, struct error *err);
+    void (*warn)(struct crontab_jobs *jobs, const char *message);
+    uint32_t line; /* of the document, warning or error */
+};
+
+/* Stops at the first mistake: INVALID, TOO_LARGE, NO_MEMORY, or an error of `add`. */
+must_use enum status crontab_jobs_read(struct crontab_jobs *jobs, struct bytes text, struct error *err);
+
+#endif

@@ -1,0 +1,315 @@
+/* Collects the documents of all files. The plan checks them, so this file checks only what the plan cannot know. */
+#include "node/daemon/jobs_file/content.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/json_get.h"
+#include "lib/base/logging.h"
+#include "model/files/command_file.h"
+#include "model/files/folder.h"
+#include "state/rows/members.h"
+#include "state/sources/jobs_file.h"
+
+/* --- which files --- */
+
+static bool is_crontab_name(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    if (dot != NULL)
+        return strcmp(dot, ".cron") == 0 || strcmp(dot, ".crontab") == 0;
+    return !isupper((unsigned char)name[0]) && strpbrk(name, "~#") == NULL; /* not README, or an editor's backup */
+}
+
+static void log_warning(const char *path, uint32_t line, const char *message)
+{
+    LOG_WARN("check the jobs file", LOG_STRING("file", path), LOG_U64("line", line), LOG_STRING("reason", message));
+}
+
+static void log_skipped(const char *path, const char *message)
+{
+    log_warning(path, 0, message);
+}
+
+static bool is_directory(const char *path)
+{
+    struct stat facts;
+    return stat(path, &facts) == 0 && S_ISDIR(facts.st_mode);
+}
+
+static enum status list_files(const struct jobs_settings *settings, bool warns, cJSON *paths, struct error *err)
+{
+    const struct folder_options options = {
+        .takes_also = is_crontab_name, .left_out = settings->data_dir, .warn = warns ? log_skipped : NULL};
+    if (paths == NULL)
+        return error_no_memory(err);
+    if (is_directory(settings->path))
+        return folder_list(settings->path, &options, paths, err);
+    if (!cJSON_AddItemToArray(paths, cJSON_CreateString(settings->path)))
+        return error_no_memory(err);
+    return STATUS_OK;
+}
+
+/* stat follows links, so the swap of a ConfigMap shows as another inode. */
+static uint64_t add_to_stamp(uint64_t stamp, const char *path)
+{
+    struct stat file = {.st_ino = 0};
+    (void)stat(path, &file); /* a missing file has zeros */
+    const int64_t facts[] = {(int64_t)file.st_ino, file.st_size,        file.st_mtim.tv_sec,
+                             file.st_mtim.tv_nsec, file.st_ctim.tv_sec, file.st_ctim.tv_nsec};
+    return hash64(hash64(stamp, path, strlen(path)), facts, sizeof facts);
+}
+
+static uint64_t stamp_of_files(const cJSON *paths)
+{
+    uint64_t stamp = 0;
+    const cJSON *path;
+    cJSON_ArrayForEach(path, paths)
+        stamp = add_to_stamp(stamp, path->valuestring);
+    return stamp;
+}
+
+uint64_t jobs_content_stamp(const struct jobs_settings *settings, const struct jobs_content *content)
+{
+    auto_json cJSON *paths = cJSON_CreateArray();
+    struct error ignored; /* reading reports it */
+    const enum status listed = list_files(settings, false, paths, &ignored);
+
+    uint64_t stamp = stamp_of_files(paths) + listed;
+    const struct bytes scripts = buffer_bytes(&content->scripts);
+    for (const char *path = texts_next(scripts, NULL); path != NULL; path = texts_next(scripts, path))
+        stamp = add_to_stamp(stamp, path);
+    return stamp;
+}
+
+/* --- one file --- */
+
+struct reading {
+    struct crontab_jobs crontab; /* the first member, for its functions */
+    struct jobs_content *content;
+    struct command_files scripts;
+    const char *file;
+    bool is_reload;
+    size_t size; /* of the files and of the jobs of their lines */
+};
+
+static enum status check_limits(const struct reading *r, struct error *err)
+{
+    if (r->size <= JOBS_FILE_BYTES_MAX && r->content->manifest.count <= JOBS_FILE_DOCUMENTS_MAX)
+        return STATUS_OK;
+    return error_set(err, STATUS_TOO_LARGE, "--jobs takes at most %d documents and %d MiB; use chronosctl job apply",
+                     JOBS_FILE_DOCUMENTS_MAX, JOBS_FILE_BYTES_MAX >> 20);
+}
+
+static void warn_of_yaml(const struct file_text *file, const struct yaml_fault *warning)
+{
+    log_warning(file->label, warning->line, warning->sentence);
+}
+
+static void warn_of_line(struct crontab_jobs *crontab, const char *message)
+{
+    log_warning(((struct reading *)crontab)->file, crontab->line, message);
+}
+
+static enum status parse(struct reading *r, const struct buffer *text, struct error *err)
+{
+    const struct file_text file = {text->data, text->size, r->file, YAML_JOBS_IN_REQUEST, warn_of_yaml, NULL};
+    TRY(manifest_parse(&r->content->manifest, &file, err));
+    r->size += text->size;
+    return check_limits(r, err);
+}
+
+static enum status add_of_line(struct crontab_jobs *crontab, const char *list, struct bytes document, struct error *err)
+{
+    struct reading *r = (struct reading *)crontab;
+    auto_buffer struct buffer text = {.limit = JOBS_FILE_BYTES_MAX};
+    buffer_appendf(&text, "{\"%s\":[%.*s]}", list, (int)document.size, (const char *)document.data);
+    if (text.failed)
+        return error_no_memory(err);
+    TRY(parse(r, &text, err));
+
+    const struct manifest *manifest = &r->content->manifest;
+    yaml_set_line(manifest->items[manifest->count - 1].json, crontab->line);
+    return STATUS_OK;
+}
+
+static enum status read_crontab(struct reading *r, const struct buffer *text, struct error *err)
+{
+    const bool is_script = r->content->manifest.is_in_directory && strncmp(text->data, "#!", 2) == 0;
+    if (is_script && strchr(strrchr(r->file, '/'), '.') == NULL)
+        return STATUS_OK;
+
+    /* The beginning of a command is often a valid command, too. */
+    const bool may_be_cut = text->data[text->size - 1] != '\n';
+    if (may_be_cut && r->is_reload)
+        return error_set(err, STATUS_INVALID, "%s: the last line has no newline, so the file may be incomplete",
+                         r->file);
+    if (crontab_jobs_read(&r->crontab, buffer_bytes(text), err) != STATUS_OK)
+        return error_wrap(err, "%s:%u", r->file, r->crontab.line);
+    if (may_be_cut)
+        warn_of_line(&r->crontab, "the last line has no newline; a reload refuses such a file");
+    return STATUS_OK;
+}
+
+static enum status read_file(struct reading *r, struct error *err)
+{
+    struct stat facts;
+    if (stat(r->file, &facts) != 0)
+        return error_set_errno(err, STATUS_INVALID, errno, "%s", r->file);
+    if (!S_ISREG(facts.st_mode))
+        return error_set(err, STATUS_INVALID, "%s is not a regular file", r->file);
+
+    auto_buffer struct buffer text = {.limit = JOBS_FILE_BYTES_MAX};
+    TRY(file_read(r->file, &text, err));
+    if (text.size == 0 || strspn(text.data, " \t\r\n") == text.size)
+        return error_set(err, STATUS_INVALID,
+                         "%s is empty; to run no jobs, write a comment in a crontab, or \"jobs: []\" in YAML", r->file);
+    if (folder_is_file_of_jobs(r->file))
+        return parse(r, &text, err);
+    return read_crontab(r, &text, err);
+}
+
+/* --- one document --- */
+
+static void watch_script(const struct manifest_item *item, struct jobs_content *content)
+{
+    const char *script = json_get_text(item->json, "command_file"), *slash = strrchr(item->file, '/');
+    if (script[0] == '\0')
+        return;
+
+    const size_t begin = content->scripts.size;
+    if (script[0] != '/' && slash != NULL)
+        buffer_append(&content->scripts, item->file, (size_t)(slash + 1 - item->file));
+    texts_add(&content->scripts, script);
+    if (content->scripts.failed)
+        content->scripts.size = begin;
+    else
+        content->stamp = add_to_stamp(content->stamp, content->scripts.data + begin);
+}
+
+static enum status complete_item(struct reading *r, const struct manifest_item *item, struct error *err)
+{
+    if (item->kind != KIND_JOB && item->kind != KIND_NOTIFIER)
+        return STATUS_OK;
+    r->content->has_containers |= json_get(item->json, "container") != NULL;
+    r->content->has_containers |= json_has_string(item->json, "executor", "container");
+
+    watch_script(item, r->content);
+    r->scripts.job_file = item->file;
+    if (command_file_inline(&r->scripts, item->json, err) != STATUS_OK)
+        return error_wrap(err, "command_file");
+    if (item->kind == KIND_JOB)
+        return jobs_file_place(item->json, err);
+    return STATUS_OK;
+}
+
+/* --- all files --- */
+
+static enum status write_request(struct jobs_content *content, struct error *err)
+{
+    struct json_writer w = json_writer_on(&content->request);
+    json_object_begin(&w);
+    for (enum kind kind = 0; kind < KIND_IN_FILES; kind++) {
+        json_key(&w, kinds[kind].list);
+        json_array_begin(&w);
+        for (size_t i = 0; i < content->manifest.count; i++)
+            if (content->manifest.items[i].kind == kind)
+                json_tree(&w, content->manifest.items[i].json);
+        json_array_end(&w);
+    }
+
+    (void)snprintf(content->digest, sizeof content->digest, "%016llx",
+                   (unsigned long long)hash64(0, content->request.data, content->request.size));
+    json_member_string(&w, "source", JOBS_FILE_SOURCE);
+    json_member_string(&w, "revision", content->digest);
+    json_member_bool(&w, "prune", true);
+    json_member_bool(&w, "allow_past", true);
+    json_object_end(&w);
+    if (content->request.failed || content->scripts.failed)
+        return error_set(err, STATUS_TOO_LARGE, "the jobs are too large for --jobs; use chronosctl job apply");
+    return STATUS_OK;
+}
+
+static enum status read_all(const struct jobs_settings *settings, bool is_reload, struct jobs_content *content,
+                            struct error *err)
+{
+    struct manifest *manifest = &content->manifest;
+    const enum status listed = list_files(settings, true, manifest->paths, err);
+    content->stamp = stamp_of_files(manifest->paths) + listed;
+    TRY(listed);
+
+    auto_json cJSON *names = cJSON_CreateObject();
+    struct reading r = {.crontab = {settings->dialect, settings->zone, names, add_of_line, warn_of_line, 0},
+                        .content = content,
+                        .scripts = {.directory = manifest->is_in_directory ? settings->path : NULL},
+                        .is_reload = is_reload};
+    const cJSON *path;
+    cJSON_ArrayForEach(path, manifest->paths) {
+        r.file = path->valuestring;
+        TRY(read_file(&r, err));
+    }
+
+    for (size_t i = 0; i < manifest->count; i++)
+        if (complete_item(&r, &manifest->items[i], err) != STATUS_OK)
+            return error_wrap(err, "%s", manifest->items[i].label);
+    return write_request(content, err);
+}
+
+void jobs_content_read(const struct jobs_settings *settings, bool is_reload, struct jobs_content *ret)
+{
+    *ret = (struct jobs_content){.manifest = {.plain = KIND_JOB,
+                                              .may_be_empty = true,
+                                              .is_in_directory = is_directory(settings->path),
+                                              .paths = cJSON_CreateArray()},
+                                 .request = {.limit = (size_t)2 * JOBS_FILE_BYTES_MAX},
+                                 .scripts = {.limit = JOBS_FILE_BYTES_MAX}};
+    ret->mistake.code = read_all(settings, is_reload, ret, &ret->mistake);
+}
+
+void jobs_content_deinit(struct jobs_content *content)
+{
+    manifest_deinit(&content->manifest);
+    buffer_deinit(&content->request);
+    buffer_deinit(&content->scripts);
+    *content = (struct jobs_content){.stamp = 0};
+}
+
+/* --- the response of the plan --- */
+
+static const struct manifest_item *find_item(const struct manifest *manifest, const cJSON *entry)
+{
+    int64_t index = json_get_int(entry, "index", -1);
+    for (size_t i = 0; i < manifest->count; i++)
+        if (json_has_string(entry, "kind", kinds[manifest->items[i].kind].noun) && index-- == 0)
+            return &manifest->items[i];
+    return NULL;
+}
+
+bool jobs_content_explain(const struct jobs_content *content, const cJSON *refused, struct error *ret)
+{
+    const cJSON *problem = json_get(refused, "problem"), *first = cJSON_GetArrayItem(json_get(problem, "errors"), 0);
+    const char *field = json_get_text(first, "field");
+    (void)error_set(ret, STATUS_INVALID, "%s",
+                    first != NULL ? json_get_text(first, "message") : json_get_text(problem, "detail"));
+    if (field[0] != '\0')
+        (void)error_wrap(ret, "%s", field + 1);
+    (void)error_wrap(ret, "%s \"%s\"", json_get_text(refused, "kind"), json_get_text(refused, "name"));
+
+    const struct manifest_item *item = find_item(&content->manifest, refused);
+    if (item == NULL) {
+        (void)error_wrap(ret, "cannot remove what the file no longer has");
+        return false;
+    }
+    const uint32_t line = manifest_line_of(item, NULL, field);
+    if (line > 0)
+        (void)error_wrap(ret, "%s:%u", item->file, line);
+    else
+        (void)error_wrap(ret, "%s", item->file);
+    return true;
+}

@@ -1,0 +1,384 @@
+/* Each node with --jobs applies its own file, once after each change and whenever the cluster has another one. The lock
+ * of the source serializes the nodes, and a second plan finds nothing to do. So leadership plays no part.
+ *
+ * The pool looks at the files, because a mount may hang. `content` changes only between looks and between plans. */
+#include "node/daemon/jobs_file/watch.h"
+
+#include <malloc.h>
+#include <signal.h>
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+#include "lib/base/logging.h"
+#include "lib/base/timer.h"
+#include "lib/crontab/masks.h"
+#include "node/api/plans/of_file.h"
+#include "node/daemon/jobs_file/agreement.h"
+#include "node/daemon/node_internal.h"
+#include "replication/cluster/members.h"
+#include "state/level.h"
+
+enum {
+    START_STEP_MS = 5,
+    LOOK_MS = 250,
+    STABLE_MS = 2000,
+    RETRY_MS = 5000,
+    LINKS_MS = 5000,        /* a node that has just started gets so long to connect and to announce its file */
+    LASTING_MS = 180 * 1000 /* the kubelets of a cluster update a ConfigMap up to two minutes apart */
+};
+
+static uint64_t now_of(const struct jobs_watch *watch)
+{
+    return timer_now_ms(&watch->node->loop);
+}
+
+static void set_loading(struct jobs_watch *watch, bool is_loading)
+{
+    watch->is_loading = is_loading;
+    api_set_loading_jobs(watch->node->api, is_loading);
+    watch->node->leader.awaits_jobs = is_loading;
+}
+
+/* --- the files --- */
+
+static void look(uv_work_t *work)
+{
+    struct jobs_watch *watch = work->data;
+#ifdef __GLIBC__
+    if (watch->has_planned)
+        (void)malloc_trim(0); /* a plan needs more memory than a small node does afterwards */
+#endif
+    watch->has_planned = false;
+
+    watch->found_stamp = jobs_content_stamp(&watch->settings, &watch->content);
+    watch->reads &= watch->is_forced || watch->found_stamp == watch->seen_stamp;
+    if (!watch->reads)
+        return;
+
+    /* The second stamp shows a write during the reading. */
+    jobs_content_read(&watch->settings, true, &watch->next);
+    watch->found_stamp = jobs_content_stamp(&watch->settings, &watch->next);
+}
+
+static void log_kept(const struct error *why)
+{
+    LOG_ERROR("the jobs file is not applied; the present jobs stay", LOG_STRING("reason", why->message));
+}
+
+static void take_next(struct jobs_watch *watch)
+{
+    jobs_content_deinit(&watch->content);
+    watch->content = watch->next;
+    watch->next = (struct jobs_content){.stamp = 0};
+    watch->is_wanted = true;
+    watch->is_checked = false;
+    watch->retry_ms = 0;
+    watch->failure.code = STATUS_OK;
+    if (watch->content.mistake.code != STATUS_OK) {
+        log_kept(&watch->content.mistake);
+        return;
+    }
+
+    watch->may_revert |= strcmp(watch->digest, watch->content.digest) != 0;
+    memcpy(watch->digest, watch->content.digest, sizeof watch->digest);
+}
+
+static void on_looked(uv_work_t *work, int cancelled)
+{
+    struct jobs_watch *watch = work->data;
+    (void)cancelled; /* nothing cancels it */
+    watch->is_busy = false;
+
+    if (watch->reads && watch->found_stamp == watch->next.stamp)
+        take_next(watch);
+    jobs_content_deinit(&watch->next);
+
+    if (watch->found_stamp != watch->seen_stamp)
+        watch->seen_ms = now_of(watch);
+    watch->seen_stamp = watch->found_stamp;
+}
+
+static void begin_look(struct jobs_watch *watch)
+{
+    const bool is_stable = now_of(watch) - watch->seen_ms >= STABLE_MS;
+    watch->is_forced = watch->has_signal;
+    watch->may_revert |= watch->has_signal;
+    watch->has_signal = false;
+    watch->reads = watch->is_forced || (is_stable && watch->seen_stamp != watch->content.stamp);
+    watch->is_busy = true;
+    (void)uv_queue_work(&watch->node->loop, &watch->work, look, on_looked); /* fails only without a function */
+}
+
+/* --- the plan --- */
+
+/* Advice may quote a command. At the first start, the plan can come before this node has announced its tag. */
+static void log_warning(const char *name, const cJSON *warning)
+{
+    if (json_has_string(warning, "code", "no_node_matches"))
+        return;
+
+    auto_buffer struct buffer masked = {.limit = JOB_DOCUMENT_MAX};
+    struct cron_masks masks;
+    cron_masks_init(&masks);
+    cron_mask_text(&masks, json_get_text(warning, "message"), &masked);
+    cron_masks_deinit(&masks);
+    LOG_WARN("check the jobs file", LOG_STRING("name", name), LOG_STRING("field", json_get_text(warning, "field")),
+             LOG_STRING("reason", masked.data));
+}
+
+static void log_changes(const cJSON *plan)
+{
+    const cJSON *change, *warning, *summary = json_get(plan, "summary");
+    cJSON_ArrayForEach(change, json_get(plan, "changes"))
+        if (json_get_int(change, "index", 0) != PLAN_DOCUMENTS_MAX) /* the placeholder of a removed job */
+            cJSON_ArrayForEach(warning, json_get(change, "warning_details"))
+                log_warning(json_get_text(change, "name"), warning);
+
+    LOG_INFO("jobs file applied", LOG_INT("created", json_get_int(summary, "create", 0)),
+             LOG_INT("updated", json_get_int(summary, "update", 0)),
+             LOG_INT("deleted", json_get_int(summary, "delete", 0)),
+             LOG_INT("unchanged", json_get_int(summary, "unchanged", 0)));
+}
+
+/* A refusal may depend on the state, such as a variable that somebody sets later. So each failure is tried again. */
+static void take_failure(struct jobs_watch *watch, const struct error *failure)
+{
+    if (watch->failure.code == STATUS_OK || strcmp(watch->failure.message, failure->message) != 0)
+        log_kept(failure);
+    watch->failure = *failure;
+    watch->retry_ms = now_of(watch) + RETRY_MS;
+    watch->is_checked = false;
+}
+
+static void on_planned(void *arg, const struct http_response *response)
+{
+    struct jobs_watch *watch = arg;
+    auto_json cJSON *body = cJSON_ParseWithLength(response->body.data, response->body.size);
+    const cJSON *plan = response->status == 200 ? body : json_get(body, "plan");
+    const cJSON *refused = cJSON_GetArrayItem(json_get(plan, "refused"), 0);
+    watch->is_busy = false;
+    watch->has_planned = true;
+    if (watch->node->stopping)
+        return;
+
+    struct error failure;
+    if (refused != NULL) {
+        const bool is_in_file = jobs_content_explain(&watch->content, refused, &failure);
+        if (is_in_file && watch->is_loading) {
+            watch->fatal = failure;
+            return;
+        }
+        take_failure(watch, &failure);
+    } else if (response->status != 200) {
+        (void)error_set(&failure, STATUS_NOT_READY, "%s", json_get_text(body, "detail"));
+        take_failure(watch, &failure);
+    } else {
+        watch->failure.code = STATUS_OK;
+        watch->is_checked = true;
+    }
+
+    if (watch->failure.code == STATUS_OK && watch->applies) {
+        watch->is_wanted = watch->may_revert = false;
+        watch->retry_ms = now_of(watch) + RETRY_MS; /* on a full disk, the state does not record a deployment */
+        log_changes(plan);
+    }
+    set_loading(watch, false);
+}
+
+static void begin_plan(struct jobs_watch *watch, bool applies)
+{
+    struct node *node = watch->node;
+    api_offer_first_sign_in(node->api, node->page_url); /* before the file adds variables */
+    watch->applies = applies;
+    watch->is_busy = true;
+    if (!api_deploy_jobs_file(node->api, buffer_bytes(&watch->content.request), applies, on_planned, watch))
+        watch->is_busy = false;
+}
+
+static void plan_if_needed(struct jobs_watch *watch, const struct jobs_agreement *agreement)
+{
+    const uint64_t now_ms = now_of(watch);
+    const bool is_outdated = agreement->newer[0] != '\0' && !watch->may_revert;
+    const bool is_agreed = agreement->differing[0] == '\0' && !is_outdated;
+    if (!is_agreed)
+        watch->agreed_ms = now_ms;
+    if (watch->content.mistake.code != STATUS_OK || now_ms < watch->retry_ms)
+        return;
+
+    /* A dry run writes no log entry, so a file that stays wrong fills no disk. */
+    const bool is_settled = !agreement->is_uncertain || now_ms - watch->agreed_ms >= LINKS_MS;
+    const bool may_apply = is_agreed && is_settled && watch->failure.code != STATUS_INVALID;
+    if (may_apply && (watch->is_wanted || !agreement->is_applied))
+        begin_plan(watch, true);
+    else if (!watch->is_checked)
+        begin_plan(watch, false);
+}
+
+/* --- the problem --- */
+
+static void on_reported(void *arg, uint64_t token, const struct outcome *outcome)
+{
+    struct jobs_watch *watch = arg;
+    (void)token;
+    (void)outcome; /* after a refusal, the next step finds the same difference */
+    watch->is_reporting = false;
+}
+
+/* False: it is too early to tell, so the problem stays as it is. An empty message means that all is well. */
+static bool find_cause(struct jobs_watch *watch, const struct jobs_agreement *agreement, struct error *ret)
+{
+    *ret = watch->content.mistake.code != STATUS_OK ? watch->content.mistake : watch->failure;
+    if (ret->code == STATUS_OK && agreement->is_applied) {
+        ret->message[0] = '\0';
+        watch->well_ms = now_of(watch);
+        return watch->is_checked;
+    }
+    if (ret->code != STATUS_OK && ret->code != STATUS_NOT_READY)
+        return true;
+
+    if (agreement->differing[0] != '\0')
+        (void)error_set(ret, STATUS_CONFLICT, "it differs from the file of node %s; give all nodes the same file",
+                        agreement->differing);
+    else if (agreement->newer[0] != '\0')
+        (void)error_set(ret, STATUS_CONFLICT,
+                        "a newer file has replaced it, and node %s is unreachable; update it, or apply it with SIGHUP",
+                        agreement->newer);
+    return ret->code != STATUS_OK && now_of(watch) - watch->well_ms >= LASTING_MS;
+}
+
+static enum status follow_problem(struct jobs_watch *watch, struct state_view *view,
+                                  const struct jobs_agreement *agreement, struct error *err)
+{
+    struct error cause;
+    if (!find_cause(watch, agreement, &cause) || watch->is_reporting)
+        return STATUS_OK;
+
+    char subject[FINDING_SUBJECT_SIZE];
+    (void)snprintf(subject, sizeof subject, "node %.*s", NODE_NAME_MAX, cluster_node_id(watch->node->cluster));
+    struct problem stored;
+    const enum status status = state_get_system_problem(view, SYSTEM_JOBS_FILE, subject, &stored, err);
+    TRY(or_absent(status));
+    cause.message[utf8_cut(cause.message, strlen(cause.message), sizeof stored.failed.error - 1)] = '\0';
+    if (strcmp(status == STATUS_OK ? stored.failed.error : "", cause.message) == 0)
+        return STATUS_OK;
+
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    system_problem_encode(&(struct system_problem){SYSTEM_JOBS_FILE, subject, cause.message, NULL}, &command);
+    if (command.failed)
+        return error_no_memory(err);
+    TRY(cluster_propose(watch->node->cluster, PROPOSE_REPORT, buffer_bytes(&command),
+                        (struct waiter){on_reported, watch, 0}, err));
+    watch->is_reporting = true;
+    return STATUS_OK;
+}
+
+/* --- a step --- */
+
+static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
+{
+    struct node *node = watch->node;
+    struct cluster_status cluster;
+    cluster_status_get(node->cluster, &cluster);
+    const bool is_current = cluster.is_ready && !cluster.is_behind && !cluster.is_removed;
+    if (is_current && cluster_feature_level_agreed(node->cluster) < LEVEL_EVERYDAY) {
+        if (watch->is_loading && now_of(watch) - watch->agreed_ms >= LINKS_MS) {
+            LOG_ERROR("the jobs file waits until all nodes have version 0.5.0 or newer");
+            set_loading(watch, false);
+        }
+        return STATUS_OK;
+    }
+    if (!is_current || cluster_feature_level(node->cluster) < LEVEL_EVERYDAY) {
+        watch->agreed_ms = now_of(watch);
+        return STATUS_OK;
+    }
+    runner_announce_jobs(node->runner, watch->digest);
+
+    struct state_view view;
+    struct jobs_agreement agreement;
+    TRY(state_view_begin(cluster_state(node->cluster), &view, err));
+    enum status status =
+        jobs_agreement_find(&view, &cluster, cluster_node_id(node->cluster), watch->digest, &agreement, err);
+    if (status == STATUS_OK)
+        status = follow_problem(watch, &view, &agreement, err);
+    state_view_end(&view);
+    TRY(status);
+
+    watch->may_revert &= !agreement.is_applied;
+    plan_if_needed(watch, &agreement);
+    return STATUS_OK;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct jobs_watch *watch = timer->data;
+    if (watch->node->stopping)
+        return;
+    if (watch->fatal.code != STATUS_OK) {
+        watch->stop(watch->node);
+        return;
+    }
+
+    /* After a stall of this node, the others only seem to be unreachable. */
+    if (now_of(watch) - watch->step_ms > STABLE_MS)
+        watch->agreed_ms = now_of(watch);
+    watch->step_ms = now_of(watch);
+
+    const bool is_starting = watch->is_loading && now_of(watch) - watch->seen_ms < STABLE_MS;
+    timer_start(timer, on_timer, is_starting ? START_STEP_MS : LOOK_MS, 0);
+    if (watch->is_busy)
+        return;
+
+    struct error err;
+    if (follow_cluster(watch, &err) != STATUS_OK)
+        LOG_DEBUG("the jobs file waits", LOG_ERROR_FIELD(&err));
+    if (!watch->is_busy && !watch->is_loading)
+        begin_look(watch);
+}
+
+/* --- life --- */
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct jobs_watch *watch = handle->data;
+    if (number != SIGQUIT)
+        watch->has_signal = true;
+    else if (!watch->node->stopping)
+        watch->stop(watch->node);
+}
+
+enum status jobs_watch_start(struct jobs_watch *watch, struct node *node, void (*stop)(struct node *node),
+                             struct error *err)
+{
+    static const int numbers[JOBS_WATCH_SIGNALS] = {SIGHUP, SIGUSR2, SIGQUIT}; /* supercronic has the last two */
+    for (size_t i = 0; i < JOBS_WATCH_SIGNALS; i++) {
+        int failed = uv_signal_init(&node->loop, &watch->signals[i]);
+        watch->signals[i].data = watch;
+        if (failed == 0)
+            failed = uv_signal_start(&watch->signals[i], on_signal, numbers[i]);
+        if (failed != 0)
+            return error_set(err, STATUS_INTERNAL, "install signal handlers");
+    }
+
+    watch->node = node;
+    watch->stop = stop;
+    watch->is_wanted = true;
+    watch->seen_stamp = watch->content.stamp;
+    watch->seen_ms = watch->agreed_ms = watch->well_ms = now_of(watch);
+    memcpy(watch->digest, watch->content.digest, sizeof watch->digest);
+    set_loading(watch, true);
+
+    (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
+    watch->timer.data = watch->work.data = watch;
+    timer_start(&watch->timer, on_timer, 0, 0);
+    return STATUS_OK;
+}
+
+void jobs_watch_close(struct jobs_watch *watch)
+{
+    if (watch->node == NULL || uv_is_closing((uv_handle_t *)&watch->timer))
+        return;
+    uv_close((uv_handle_t *)&watch->timer, NULL);
+    for (size_t i = 0; i < JOBS_WATCH_SIGNALS; i++)
+        uv_close((uv_handle_t *)&watch->signals[i], NULL);
+}

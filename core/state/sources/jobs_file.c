@@ -1,0 +1,59 @@
+#include "state/sources/jobs_file.h"
+
+#include "lib/base/json_get.h"
+#include "state/jobs/selection.h"
+
+bool jobs_file_is_on(const struct node_row *node)
+{
+    for (uint32_t i = 0; i < node->tag_count; i++)
+        if (strcmp(node->tags[i], JOBS_FILE_TAG) == 0)
+            return true;
+    return false;
+}
+
+bool jobs_file_has_placed(struct bytes document)
+{
+    const struct bytes placement = document_member(document, "placement");
+    if (placement.size == 0 || *(const char *)placement.data != '{')
+        return false;
+    const struct bytes tags = document_member(placement, "tags");
+    return tags.size > 0 && document_member(tags, JOBS_FILE_TAG_KEY).size > 0;
+}
+
+/* NULL: out of memory. */
+static cJSON *object_at(cJSON *parent, const char *key)
+{
+    if (json_get_given(parent, key) != NULL)
+        return json_get(parent, key);
+    cJSON_DeleteItemFromObjectCaseSensitive(parent, key);
+    return cJSON_AddObjectToObject(parent, key);
+}
+
+enum status jobs_file_place(cJSON *job, struct error *err)
+{
+    if (json_get_given(job, "ping") != NULL)
+        return STATUS_OK;
+
+    const bool is_on_all = json_has_string(job, "placement", "all");
+    if (is_on_all || json_has_string(job, "placement", "any"))
+        cJSON_DeleteItemFromObjectCaseSensitive(job, "placement");
+    cJSON *placement = object_at(job, "placement");
+    if (!cJSON_IsObject(placement) || json_get_given(placement, "hosts") != NULL)
+        return error_set(err, STATUS_INVALID,
+                         "placement: the jobs of --jobs run only on nodes with that option; use any, all or tags");
+
+    cJSON *tags = object_at(placement, "tags");
+    if (!cJSON_IsObject(tags))
+        return error_set(err, STATUS_INVALID, "placement: tags must be a map, such as {disk: ssd}");
+    cJSON_DeleteItemFromObjectCaseSensitive(tags, JOBS_FILE_TAG_KEY);
+    bool is_whole = cJSON_AddStringToObject(tags, JOBS_FILE_TAG_KEY, JOBS_FILE_TAG_VALUE) != NULL;
+    if (is_on_all)
+        is_whole &= cJSON_AddTrueToObject(placement, "all") != NULL;
+    return is_whole ? STATUS_OK : error_no_memory(err);
+}
+
+bool jobs_file_has_retired(struct bytes document)
+{
+    const struct bytes text = document_member_text(document, "description");
+    return text.size == strlen(JOBS_FILE_RETIRED) && memcmp(text.data, JOBS_FILE_RETIRED, text.size) == 0;
+}

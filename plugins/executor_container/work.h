@@ -1,0 +1,37 @@
+/* One run, and its requests to the engine (container_run.c). A function that returns false has usually ended the run.
+ */
+#ifndef EXECUTOR_CONTAINER_WORK_H
+#define EXECUTOR_CONTAINER_WORK_H
+
+#include "container_job.h"
+#include "engine.h"
+#include "frames.h"
+
+enum {
+    ID_SIZE = 80,
+    NS_PER_MS = 1000000,
+    WAIT_MS = 60000,
+    CONFIRM_MS = 3000, /* after the end of the grace period; the node gives up later */
+};
+
+struct work {
+    const struct container_job *job;
+    struct run_thread *thread;
+    struct run_end *end;
+    struct engine engine;
+    char id[ID_SIZE]; /* of the new container, or of the command in a running one */
+    struct frames frames;
+    int64_t give_up_ns; /* 0: no such time */
+};
+
+bool work_agree_on_version(struct work *w);
+bool work_begin(struct work *w, struct engine_call *call, const char *method, const char *path, const char *json);
+bool work_finish_call(struct work *w, struct engine_call *call, bool stops);
+bool work_fails(struct work *w, const struct engine_call *call, const char *what);
+bool work_keep_id(struct work *w, const char *body);
+void work_on_frames(void *arg, const char *data, size_t size);
+
+/* container_exec.c: the run of a job with `exec`. */
+void container_exec(struct work *w);
+
+#endif

@@ -1,0 +1,56 @@
+/* Random crontabs of --jobs in all dialects. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define CHECK assert_true
+#include "../seeds.h"
+#include "dialect_laws.h"
+
+#define PICK(state, list) (list)[(size_t)rand_r(state) % (sizeof(list) / sizeof *(list))]
+
+static void append_line(unsigned *state, struct buffer *out)
+{
+    static const char *const others[] = {"A=1", "A = '2'", "B=\"x y\"", "SHELL=/bin/bash", "# note", "", "@daily date"};
+    static const char *const fields[] = {"*", "*", "*", "*", "*", "1", "2-5", "*/2", "1,3", "1-6/2"};
+    static const char *const last[] = {"*", "*", "MON", "5L", "* 2030", "* * 2030-2040/3", "5-1"};
+    static const char *const commands[] = {"date",     "date",      "a=1 env",   "date +%F",
+                                           "echo \\%", "echo \\\\", "x ${env:A}"};
+    static const char *const ends[] = {"\n", "\r\n", " \n"};
+    if (rand_r(state) % 3 == 0) {
+        buffer_append_string(out, PICK(state, others));
+    } else {
+        for (int i = 0; i < 4; i++)
+            buffer_appendf(out, "%s ", PICK(state, fields));
+        buffer_appendf(out, "%s\t", PICK(state, last));
+        buffer_append_string(out, PICK(state, commands));
+    }
+    buffer_append_string(out, PICK(state, ends));
+}
+
+static void a_text_without_a_dialect_has_one_reading(void **unused)
+{
+    (void)unused;
+    for (struct seeds seeds = seeds_of(3); seeds_next(&seeds);) {
+        unsigned state = (unsigned)seeds.current, accepted = 0;
+        for (int round = 0; round < 300; round++) {
+            auto_buffer struct buffer text = {.limit = 4096};
+            for (int i = 0; i < 3; i++)
+                append_line(&state, &text);
+            assert_true(check_dialects(buffer_bytes(&text)));
+
+            auto_json cJSON *documents = read_dialect(CRON_DIALECT_UNNAMED, buffer_bytes(&text));
+            accepted += cJSON_GetArraySize(documents) > 0;
+        }
+        assert_in_range(accepted, 20, 280);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_text_without_a_dialect_has_one_reading)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
