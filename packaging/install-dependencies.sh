@@ -140,7 +140,8 @@ dnf_install() {
 }
 
 has_web_modules_in() {
-    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$1/react-dom/package.json" && [ -e "$1/dagre/package.json" ] && [ -e "$1/lodash/package.json" ]
+    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$1/react-dom/package.json" && [ -e "$1/dagre/package.json" ] && [ -e "$1/lodash/package.json" ] &&
+        [ -e "$1/marked/package.json" ] && { [ -d "$1/bootstrap-icons/icons" ] || [ -d "$1/../bootstrap-icons/svg" ]; }
 }
 
 # The build takes all modules from one folder: the first that has React.
@@ -153,7 +154,7 @@ has_web_modules() {
 unpack_web_modules() {
     has_web_modules_in "$UNPACKED/web/usr/share/nodejs" && return
     [ "${has_updated:-}" ] || apt_update
-    apt_unpack web node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary node-lodash &&
+    apt_unpack web node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary node-lodash node-marked bootstrap-icons &&
         has_web_modules_in "$UNPACKED/web/usr/share/nodejs" && return
     rm -rf "$UNPACKED/web"
     return 1
@@ -163,7 +164,7 @@ unpack_web_modules() {
 install_web_from_npm() {
     "${manager}_install" npm
     as_root npm install --prefix "$WEB_PREFIX" --ignore-scripts --no-audit --no-fund --no-package-lock --loglevel error \
-        react@18.3.1 react-dom@18.3.1 dagre@0.8.5 esbuild@0.17.19
+        react@18.3.1 react-dom@18.3.1 dagre@0.8.5 marked@4.2.3 bootstrap-icons@1.10.3 esbuild@0.17.19
 }
 
 case $what in

@@ -87,7 +87,6 @@ struct job_field {
 
     struct job_flag flag;
     const char *label, *hint;       /* for forms; each writable field has a label */
-    bool is_in_editor;              /* the editor of the web page shows the field under "More" */
     const char *const *word_labels; /* one for each of `words` */
 };
 

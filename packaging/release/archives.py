@@ -29,7 +29,8 @@ PLACES = {"@CMAKE_INSTALL_PREFIX@": "@PREFIX@", "@CMAKE_INSTALL_FULL_BINDIR@": "
           "@CMAKE_INSTALL_FULL_DATADIR@": "@PREFIX@/share"}
 # Debian's packages whose code the node's program contains. All have the MIT licence.
 COMPILED_IN = {"llhttp": "node-llhttp", "react": "node-react", "react-dom": "node-react-dom", "scheduler": "node-scheduler",
-               "dagre": "node-dagre-layout", "graphlib": "node-graphlibrary", "lodash": "node-lodash"}
+               "dagre": "node-dagre-layout", "graphlib": "node-graphlibrary", "lodash": "node-lodash", "marked": "node-marked",
+               "bootstrap-icons": "bootstrap-icons"}
 
 
 @dataclass

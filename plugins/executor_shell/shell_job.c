@@ -180,7 +180,7 @@ static int32_t check_no_secret(const struct chronos_param *param, bool saving, s
     }
     return plugin_error(err, CHRONOS_INVALID, 0,
                         "%s: a secret here would be visible in the process list; put it into env, as {\"TOKEN\": "
-                        "\"${env:NAME}\"}, and use $TOKEN; the text itself is written $${...}",
+                        "\"${var:NAME}\"}, and use $TOKEN; the text itself is written $${...}",
                         param->name);
 }
 

@@ -5,6 +5,8 @@
 Backfills make the runs, with an executor that does nothing, one for each quarter of an hour of the past. Prints one line of JSON for each
 request of the overview (`first_ms`, then the median `ms`), and for each view that Chromium opens: bytes of the page's files, time to the
 first content and to the data, and the memory of the tab's JavaScript. The exit code says whether everything could be measured.
+
+With `--jobs 100000 --runs 0`, `data_ms` of the list and of its search should stay below 1,000.
 """
 import argparse
 import http.client
@@ -41,10 +43,10 @@ class Client:
         return answer.status, answer.read()
 
 
-def create_jobs(node, count):
+def create_jobs(node, count, hours):
     client = Client(node)
     for first in range(0, count, 2000):
-        lines = [json.dumps({"name": f"job-{i:06}", "schedule": f"{i % 15}/15 * * * *", "executor": "noop", "concurrency": "allow", "tags": {"team": f"team-{i % 50}"}})
+        lines = [json.dumps({"name": f"job-{i:06}", "schedule": f"{i % 15}/15 {hours} * * *", "executor": "noop", "concurrency": "allow", "tags": {"team": f"team-{i % 50}"}})
                  for i in range(first, min(first + 2000, count))]
         status, said = client.ask("POST", "jobs:import", "\n".join(lines), "application/x-ndjson")
         assert status == 200 and said.count(b'"created"') == len(lines), said[:1000]
@@ -64,8 +66,8 @@ def backfill(node, names, from_s, to_s):
 
 def fill(node, jobs, runs):
     begin = time.monotonic()
-    create_jobs(node, jobs)
-    names = [f"job-{i:06}" for i in range(jobs)]
+    create_jobs(node, jobs, "*" if runs else (time.gmtime().tm_hour + 12) % 24)
+    names = [f"job-{i:06}" for i in range(jobs if runs else 0)]
     to_s = time.time() - 60
     from_s = to_s - SPACE_S * runs // jobs
     with ThreadPoolExecutor(SENDERS) as senders:
@@ -105,6 +107,12 @@ def measure_views(node, jobs, emit):
             page.devtools("HeapProfiler.collectGarbage")
             emit(name=f"view #/{view}", files_bytes=page.script(BYTES), first_content_ms=round(page.script(CONTENT)), data_ms=data_ms,
                  heap_mb=round(page.devtools("Runtime.getHeapUsage")["usedSize"] / 1e6, 1))
+
+        for text, rows in (f"job-{jobs - 1:06}", 1), ("no space left", FAILING):
+            begin = time.monotonic()
+            page.write("Name, description or command", text)
+            page.rows(rows)
+            emit(name=f"search for {text}", data_ms=round((time.monotonic() - begin) * 1000))
 
 
 def main():

@@ -25,6 +25,7 @@ ARGUMENTS = ["--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no
 # What a person would press: a visible control with this name.
 FIND = """
 const [name, selector] = arguments;
+if ([...document.querySelectorAll("[aria-busy=true]")].some((e) => e.checkVisibility())) return null; // controls are about to move
 const text = (e) => (e.getAttribute("aria-label") || e.innerText || e.value || "").trim();
 const all = [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && text(e) === name);
 all[0]?.scrollIntoView({block: "center"}); // a message at the lower edge may cover it

@@ -19,8 +19,8 @@ class Fields(PageCase):
 
     def save(self, name):
         self.browser.press_moving("Save")
-        self.browser.sees(f"{name} is saved")
-        self.browser.press_moving("Close")
+        # Only a saved form leads to its job. The message about it leaves by itself, so a slow machine can miss it.
+        self.assertTrue(self.browser.until("return location.hash === arguments[0]", f"#/jobs/{name}"), self.browser.text())
 
     def test_every_field_through_editor_and_clone(self):
         with Node() as node:
@@ -58,7 +58,7 @@ class Fields(PageCase):
         with Node(environment={"CHRONOS_SCHEDULER_EXECUTION_TIMEOUT": "10m"}) as node:
             page = self.show(node, "new?name=a&command=docker+exec+-it+db+true")
             page.write("Schedule", "* 2 * * *")
-            page.sees(r"(?s)If you save it.*docker exec")
+            page.sees(r"(?s)docker exec.*Apply the fix.*Environment")
             page.press_moving("Save")
             page.sees(r"(?s)a is saved\. Note: (?=.*docker exec)(?=.*0 2 \* \* \*)")
             job = node.get("/api/v1/jobs/a").json

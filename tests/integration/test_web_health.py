@@ -17,7 +17,7 @@ class Health(PageCase):
         def health():
             found = node.get(f"/api/v1/jobs/{name}").json["health"]
             return found["state"] == state and found
-        reason = re.escape(wait_for(health, f"{name} to be {state}")["reason"].removeprefix("failed"))
+        reason = re.escape(wait_for(health, f"{name} to be {state}")["reason"].removeprefix("failed").removeprefix(": "))
         page = self.show(node)
         page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{reason}")
         self.go("jobs?state=attention")
@@ -62,7 +62,7 @@ class Health(PageCase):
             self.go("")
             page.sees("1 job runs as planned. 1 is paused. 1 is disabled.")
             self.go("jobs/a")
-            page.sees("Every time it was due")
+            page.sees("History")
             page.press("More")
             page.press("Disable")
             page.press("Enable")
@@ -87,7 +87,8 @@ class Health(PageCase):
             page = self.agree(node, "hangs", "slow")
             page.sees(r"(?s)Running for .*100 runs skipped since .*: the previous run was still running")
             page.sees(r"Skipped: \d+ of the last \d+ runs")
-            page.press("Cancel")
+            page.press("Cancel run")
+            page.press("Cancel the run")
             self.assertEqual(node.ended(run)["status"], "cancelled")
             wait_for(lambda: "Running for" not in page.text(), "the end of the run")
 

@@ -127,7 +127,7 @@ class Hosts(PageCase):
     def follow_a_rollout(self):
         page = self.page
         self.first = self.node.trigger("rotate")["id"]
-        self.go("jobs/rotate", "Every time it was due")
+        self.go("jobs/rotate", "History")
         goes_on = " A rollout of rotate goes on unchanged, and 2 more hosts can start"
         page.press("Pause")
         page.press("Pause it")
@@ -179,7 +179,8 @@ class Hosts(PageCase):
         page.sees("(?s)rotate succeeded on 1 host.*1 host succeeded\\s+web-2")
         (node.work / "go").unlink()
         self.go(f"runs/{node.trigger('rotate')['id']}", "1 running")
-        page.press("Cancel")
+        page.press("Cancel run")
+        page.press("Cancel the run")
         page.sees("(?s)rotate was cancelled.*3 cancelled")
         page.sees("Retry on hosts that missed it")
 
@@ -279,7 +280,7 @@ class Hosts(PageCase):
         self.go(f"jobs/{clean}", r"(?s)Copies on 3 hosts.*Adopted from cron: /etc/cron.d/clean:\d.*app-1\s+(Stage: )?active")
         self.inspect("job-adopted")
         page.press("Edit")
-        page.write("What it is for", "cleans up")
+        page.write("Description", "cleans up")
         page.press("Save")
         page.sees(f"{clean} is saved")
         page.press("Release to cron")
@@ -324,7 +325,7 @@ class Hosts(PageCase):
             page.write(label, text)
         page.press("Autonomous: the host runs it, also without the cluster")
         page.press("Save")
-        page.sees("Not saved. See the fields above")
+        page.sees("Not saved. autonomous: ")
         page.press("Each host that matches")
         self.inspect("editor-autonomous")
         page.press("Save")

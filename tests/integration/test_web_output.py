@@ -64,7 +64,8 @@ class Output(PageCase):
         self.shows_line(line)
         page.press("Follow again")
         self.shows_line(2000)
-        page.press("Cancel")
+        page.press("Cancel run")
+        page.press("Cancel the run")
         self.node.ended(run)
 
     def test_from_a_search_to_the_line(self):
@@ -108,7 +109,7 @@ class Output(PageCase):
         self.node.get(self.node.get("/api/v1/jobs/nas").json["ping_url"] + "/2")
         page = self.show(self.node, f"runs/{self.node.executions('nas')[0]['id']}")
         page.sees(r"Reported by a ping\s+today")
-        self.assertNotRegex(page.text(), "by hand|Took|Run again|Replay")
+        self.assertNotRegex(page.text(), "by hand|Duration|Run again|Replay")
 
     def test_a_run_with_changes_says_so(self):
         self.node.create(name="changed", schedule="@manually", command="echo usual")

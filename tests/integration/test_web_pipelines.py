@@ -112,7 +112,7 @@ class Pipelines(PageCase):
         node, branches = self.node, ["tax", "fees", "refunds", "credits"]
         node.create(name="ledger", schedule="0 2 29 2 *", command="true", params={"region": {"default": "eu"}})
         for name in branches:
-            node.create(name=name, depends_on=["ledger"], command='seq 40; echo "no rate for $CHRONOS_PARAM_REGION"; test $CHRONOS_PARAM_REGION = eu' if name == "fees" else "true")
+            node.create(name=name, depends_on=["ledger"], command='seq 40; echo "no rate for $CHRONOS_PARAM_REGION"; test $CHRONOS_PARAM_REGION = eu' if name == "fees" else ":")
         for region, status in (("us", "failed"), ("eu", "success")):
             first = node.post("/api/v1/jobs/ledger/trigger", {"params": {"region": region}}).json["id"]
             wait_for(lambda first=first, status=status: node.get(f"/api/v1/rounds/{first}").json["status"] == status, "the end of the round")

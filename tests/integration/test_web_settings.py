@@ -153,6 +153,7 @@ class Settings(PageCase):
             page.write("Token", node.token)
             page.press("Sign in")
             page.press("Delete a session of bob")
+            page.press("Delete the session")
             page.sees("There is no session yet")
             self.assertEqual(node.get("/api/v1/session", headers=bob).status, 401)
 
@@ -162,7 +163,7 @@ class Settings(PageCase):
             page.write("Token", node.token)
             page.press("Sign in")
             page.press("New token")
-            page.write("Used by", "ci")
+            page.write("Name", "ci")
             page.press("Editor: also writes jobs, and so runs commands on the nodes")
             page.write("Only for jobs with these tags", "team=a")
             page.press("Create the token")
@@ -362,7 +363,7 @@ jobs:
             page = self.show(node, "cluster")
             page.sees("The newest backup succeeded just now")
             page.press("At 03:15 every day")
-            page.sees("Every time it was due")
+            page.sees("History")
 
 
 if __name__ == "__main__":

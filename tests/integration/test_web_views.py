@@ -2,13 +2,14 @@
 """Each view of the web page on phones and desks, in light and dark: nothing is cut off, axe-core finds nothing, markup stays text, and the main action helps."""
 import os
 import subprocess
+import time
 import unittest
 from contextlib import closing
 from pathlib import Path
 
 from agents import LISTENS, USER, Agent, token
 from clock import Clock
-from harness import ROOT, Node, wait_for
+from harness import ROOT, Node, rfc3339, wait_for
 from web_page import MARKUP, PageCase
 
 LONG = {"job": "n" * 128, "notifier": "o" * 64, "variable": "V" * 128, "calendar": "c" * 128, "lock": "l" * 128, "token": "t" * 60}
@@ -41,7 +42,7 @@ def fill(node):
         answer = node.put(f"/api/v1/{path}", body)
         assert answer.status in (200, 201), answer
     for path, body in (("tokens", {"name": LONG["token"], "role": "editor", "name_prefix": "p" * 120}), ("cluster/snapshots", None),
-                       ("pauses", {"jobs": ["paused"], "reason": MARKUP})):
+                       ("mutes", {"job": job, "until": rfc3339(time.time() + 3600), "comment": MARKUP}), ("pauses", {"jobs": ["paused"], "reason": MARKUP})):
         answer = node.post(f"/api/v1/{path}", body)
         assert answer.status == 201, answer
     return run
@@ -50,12 +51,13 @@ def fill(node):
 def views(run, job_id, problem):
     """Their addresses, and a text that each has once it is complete."""
     job = LONG["job"]
-    yield from {"": "Skipped because of it", f"problems/{problem}": "(?s)onerror.*In a terminal", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
+    yield from {"": "Skipped because of it", f"problems/{problem}": "(?s)onerror.*In a terminal", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "History", "jobs/paused": "X-Markup|headers",
                 f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code", "search?q=onerror": "Searched", f"jobs/{job}/trends": "as a table",
                 f"rounds/{run}?step={job_id}": "(?s)Last lines.*Mark as done.*1 round", "pipelines": "4 steps", "pipelines/join": "(?s)Begins with.*1 round",
-                "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
-                "forecast": "(?s)quietest hour is.*Today", "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Comment", "new/token": "It ends after",
+                "new": "New job", f"jobs/{job}/edit": "Add variable", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "More options", "import": "File",
+                "forecast": "(?s)quietest hour is.*Today", "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Comment", "new/token": "Expires",
                 "settings/audit": "created the token", "new/notifier": "Slack", "rounds": "steps succeeded", f"jobs/{job}/calls": "no such call", f"jobs/{job}/trigger": "Run it now",
+                "settings/mutes": "onerror", "manual/guides/passwords": "chronosctl", "host-command": "Working directory", "jobs/paused/edit": "Add header",
                 "settings/teams": "New team", "settings/sessions": "no session", "hosts": "No hosts yet", "host-tokens/new": "Name of the token"}.items()
     for noun in ("notifier", "variable", "calendar", "lock", "token"):
         yield f"settings/{noun}s", LONG[noun]
@@ -134,7 +136,7 @@ class Views(PageCase):
             page = self.show(node, "settings")
             error = "return scrollY === 0 && document.querySelector('.urgent pre').getBoundingClientRect().bottom <= 640"
             for view, text in (("", "disk full"), ("jobs/plain/trends", "as a table"), (f"runs/{run}", r"(?s)disk full.*Command\s+sh -c 'seq"), ("runs?job=plain", "exit code 3"),
-                               ("search?job=plain", "Finds plain text"), ("jobs/plain/edit", "Edit as YAML"), ("jobs/plain/backfill", "What will run"), (f"jobs/{job}", "Every time")):
+                               ("search?job=plain", "Finds plain text"), ("jobs/plain/edit", "Edit as YAML"), ("jobs/plain/backfill", "What will run"), (f"jobs/{job}", "History")):
                 self.assertNotRegex(self.visit(view, text), r"(?i)\b(round|host|call)s?\b|job_0", view)
                 self.assertTrue(view not in ("", f"runs/{run}", f"jobs/{job}") or page.script(error), view)
             page.sees(r"(?s)sh -c 'seq 99; echo disk full; exit 3'.*Show the defaults\s+Catch-up limit\s+7\s+Answered by")
@@ -170,7 +172,7 @@ class Views(PageCase):
             self.visit("jobs", "1 job")
             page.press(f"Choose {name}", "input")
             page.sees("1 watched job is left out")
-            self.assertEqual(page.script("return [...document.querySelectorAll('.bulk .button:enabled')].map((one) => one.innerText)"), ["Choose none"])
+            self.assertEqual(page.script("return [...document.querySelectorAll('.bulk .button:enabled')].map((one) => one.innerText)"), ["Dismiss", "Mute", "Edit tags", "Choose none"])
 
 
 if __name__ == "__main__":

@@ -23,8 +23,9 @@ test("the address keeps the view", () => {
 test("the server sorts where it has an index", () => {
   const asked = (text, areMany = false) => request(view(text), areMany).path.replace("jobs?overview=true&", "");
   assert.equal(asked("sort=next_run"), "limit=200&sort=next_run");
-  assert.equal(asked("sort=next_run&q=x"), "limit=1000&q=x");
-  assert.equal(asked("sort=next_run&q=x", true), "limit=200&q=x&sort=next_run");
+  assert.equal(asked("sort=next_run&q=x"), "limit=1000&q=x&in_command=true");
+  assert.equal(asked("sort=next_run&q=x", true), "limit=200&q=x&in_command=true&sort=next_run");
+  assert.equal(asked("sort=-next_run"), "limit=1000");
   assert.equal(asked("sort=name&state=attention"), "limit=1000&state=attention");
   assert.equal(asked("state=paused&group=health"), "limit=1000&health=paused");
   assert.equal(request(view("sort=duration"), false).isOrdered, false);

@@ -99,6 +99,12 @@ class Forecast(ForecastCase):
         self.assertEqual((forecast["runs"], forecast["totals"]["skipped"]), ([], 281 * 55))
         self.assertEqual([step["runs"] for step in forecast["steps"][48:50]], [3600 - 90 + 720, 3600 + 720])
 
+    def test_each_step_has_the_part_of_frequent_jobs(self):
+        self.create({"nightly": 10, "often": 4}, nightly={"schedule": "0 3 * * *"}, often={"schedule": "3/5 * * * *"})
+        steps = self.forecast(days=5)["steps"][24:]
+        others = [(step["runs"] - step["frequent_runs"], round((step["busy_ms"] - step["frequent_busy_ms"]) / 60000)) for step in steps]
+        self.assertEqual(others, [(1, 10) if hour % 24 == 3 else (0, 0) for hour in range(96)])
+
     def test_the_quietest_hour_and_the_limit_of_the_list(self):
         self.create({"long": 10}, long={"schedule": "55 8 * * *"}, hourly={"schedule": "0 0-8,10-13,15-23 * * *"})
         forecast = self.forecast(limit=3)

@@ -40,6 +40,7 @@ struct mistake {
     struct buffer subject; /* the words before the consequence; only names and syntax, never values */
     const char *remedy;
     struct buffer fix;
+    uint32_t fix_line;       /* the line of the command that `fix` replaces; 0: none */
     const char *general_fix; /* used if `fix` is empty or too long */
 };
 

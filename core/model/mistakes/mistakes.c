@@ -237,8 +237,10 @@ static void report(const struct review *review, const struct check *check, const
         warning.field = review->shell.is_argv ? "/config/argv" : "/config/command";
     if (mistake->general_fix != NULL)
         warning.fix = mistake->general_fix;
-    if (mistake->fix.size > 0 && mistake->fix.failed == STATUS_OK)
+    if (mistake->fix.size > 0 && mistake->fix.failed == STATUS_OK) {
         warning.fix = mistake->fix.data;
+        warning.fix_line = mistake->fix_line;
+    }
 
     auto_buffer struct buffer front = {.limit = (size_t)2 * SUBJECT_BYTES_MAX};
     if (mistake->at != NULL)

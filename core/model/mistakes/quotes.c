@@ -40,6 +40,12 @@ void mistake_fix_line(const struct review *review, const char *begin, const char
     buffer_append_string(&out->fix, replacement);
     buffer_append(&out->fix, end, strcspn(end, "\r\n"));
 
+    if (!review->shell.is_argv && memchr(begin, '\n', (size_t)(end - begin)) == NULL) {
+        out->fix_line = 1;
+        for (const char *at = text; at < line; at++)
+            out->fix_line += *at == '\n';
+    }
+
     /* The correction can make a secret recognizable, as when it joins the parts of a URL. */
     if (out->fix.size > 0 && !mistake_may_show(out->fix.data))
         buffer_clear(&out->fix);

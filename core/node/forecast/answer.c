@@ -17,12 +17,14 @@ static void write_subject(struct json_writer *w, const struct forecast_subject *
 
 static void complete_steps(struct forecast *f, struct forecast_step *ret_sum)
 {
-    int64_t spanning = 0;
+    int64_t spanning = 0, frequent_spanning = 0;
     *ret_sum = (struct forecast_step){.runs = 0};
     for (struct forecast_step *step = f->steps; step < f->steps + f->step_count; step++) {
         spanning += step->spanning;
         step->busy_ms += spanning * f->step_ms;
-        step->spanning = 0;
+        frequent_spanning += step->frequent_spanning;
+        step->frequent_busy_ms += frequent_spanning * f->step_ms;
+        step->spanning = step->frequent_spanning = 0;
         ret_sum->runs += step->runs;
         ret_sum->skipped += step->skipped;
         ret_sum->lock_waits += step->lock_waits;
@@ -48,6 +50,10 @@ static void write_steps(struct json_writer *w, const struct forecast *f)
         json_object_begin(w);
         json_member_time(w, "start", f->from_ms + i * f->step_ms);
         write_counts(w, &f->steps[i]);
+        if (f->steps[i].frequent_runs > 0 || f->steps[i].frequent_busy_ms > 0) {
+            json_member_int(w, "frequent_runs", (int64_t)f->steps[i].frequent_runs);
+            json_member_int(w, "frequent_busy_ms", f->steps[i].frequent_busy_ms);
+        }
         json_object_end(w);
     }
     json_array_end(w);

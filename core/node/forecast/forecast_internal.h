@@ -310,6 +310,9 @@ struct forecast_step {
     uint64_t runs, skipped, lock_waits, missed_deadlines;
     int64_t busy_ms;
     int64_t spanning; /* by how much the runs that fill all of a step are more than in the step before */
+    /* The part of frequent jobs in these: */
+    uint64_t frequent_runs;
+    int64_t frequent_busy_ms, frequent_spanning;
 };
 
 struct forecast_frequent {

@@ -20,7 +20,7 @@ uint64_t forecast_due_in_step(const struct forecast *forecast, int64_t at_ms)
     return step != NULL ? step->runs + step->skipped : 0;
 }
 
-static void add_busy(struct forecast *f, int64_t start_ms, int64_t end_ms)
+static void add_busy(struct forecast *f, int64_t start_ms, int64_t end_ms, bool is_frequent)
 {
     const int64_t from_ms = later(start_ms, later(f->from_ms, f->now_ms)) - f->from_ms;
     const int64_t until_ms = earlier(end_ms, f->until_ms) - f->from_ms;
@@ -31,6 +31,13 @@ static void add_busy(struct forecast *f, int64_t start_ms, int64_t end_ms)
     f->steps[first].spanning++;
     f->steps[last].spanning--;
     f->steps[last].busy_ms += until_ms - last * f->step_ms;
+    if (!is_frequent)
+        return;
+
+    f->steps[first].frequent_busy_ms -= from_ms - first * f->step_ms;
+    f->steps[first].frequent_spanning++;
+    f->steps[last].frequent_spanning--;
+    f->steps[last].frequent_busy_ms += until_ms - last * f->step_ms;
 }
 
 void forecast_tally_counted(struct forecast *f, int64_t first_ms, int64_t end_ms, uint64_t runs, uint64_t skipped,
@@ -46,6 +53,8 @@ void forecast_tally_counted(struct forecast *f, int64_t first_ms, int64_t end_ms
         const uint64_t skipped_until = at_ms == end_ms ? skipped : skipped * passed_ms / length_ms;
         step->runs += runs_until - runs_before;
         step->busy_ms += (int64_t)(runs_until - runs_before) * each_ms;
+        step->frequent_runs += runs_until - runs_before;
+        step->frequent_busy_ms += (int64_t)(runs_until - runs_before) * each_ms;
         step->skipped += skipped_until - skipped_before;
         runs_before = runs_until;
         skipped_before = skipped_until;
@@ -106,8 +115,10 @@ void forecast_tally_run(struct forecast *f, struct forecast_job *job, struct for
     struct forecast_step *step = item.start_ms >= f->now_ms ? forecast_step_at(f, item.start_ms) : NULL;
     if (step != NULL)
         step->runs += item.sets;
+    if (step != NULL && job->is_frequent)
+        step->frequent_runs += item.sets;
     if (item.end_ms != 0)
-        add_busy(f, item.start_ms, item.end_ms);
+        add_busy(f, item.start_ms, item.end_ms, job->is_frequent);
     const bool is_open_then = item.start_ms < f->until_ms && later(item.end_ms, f->now_ms + 1) > f->from_ms;
     if (job->is_frequent || (step == NULL && !is_open_then))
         return;

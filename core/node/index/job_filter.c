@@ -30,6 +30,27 @@ struct bytes document_name(struct bytes document)
     return (struct bytes){at, quote != NULL ? (size_t)(quote - at) : 0};
 }
 
+struct bytes document_command(struct bytes document)
+{
+    const struct bytes config = json_member_text(document, "config");
+    if (config.data == NULL || !equals(document_executor(document), "shell"))
+        return (struct bytes){NULL, 0};
+
+    const struct bytes command = json_member_text(config, "command");
+    return command.data != NULL ? command : json_member_text(config, "argv");
+}
+
+void job_filter_search_commands(struct job_filter *filter)
+{
+    char *out = filter->command_words;
+    for (const char *at = filter->words; *at != '\0'; at++) {
+        if (*at == '"' || *at == '\\')
+            *out++ = '\\';
+        *out++ = *at;
+    }
+    *out = '\0';
+}
+
 static char lower(char c)
 {
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
@@ -126,6 +147,8 @@ enum status job_filter_matches(const struct job_filter *filter, const struct job
         !job_filter_has_prefix(filter, name) ||
         (filter->executor[0] != '\0' && !equals(document_executor(row->document), filter->executor)))
         return STATUS_OK;
+    if (!named && filter->command_words[0] != '\0')
+        named = text_holds(document_command(row->document), filter->command_words);
     if (named && filter->tag_count == 0 && scope_sees_all(&filter->scope)) {
         *ret = true;
         return STATUS_OK;

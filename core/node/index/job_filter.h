@@ -12,7 +12,8 @@ struct job_filter {
     bool has_watched, watched;
     char prefix[JOB_NAME_TEXT_SIZE]; /* of the name */
     char executor[EXECUTOR_TEXT_SIZE];
-    char words[FILTER_TEXT_SIZE]; /* parameter q: part of the name or description */
+    char words[FILTER_TEXT_SIZE];             /* parameter q: part of the name or description */
+    char command_words[2 * FILTER_TEXT_SIZE]; /* `words` with the escapes of JSON; "": commands are not searched */
     uint32_t tag_count;
     struct tag_filter {
         char key[JOB_TAG_KEY_MAX + 1], value[JOB_TAG_VALUE_MAX + 1];
@@ -27,7 +28,11 @@ struct job_filter {
 /* Whether it selects by anything but the last run. */
 bool job_filter_reads_jobs(const struct job_filter *filter);
 bool job_filter_has_prefix(const struct job_filter *filter, struct bytes name);
-struct bytes document_name(struct bytes document);     /* of a stored job */
+struct bytes document_name(struct bytes document); /* of a stored job */
+/* The JSON text of the command or argv of a shell job; empty for other jobs, whose options may be masked. */
+struct bytes document_command(struct bytes document);
+/* Lets `words` match commands, too. Only for callers who may read them. */
+void job_filter_search_commands(struct job_filter *filter);
 bool text_holds(struct bytes text, const char *words); /* ignores the case of ASCII letters */
 /* The row's document stays valid. */
 must_use enum status job_filter_matches(const struct job_filter *filter, const struct job_row *row, bool *ret,

@@ -79,21 +79,24 @@ static void add_letters(struct making *making, struct bytes text)
 }
 
 /* The text of a description as JSON. With escapes, it may hold any letters. */
-static void add_words(struct making *making, struct bytes name, struct bytes description)
+static void add_words(struct making *making, struct bytes name, struct bytes description, struct bytes command)
 {
     struct bytes text = {(const char *)description.data + 1, description.size > 2 ? description.size - 2 : 0};
     uint8_t *count = &making->record[WORDS];
     *count = 1;
+    if (command.size > 0)
+        making->record[FLAGS] |= RECORD_HAS_COMMAND;
     if (text.size > 0)
         making->record[FLAGS] |= RECORD_IS_DESCRIBED;
     if (text.size > 0 && memchr(text.data, '\\', text.size) != NULL) {
         making->words[0] = UINT64_MAX;
         return;
     }
-    while (*count < RECORD_WORDS_MAX && (size_t)*count * LETTERS_PER_WORD < name.size + text.size)
+    while (*count < RECORD_WORDS_MAX && (size_t)*count * LETTERS_PER_WORD < name.size + text.size + command.size)
         *count = (uint8_t)(*count * 2);
     add_letters(making, name);
     add_letters(making, text);
+    add_letters(making, command);
 }
 
 size_t search_key_make(const struct job_row *row, uint8_t out[RECORD_MAX])
@@ -106,7 +109,7 @@ size_t search_key_make(const struct job_row *row, uint8_t out[RECORD_MAX])
     out[NAME] = (uint8_t)name.size;
     add_tag(&making, hash_of(HASHED_EXECUTOR, document_executor(row->document)));
     add_tags(&making, json_member_text(row->document, "tags"));
-    add_words(&making, name, json_member_text(row->document, "description"));
+    add_words(&making, name, json_member_text(row->document, "description"), document_command(row->document));
     uint8_t *at = out + RECORD_HEAD;
     memcpy(at, making.tags, out[TAGS] * sizeof making.tags[0]);
     at += out[TAGS] * sizeof making.tags[0];
@@ -151,7 +154,7 @@ static void want_tag(struct job_search *search, uint32_t tag)
 void job_search_init(struct job_search *search, const struct job_filter *filter)
 {
     const struct scope *scope = &filter->scope;
-    const size_t size = strlen(filter->words);
+    const size_t size = strcspn(filter->words, "\"\\"); /* a stored command has escapes in place of these */
     *search = (struct job_search){.filter = filter, .prefix = filter->prefix};
     if (strlen(scope->name_prefix) > strlen(filter->prefix))
         search->prefix = scope->name_prefix;
@@ -184,6 +187,8 @@ static bool may_hold(const uint8_t *record, const struct job_search *search)
         if ((word >> bit % 64 & 1) == 0)
             return false;
     }
+    if ((record[FLAGS] & RECORD_HAS_COMMAND) != 0 && search->filter->command_words[0] != '\0')
+        return true;
     return (record[FLAGS] & RECORD_IS_DESCRIBED) != 0 || text_holds(search_key_name(record), search->filter->words);
 }
 

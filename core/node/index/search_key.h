@@ -8,11 +8,12 @@
 enum {
     RECORD_HEAD = 4, /* flags, and the numbers of the three lists behind it: tags, words, bytes of the name */
     RECORD_TAGS_MAX = JOB_TAGS_MAX + 1, /* 4 bytes each: hashes of "key=value", and of the executor */
-    RECORD_WORDS_MAX = 32,              /* 8 bytes each: a bit for each three letters of name and description */
+    RECORD_WORDS_MAX = 32,              /* 8 bytes each: a bit for each three letters of name, description, command */
     RECORD_MAX = RECORD_HEAD + 4 * RECORD_TAGS_MAX + 8 * RECORD_WORDS_MAX + JOB_NAME_MAX,
     RECORD_IS_ENABLED = 1,
     RECORD_IS_DESCRIBED = 2,
     RECORD_IS_UNKNOWN = 4, /* the document could not be read: it matches */
+    RECORD_HAS_COMMAND = 8,
 };
 
 /* Returns the size. */

@@ -1,9 +1,20 @@
-# cmake "-DFILES=<name>;..." -DFOLDER=<folder> -DOUTPUT=<file.c> -P embed.cmake
+# cmake "-DFILES=<name>;..." "-DMANUAL=<page>;..." -DDOCS=<their root> -DFOLDER=<folder> -DOUTPUT=<file.c> -P embed.cmake
 #   Writes C with the table `web_files` of core/node/web/web.h. index.html has the path "/", the others are below "/web/".
 set(types_html "text/html; charset=utf-8")
 set(types_js "text/javascript; charset=utf-8")
 set(types_css "text/css; charset=utf-8")
 set(types_svg "image/svg+xml")
+set(types_txt "text/plain; charset=utf-8")
+
+# manual.txt has for each page a form feed, a line with its path, and its Markdown.
+string(ASCII 12 form_feed)
+file(WRITE ${FOLDER}/manual.txt "")
+foreach(page ${MANUAL})
+  file(RELATIVE_PATH name ${DOCS} ${page})
+  file(READ ${page} text)
+  file(APPEND ${FOLDER}/manual.txt "${form_feed}${name}\n${text}")
+endforeach()
+
 string(REPEAT "......." 24 line)
 set(data "")
 set(rows "")

@@ -175,26 +175,6 @@ static bool is_list(const struct job_field *field)
     return field->value == JOB_VALUE_NAMES;
 }
 
-static void append_control(struct buffer *out, const struct job_field *field)
-{
-    struct json_writer w = json_writer_on(out);
-    buffer_append_string(out, "  ");
-    json_object_begin(&w);
-    json_member_string(&w, "name", field->name);
-    json_member_string(&w, "label", field->label);
-    if (field->hint != NULL)
-        json_member_string(&w, "help", field->hint);
-    if (field->words != NULL) {
-        json_key(&w, "choices");
-        json_object_begin(&w);
-        for (size_t i = 0; field->words[i] != NULL; i++)
-            json_member_string(&w, field->words[i], field->word_labels[i]);
-        json_object_end(&w);
-    }
-    json_object_end(&w);
-    buffer_append_string(out, ",\n");
-}
-
 static void append_form(struct buffer *out, const struct notifier_form *form)
 {
     struct json_writer w = json_writer_on(out);
@@ -216,11 +196,7 @@ static void test_web_tables(void **state)
     buffer_init(&out, SECTION_SIZE_MAX);
     append_names(&out, "READ_ONLY", is_read_only);
     append_names(&out, "NAME_LISTS", is_list);
-    buffer_append_string(&out, "export const CONTROLS = [\n");
-    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
-        if (field->is_in_editor)
-            append_control(&out, field);
-    buffer_append_string(&out, "];\nexport const FORMS = [\n");
+    buffer_append_string(&out, "export const FORMS = [\n");
     for (size_t i = 0; i < notifier_form_count; i++)
         append_form(&out, &notifier_forms[i]);
     buffer_append_string(&out, "];\n");

@@ -74,6 +74,8 @@ static void write_detail(const struct warning *warning, const char *message, str
     subject_write(&w, warning->subject);
     if (warning->fix != NULL)
         json_member_string(&w, "fix", warning->fix);
+    if (warning->fix_line > 0)
+        json_member_int(&w, "fix_line", warning->fix_line);
     if (warning->is_advice)
         json_member_bool(&w, "advice", true);
     json_object_end(&w);
@@ -207,6 +209,7 @@ bool warnings_next(struct warning_reader *reader)
                                        .field = json_get_text(detail, "field"),
                                        .subject = subject_read(detail),
                                        .fix = json_get_string(detail, "fix"),
+                                       .fix_line = (uint32_t)json_get_int(detail, "fix_line", 0),
                                        .is_advice = json_has_true(detail, "advice")};
     return true;
 }

@@ -23,6 +23,7 @@ struct warning {
     const char *field;              /* a JSON pointer; "/config/timeout" puts "config/timeout: " before the sentence */
     struct message_subject subject; /* if it is not the document of the request */
     const char *fix;                /* the corrected text */
+    uint32_t fix_line;              /* `fix` replaces this line of the field; 0: it does not */
     bool is_advice;                 /* --fail-on warning counts it only on request */
     bool has_no_prefix;             /* the sentence does not begin with the field */
 };

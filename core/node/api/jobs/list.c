@@ -600,10 +600,22 @@ static void wait_for_order(struct api *api, const struct http_request *request, 
                                 "this node still reads the last runs of all jobs; ask again in a second", false});
 }
 
+static enum status read_in_command(const struct http_request *request, struct list *list, struct error *err)
+{
+    enum status status = STATUS_OK;
+    bool is_wanted = false;
+    (void)query_bool(request, "in_command", &is_wanted, &status, err);
+
+    /* Commands are masked for anonymous readers, who could otherwise guess them letter by letter. */
+    if (is_wanted && list->reader != PLUGIN_READER_ANYBODY)
+        job_filter_search_commands(&list->filter);
+    return status;
+}
+
 static void handle_job_list(void *arg, const struct http_request *request, const struct route_match *match)
 {
     static const char *const known[] = {
-        "limit", "cursor", "sort", "fields", "state", "overview", "health", JOB_FILTER_PARAMETERS, NULL};
+        "limit", "cursor", "sort", "fields", "state", "overview", "health", "in_command", JOB_FILTER_PARAMETERS, NULL};
     struct api *api = arg;
     struct error err;
     struct list *list = calloc(1, sizeof *list);
@@ -620,6 +632,8 @@ static void handle_job_list(void *arg, const struct http_request *request, const
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
         status = job_filter_parse(request, &list->filter, &err);
+    if (status == STATUS_OK)
+        status = read_in_command(request, list, &err);
     if (status == STATUS_OK)
         status = read_order(request, list, &err);
     if (status == STATUS_OK)

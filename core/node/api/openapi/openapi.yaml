@@ -271,6 +271,7 @@ routes:
       source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the node that had the newest run
+      in_command: boolean - true lets q match the command of shell jobs, too; not for anonymous readers
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
       health: text - one or more of HealthState, separated by commas
       state: all|attention|running|disabled|paused - attention sorts the jobs with the most failures first. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
@@ -1362,6 +1363,7 @@ types:
     subject?: Subject
     fix?: text - the corrected text
     advice?: boolean - true if this is advice about a classic mistake; the summary of a plan does not count advice
+    fix_line?: integer 1.. - fix replaces this line of the command, after its indentation
 
   # --- the node ---
   Health:
@@ -3032,6 +3034,8 @@ types:
   ForecastStep:
     like: ForecastCounts
     start: time
+    frequent_runs?: integer 0.. - the part of runs that belongs to frequent jobs
+    frequent_busy_ms?: integer 0.. - their part of busy_ms
   ForecastTotals:
     like: ForecastCounts
     jobs: integer 0.. - jobs and lines that have runs

@@ -122,9 +122,9 @@ async function sendSurely(method, path, options) {
   }
 }
 
-const QUESTIONS = ["schedules/validate", "jobs:format", "files:read"]; // POSTs that change nothing
+const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read"]; // POSTs that change nothing
 
-const MAKES_SECRET = /^(tokens|host-tokens|hosts\/[^/]+\/replace)$/;
+const MAKES_SECRET = /^(tokens|node-tokens|host-tokens|hosts\/[^/]+\/replace)$/;
 
 const WITH_VALUES = /^(executions|rounds|approvals|jobs)/;
 
@@ -166,20 +166,36 @@ export async function call(method, path, body, options = {}) {
   if (method === "POST") all["Idempotency-Key"] = newKey();
   const response = await sendSurely(method, path, {body: typeof body === "string" ? body : body && JSON.stringify(body), headers: all, signal});
   const answer = response.status === 204 ? null : parse(await response.text(), path);
-  const isQuestion = method === "GET" || QUESTIONS.includes(path) || path.endsWith("?dry_run=true");
+  const isQuestion = method === "GET" || QUESTIONS.includes(path.split("?")[0]) || path.endsWith("?dry_run=true");
   if (!isQuestion && batches === 0) tell("all");
   if (MAKES_SECRET.test(path) && response.headers.has("Idempotency-Replayed"))
-    throw new ApiError({status: 409, code: "CONFLICT", detail: `The token ${answer.name} was created, but the answer with its secret was lost. Revoke it, and create another one.`});
+    throw new ApiError({status: 409, code: "CONFLICT", detail: `The token ${answer.name ?? answer.id} was created, but the answer with its secret was lost. Revoke it, and create another one.`});
   return answer;
+}
+
+const FURTHER_PAGES = 20;
+
+/** A node ends a page early when it has looked at many rows. With the name of its `list`, this reads on until the page is full. */
+async function readFull(path, list, signal) {
+  let whole = await call("GET", path, undefined, {signal});
+  const query = new URLSearchParams(path.split("?")[1]);
+  const limit = Number(query.get("limit"));
+  for (let left = list ? FURTHER_PAGES : 0; left > 0 && whole.next_cursor && whole[list].length < limit; left--) {
+    query.set("cursor", whole.next_cursor);
+    query.set("limit", String(limit - whole[list].length));
+    const page = await call("GET", `${path.split("?")[0]}?${query}`, undefined, {signal});
+    whole = {...whole, [list]: [...whole[list], ...page[list]], next_cursor: page.next_cursor};
+  }
+  return whole;
 }
 
 /**
  * The newest answer to a GET, and what went wrong with the last try. An old answer stays while a new one is on its way.
  * @param {string | null} path null asks nothing
- * @param {{topics?: string[], id?: string, everyMs?: number}} [changes] the events after which it asks again; `id`: only those of this run; `everyMs`: and without any
+ * @param {{topics?: string[], id?: string, everyMs?: number, list?: string}} [changes] the events after which it asks again; `id`: only those of this run; `everyMs`: and without any; `list`: see readFull
  */
 export function useApi(path, changes = {}) {
-  const {topics = ["job", "run"], id, everyMs = 30000} = changes;
+  const {topics = ["job", "run"], id, everyMs = 30000, list} = changes;
   const [state, setState] = useState({path: null, data: null, error: null});
   const wanted = topics.join();
   useEffect(() => {
@@ -193,7 +209,7 @@ export function useApi(path, changes = {}) {
       isBusy = true;
       while (isOld && !stop.signal.aborted) {
         isOld = false;
-        await call("GET", path, undefined, {signal: stop.signal}).then(
+        await readFull(path, list, stop.signal).then(
           (data) => setState({path, data, error: null}),
           (error) =>
             stop.signal.aborted ||

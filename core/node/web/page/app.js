@@ -4,11 +4,13 @@ import {askToSignIn, follow, isLost, learnCaller, may, server, signedIn, signOut
 import {useNow} from "./clock.js";
 import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
 import {later} from "./parts/later.js";
+import {Navigation} from "./parts/navigation.js";
 import {Guard, pageOf, Said} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
-import {Job} from "./views/job.js";
 import {FirstSignIn, SignIn} from "./views/signin.js";
+
+const Job = later("Job");
 
 /**
  * Addresses, their views, and the role that a view needs if that is not "viewer".
@@ -20,14 +22,13 @@ const VIEWS = [
   [/^jobs$/, Jobs],
   [/^new$/, later("Editor"), "editor"],
   [/^cluster$/, later("Cluster")],
-  [/^jobs\/(\w[\w.:-]*)$/, Job],
+  [/^jobs\/(\w[\w.:-]*)(?:\/(runs|trends|search))?$/, Job],
   [/^jobs\/(\w[\w.:-]*)\/edit$/, later("Editor"), "editor"],
   [/^jobs\/(\w[\w.:-]*)\/backfill$/, later("Backfill"), "operator"],
   [/^jobs\/(\w[\w.:-]*)\/run$/, later("Once"), "operator"],
   [/^jobs\/(\w[\w.:-]*)\/trigger$/, later("Trigger"), "operator"],
   [/^jobs\/(\w[\w.:-]*)\/pipeline$/, later("Pipeline")],
   [/^jobs\/(\w[\w.:-]*)\/calls$/, later("Calls")],
-  [/^jobs\/(\w[\w.:-]*)\/trends$/, later("Trends")],
   [/^pipelines$/, later("Pipelines")],
   [/^pipelines\/(\w[\w.:-]*)$/, later("Pipeline")],
   [/^rounds\/(\w+)$/, later("RoundView")],
@@ -41,6 +42,9 @@ const VIEWS = [
   [/^hosts\/([^/]+)\/edit$/, later("EditHost"), "administrator"],
   [/^host-tokens$/, later("HostTokens"), "administrator"],
   [/^host-tokens\/new$/, later("NewHostToken"), "administrator"],
+  [/^host-command$/, later("RunCommand"), "editor"],
+  [/^manual(?:\/(.+))?$/, later("Manual")],
+  [/^settings\/mutes$/, later("Mutes")],
   [/^host-jobs$/, later("Copies")],
   [/^cron$/, later("Cron"), "administrator"],
   [/^cron\/adopt$/, later("Adopt"), "administrator"],
@@ -133,31 +137,13 @@ function FirstToken() {
     h("p", {className: "notice going"}, "To sign in again, and for chronosctl, you need a token.", h("a", {className: "button", href: "#/new/token?name=admin&role=administrator"}, "Create a token"));
 }
 
-function Head({path, now}) {
-  const tab = (to, text, isHere) => h("a", {href: `#/${to}`, "aria-current": isHere ? "page" : undefined}, text);
-  return h("header", null,
-    h("a", {className: "name", href: "#/"}, "Chronos"),
-    h("nav", {"aria-label": "Views"},
-      tab("", "Overview", path === ""),
-      tab("jobs", "Jobs", /^(jobs|import|new$)/.test(path)),
-      tab("pipelines", "Pipelines", /^(pipelines|rounds)/.test(path)),
-      tab("runs", "Runs", /^(runs|search)/.test(path)),
-      tab("forecast", "Forecast", path === "forecast"),
-      tab("hosts", "Hosts", path.startsWith("host")),
-      may("administrator") && tab("cron", "Cron", path.startsWith("cron")),
-      tab("cluster", "Cluster", path === "cluster"),
-      tab("settings", "Settings", /^(settings|new\/)/.test(path)),
-    ),
-    h("span", {className: "time"}, `${clock(now)} ${zoneName()}`),
-  );
-}
-
 function Foot({onChange}) {
   const isSame = deviceZone() === "UTC";
   const other = zone() === "UTC" ? undefined : "UTC";
   const {caller} = server;
   const turnZone = () => {
     chooseZone(other);
+    localStorage.setItem("chronos.zone", other ?? "");
     onChange();
   };
   const turnKeys = () => {
@@ -210,14 +196,15 @@ function App() {
     asksWho && (firstCode ? h(FirstSignIn, {key: firstCode, code: firstCode}) : h(SignIn)),
     h("div", {className: "all", hidden: asksWho}, // not taken away: forms keep their text
       h("a", {className: "skip", href: "#main", onClick: toContent}, "Skip to the content"),
-      h(Head, {path, now}),
+      h(Navigation, {path, now}),
       h(Notice, {now, nodes}),
       server.caller?.is_session && server.caller.name === "first-sign-in" && path !== "new/token" && h(FirstToken),
-      h("main", {id: "main", tabIndex: -1}, h(Guard, {key: visit}, may(role) ? h(View, {name, query, now}) : h(Refused, {role}))),
+      h("main", {id: "main", tabIndex: -1}, h(Guard, {key: View === Job ? `job ${name}` : visit}, may(role) ? h(View, {name, tab: pattern.exec(path)[2], query, now}) : h(Refused, {role}))),
       h(Foot, {onChange: () => again((n) => n + 1)}),
       h(Said),
     ),
   );
 }
 
+if (localStorage.getItem("chronos.zone") === "UTC") chooseZone("UTC");
 createRoot(document.getElementById("page")).render(h(App));

@@ -2,14 +2,14 @@
 import {stamp} from "./words.js";
 
 export const HOUR = 3600000;
-const COUNTS = ["runs", "busy_ms", "skipped", "lock_waits", "missed_deadlines"];
+const COUNTS = ["runs", "busy_ms", "skipped", "lock_waits", "missed_deadlines", "frequent_runs", "frequent_busy_ms"];
 
-/** As the node weighs the quietest hour: a start counts as a minute, because not each duration is known. */
-export const workOf = (step) => step.busy_ms + step.runs * 60000;
+/** Without the frequent jobs. As the node weighs the quietest hour: a start counts as a minute, because not each duration is known. */
+export const workOf = (step) => step.busy_ms - (step.frequent_busy_ms ?? 0) + (step.runs - (step.frequent_runs ?? 0)) * 60000;
 
 function add(sum, step, start) {
   const all = sum || {start, ...Object.fromEntries(COUNTS.map((name) => [name, 0]))};
-  for (const name of COUNTS) all[name] += step[name];
+  for (const name of COUNTS) all[name] += step[name] ?? 0;
   all.end = start + HOUR;
   return all;
 }

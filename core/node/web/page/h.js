@@ -3,6 +3,7 @@ import {createElement, Fragment} from "react";
 import {visible} from "./ansi.js";
 
 export {Component, forwardRef, Fragment, memo, useEffect, useId, useLayoutEffect, useMemo, useRef, useState} from "react";
+export {createPortal} from "react-dom";
 export {createRoot} from "react-dom/client";
 
 const TEXT_PROPS = ["children", "title", "placeholder", "aria-label", "data-text"];

@@ -18,6 +18,7 @@ const KEYS = {
   next_run: (job) => time(job.next_run),
   last_run: (job) => (job.last_run ? -time(job.last_run) : Infinity),
   health: (job) => STATES.indexOf(job.health.state),
+  schedule: (job) => job.schedule_description || "",
   duration: (job) => -(job.typical_ms ?? -1),
 };
 const INDEXED = ["name", "next_run", "last_run"];
@@ -32,7 +33,7 @@ export function readView(query) {
   const [key, value] = [...query].find(([name]) => name.startsWith("tag.")) || [];
   const given = Object.fromEntries(["q", "state", "last_status", "group"].map((name) => [name, query.get(name) || ALL[name] || ""]));
   const rows = Math.min(MOST, Math.max(0, Number.parseInt(query.get("rows"), 10) || 0) || ROWS);
-  return {...ALL, group: "", ...given, tag: key ? `${key.slice(4)}=${value}` : "", sort: Object.keys(KEYS).includes(query.get("sort")) ? query.get("sort") : "", rows};
+  return {...ALL, group: "", ...given, tag: key ? `${key.slice(4)}=${value}` : "", sort: Object.keys(KEYS).includes(query.get("sort")?.replace(/^-/, "")) ? query.get("sort") : "", rows};
 }
 
 const text = (values) => new URLSearchParams(Object.entries(values).filter(([, value]) => value)).toString();
@@ -41,13 +42,14 @@ function narrowing({q, last_status: status, tag}) {
   const [key, value] = readTag(tag);
   return [text({q, last_status: status}), tag && new URLSearchParams({[`tag.${key}`]: value}).toString()];
 }
+const selection = (view) => [...narrowing(view), view.q && "in_command=true"];
 const join = (...parts) => parts.filter(Boolean).join("&");
 
 /** The parameters of the page's address. */
 export const address = (view) => join(...narrowing(view), text({state: view.state !== "all" && view.state, sort: view.sort, group: view.group, rows: view.rows !== ROWS && view.rows}));
 
 /** The request for what `countStates` takes. */
-export const countRequest = (view) => join(`jobs?fields=health,running&limit=${MOST}`, ...narrowing(view));
+export const countRequest = (view) => join(`jobs?fields=health,running&limit=${MOST}`, ...selection(view));
 
 export function countStates(jobs) {
   const having = (...states) => jobs.filter((job) => states.includes(job.health.state)).length;
@@ -65,13 +67,16 @@ export function request(view, areMany) {
   const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
   const limit = isOrdered && !group ? view.rows : MOST;
   const which = hasOwnOrder ? {state} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
-  return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...narrowing(view), text({...which, sort: isOrdered && sort}))};
+  return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: isOrdered && sort}))};
 }
 
 const compare = (a, b) => (a < b ? -1 : Number(a > b));
 
-/** Equal jobs are in the order of their names. Without `sort`, the order stays. */
-export const sorted = (jobs, sort) => (sort ? [...jobs].sort((a, b) => compare(KEYS[sort](a), KEYS[sort](b)) || compare(a.name, b.name)) : jobs);
+/** Equal jobs are in the order of their names. Without `sort`, the order stays. A leading "-" reverses it. */
+export function sorted(jobs, sort) {
+  if (sort.startsWith("-")) return sorted(jobs, sort.slice(1)).reverse();
+  return sort ? [...jobs].sort((a, b) => compare(KEYS[sort](a), KEYS[sort](b)) || compare(a.name, b.name)) : jobs;
+}
 
 /** @returns {{name: string, jobs: any[], pipeline?: any}[]} jobs without the tag come last; without `group`, one that has no name */
 export function grouped(jobs, group) {

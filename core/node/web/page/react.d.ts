@@ -2,3 +2,5 @@
 declare module "react";
 declare module "react-dom/client";
 declare module "dagre";
+declare module "react-dom";
+declare module "marked";

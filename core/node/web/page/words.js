@@ -226,7 +226,32 @@ export function kind(run) {
 export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "off", failing: "bad", slow: "slow"})[state] || "miss";
 
 /** "ok", "slow: a run takes longer than warn_after" */
-export const healthWords = ({state, reason}) => (reason ? `${state}: ${reason.replace(/^failed: /, "")}` : state);
+export const healthWords = (health) => [health.state, healthReason(health)].filter(Boolean).join(": ");
+
+/** The reason, without what the state says already. */
+export const healthReason = ({state, reason, since = null}) => (state === "paused" ? "" : told(reason || "", since).replace(/^failed: /, ""));
+
+/** "06:00" on the clock of another zone, around the time `t`, as the page's clock shows it. */
+function ownClock(text, name, t) {
+  const sinceMidnight = (time) => Date.parse(`1970-01-01T${time}Z`);
+  try {
+    return clock(t + sinceMidnight(text) - sinceMidnight(clock(t, name)));
+  } catch {
+    return `${text} ${name}`;
+  }
+}
+
+/** A sentence of the node, with its times in the page's zone. Such sentences are stored, so the node cannot write them for each reader. `around`: its time. */
+export function told(sentence, around = null) {
+  const text = plain(sentence).replace(/^([\w ]+): \1\b/, "$1");
+  const ownStamp = (all, date, time, second = "") => {
+    const t = Date.parse(`${date}T${time}Z`);
+    return zone() === "UTC" || Number.isNaN(t) ? all : stamp(t) + second;
+  };
+  return text
+    .replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d)(:\d\d)? UTC/g, ownStamp)
+    .replace(/(?<=due by )(\d\d:\d\d) ([\w/+-]+)/, (all, time, name) => (around && name !== zone() ? ownClock(time, name, Date.parse(around)) : all));
+}
 
 const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
@@ -241,3 +266,12 @@ export const value = (one) => (typeof one === "string" ? one : one === undefined
 
 /** "/config/command" is "config.command". */
 export const field = (pointer) => pointer.slice(1).replaceAll("/", ".").replaceAll("~1", "/").replaceAll("~0", "~");
+
+/** Messages of notifiers are runs, too. Their own view lists them. */
+export const isOfJob = (run) => run.trigger !== "notification";
+
+/** How many nodes that vote may fail before nothing can be decided. */
+export function reserve(nodes) {
+  const voters = nodes.filter((node) => node.voter);
+  return voters.filter((node) => node.reachable).length - (Math.floor(voters.length / 2) + 1);
+}

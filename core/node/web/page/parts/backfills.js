@@ -2,7 +2,7 @@
 import {Fragment, h} from "../h.js";
 import {may, useApi} from "../api.js";
 import {count, when} from "../words.js";
-import {act, Action, say} from "./parts.js";
+import {act, Action, Risky, say} from "./parts.js";
 
 function Stopped({name, one, now}) {
   const from = one.stopped.continue_from;
@@ -21,10 +21,10 @@ export function Backfills({name, now}) {
   const end = (id) => act("DELETE", `jobs/${name}/backfills/${id}`, undefined, () => say("The backfill starts no more runs. Its active runs finish."));
   return h(Fragment, null,
     backfills.map((one) =>
-      one.stopped ? h(Stopped, {key: one.id, name, one, now}) : h("p", {key: one.id, className: "notice going"},
+      one.stopped ? h(Stopped, {key: one.id, name, one, now}) : h("div", {key: one.id, className: "notice going"},
         h("strong", null, `Backfill: ${one.ended} of ${count(one.total, "run")} ${one.ended === 1 ? "has" : "have"} ended`),
         `, from ${when(Date.parse(one.from), now)} to ${when(Date.parse(one.to), now)}${one.failed ? `. ${one.failed} without success` : ""}. `,
-        h(Action, {onClick: () => end(one.id)}, "Stop the backfill"),
+        h(Risky, {title: "Stop the backfill?", text: "The remaining times get no run. Active runs finish.", action: "Stop it", onConfirm: () => end(one.id)}, "Stop the backfill"),
       ),
     ),
   );

@@ -2,7 +2,7 @@
 import {h, useLayoutEffect, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
-import {ceiling, ticks} from "../scale.js";
+import {baseLoad, ceiling, ticks} from "../scale.js";
 import {Waiting} from "./parts.js";
 import {about, clock, count, day, duration, kind, result, when} from "../words.js";
 
@@ -62,6 +62,22 @@ function moveFocus(event) {
 export const STEP = 24; // CSS pixels: the smallest width that a finger is sure to hit
 
 const HOUR = 3600000;
+const BAND = 8; // CSS pixels for the runs of frequent jobs
+const BUSY = 10; // runs in an hour
+
+const totalOf = ({success, running, due}) => success + running + due;
+
+/** The steps without their base load. `band` is the part of that load which a step has, from 0 to 1. */
+function fold(buckets, step) {
+  const least = (BUSY * step) / HOUR;
+  const base = baseLoad(buckets.map(totalOf), least);
+  const steps = buckets.map((bucket) => {
+    const folded = totalOf(bucket) >= least ? Math.min(base, bucket.success + bucket.due) : 0;
+    const ofPast = Math.min(folded, bucket.success);
+    return {success: bucket.success - ofPast, running: bucket.running, due: bucket.due - (folded - ofPast), band: base && folded / base};
+  });
+  return {base, steps};
+}
 
 /** Which span of time fits into a width: past and coming steps, each STEP wide. The past has a whole day, so the last night is always there. */
 export function span(width, now) {
@@ -84,11 +100,13 @@ export function Timeline({now, chosen, onChoose}) {
     range &&
       `timeline?from=${new Date(range.from).toISOString()}&until=${new Date(range.until).toISOString()}&step_ms=${range.step}`,
   );
+  const base = data && range ? fold(data.buckets, range.step).base : 0;
   return h("div", {className: "timeline", ref},
     range &&
       (data ? h(Bars, {data, range: {...range, from: Date.parse(data.from)}, now, chosen, onChoose}) : h(Waiting, {what: "the timeline", error})),
     h("p", {className: "quiet caption"},
       `Runs in each ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}. Below the line: failed, or missed (outlined). `,
+      base > 0 && `The striped band stands for a steady load of ${count(base, "run")}. `,
       h("a", {href: "#/forecast"}, "See the next 30 days"),
     ),
   );
@@ -99,8 +117,9 @@ function Bars({data, range, now, chosen, onChoose}) {
   const width = buckets.length * STEP;
   const LINE = 92,
     TOP = 22;
-  const most = Math.max(4, ...buckets.map((bucket) => bucket.success + bucket.running + bucket.due));
-  const size = (n) => (n ? Math.max(3, (n / most) * (LINE - TOP - 4)) : 0);
+  const {base, steps} = fold(buckets, range.step);
+  const most = Math.max(4, ...steps.map(totalOf));
+  const size = (n) => (n ? Math.max(3, (n / most) * (LINE - BAND - TOP - 4)) : 0);
   const nowX = ((now - range.from) / range.step) * STEP;
   const hours = range.step / HOUR;
   const text = (bucket) => {
@@ -123,20 +142,22 @@ function Bars({data, range, now, chosen, onChoose}) {
     h("svg", {width, height: 142, "aria-hidden": true},
       buckets.map((bucket, i) => {
         const x = i * STEP + 3;
-        const good = size(bucket.success),
-          run = size(bucket.running),
-          due = size(bucket.due);
+        const foot = steps[i].band > 0 ? LINE - BAND - 2 : LINE;
+        const good = size(steps[i].success),
+          run = size(steps[i].running),
+          due = size(steps[i].due);
         const at = Date.parse(bucket.start);
         const hour = Math.floor(Number(clock(at).slice(0, 2)) / hours); // counted in steps
         const labelled = hour % 3 === 0 && i < buckets.length - (hour === 0 ? 2 : 1);
         return h("g", {key: bucket.start},
           chosen === bucket.start &&
             h("rect", {className: "chosen", x: i * STEP, y: TOP - 6, width: STEP, height: 104}),
-          good > 0 && h("rect", {className: "fill", x, y: LINE - good, width: STEP - 6, height: good}),
-          good > 0 && h("rect", {className: "good", x, y: LINE - good, width: STEP - 6, height: 3}),
-          run > 0 && h("rect", {className: "run", x, y: LINE - good - run - 1, width: STEP - 6, height: run}),
+          steps[i].band > 0 && h("line", {className: at > now ? "steady" : "steady done", x1: i * STEP, x2: (i + 1) * STEP, y1: LINE - BAND / 2, y2: LINE - BAND / 2, strokeWidth: Math.max(2, BAND * steps[i].band)}),
+          good > 0 && h("rect", {className: "fill", x, y: foot - good, width: STEP - 6, height: good}),
+          good > 0 && h("rect", {className: "good", x, y: foot - good, width: STEP - 6, height: 3}),
+          run > 0 && h("rect", {className: "run", x, y: foot - good - run - 1, width: STEP - 6, height: run}),
           due > 0 &&
-            h("rect", {className: "due", x: x + 0.5, y: LINE - good - run - due - 0.5, width: STEP - 7, height: due}),
+            h("rect", {className: "due", x: x + 0.5, y: foot - good - run - due - 0.5, width: STEP - 7, height: due}),
           bucket.failed > 0 && h("rect", {className: "bad", x, y: LINE + 3, width: STEP - 6, height: 15}),
           bucket.failed > 0 &&
             h("text", {className: "number", x: x + 9, y: LINE + 14.5}, bucket.failed > 99 ? "99+" : bucket.failed),

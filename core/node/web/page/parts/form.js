@@ -5,7 +5,7 @@ import {labelLines, parseExact, readLabels} from "../document.js";
 import {when} from "../words.js";
 import {Back} from "./lists.js";
 import {forgetDraft, OldDraft, useDraft} from "./draft.js";
-import {act, Action, Button, Confirm, explain, say, Title, Waiting} from "./parts.js";
+import {act, Action, Button, Confirm, explain, noted, say, Title, Waiting} from "./parts.js";
 
 /** A field with its label, help and error. `children` gets the id and the attributes that name them. */
 export function Field({label, help, error, children, ...rest}) {
@@ -71,9 +71,12 @@ export function Options({config, onChange, error}) {
   return h(Field, {label: "Its options, as JSON", error: wrong || error}, (common) => h("textarea", {...common, rows: 8, value: text, onChange: set}));
 }
 
-/** The errors at the fields whose names begin so. */
+/** Whether a JSON pointer is that of the field with this path, or of a part of it. */
+export const isAt = (pointer, path) => `${pointer}/`.startsWith(`/${path.replace(/\/$/, "")}/`);
+
+/** The errors at a field and its parts. */
 export const errorAt = (problem, name) =>
-  problem?.errors?.filter((one) => one.field.startsWith(`/${name}`)).map((one) => one.message).join("; ") || undefined;
+  problem?.errors?.filter((one) => isAt(one.field, name)).map((one) => one.message).join("; ") || undefined;
 
 /** Who changed a document, and when. */
 export const changed = (one, now) => `${when(Date.parse(one.updated_at), now)}${one.updated_by ? ` by ${one.updated_by}` : ""}`;
@@ -114,9 +117,9 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
     const headers = base.version ? {"If-Match": `"${base.version}"`} : {"If-None-Match": "*"};
     try {
       const own = name || draft.name;
-      await call("PUT", `${list}/${encodeURIComponent(own)}`, {...(await toBody(draft)), tags: readLabels(draft.labels)}, {headers});
+      const saved = await call("PUT", `${list}/${encodeURIComponent(own)}`, {...(await toBody(draft)), tags: readLabels(draft.labels)}, {headers});
       forgetDraft(place);
-      say(`${own} is saved.`);
+      say(`${own} is saved.`, null, noted({...saved}));
       location.hash = `#/settings/${list}`;
     } catch (error) {
       setProblem(error);
@@ -143,7 +146,7 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
       h("fieldset", {disabled: !isOwn},
         !name && h(Field, {label: "Name", required: true, autoFocus: true, value: draft.name, error: errorAt(problem, "name"), onChange: (event) => set({name: event.target.value})}),
         children({draft, set, errorOf: (one) => errorAt(problem, one)}),
-        h(Lines, {label: "Only for jobs with these tags, one a line", help: unlabelled, placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: (labels) => set({labels})}),
+        h(Lines, {label: "Only for jobs with these tags, one per line", help: unlabelled, placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: (labels) => set({labels})}),
       ),
       problem && !isRaced && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
       h("div", {className: "actions"},

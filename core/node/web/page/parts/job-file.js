@@ -20,7 +20,7 @@ const askFormat = (json, signal) => call("POST", "jobs:format", json, {signal});
  * @param {object} job
  */
 export function useFormatted(job) {
-  const json = JSON.stringify(job);
+  const json = job ? JSON.stringify(job) : "";
   const rested = useRested(json);
   const response = useQuestion(rested, askFormat);
   return {...response, isCurrent: response.isCurrent && rested === json};

@@ -17,12 +17,12 @@ export const LateWork = ({deadlines, now}) =>
     ),
   );
 
-export const EarlyWarnings = ({warnings}) =>
+export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},
     h("h2", null, "Early warnings"),
     h("ul", {className: "lines"},
-      warnings.map(({job_name: name, summary}) =>
-        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, plain(summary.slice(name.length + 1)))),
+      warnings.map(({job_name: name, summary, cause, host, node_id: node, scheduled_time: due}) =>
+        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${host || node ? ` on ${host || node}` : ""}: ${plain(cause)}`)),
       ),
     ),
   );

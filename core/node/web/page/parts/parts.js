@@ -7,6 +7,19 @@ import {coming, count, elsewhere, exactly, field, result} from "../words.js";
 /** A coloured mark. The words beside it say the same. */
 export const Mark = ({of}) => h("span", {className: `mark ${of}`, "aria-hidden": true});
 
+/** icons.css has the names. */
+export const Icon = ({of}) => h("span", {className: `icon icon-${of}`, "aria-hidden": true});
+
+/** A status as icon and text. */
+export const Badge = ({of, children}) => h("span", {className: `badge badge-${of}`}, h(Mark, {of}), children);
+
+/** A link into the manual. It opens another tab, so a form keeps its place. */
+export const Help = ({page, about}) => h("a", {className: "help", href: `#/manual/${page}`, target: "_blank", "aria-label": `Help: ${about}`}, h(Icon, {of: "help"}), "Help");
+
+/** @param {{label: string, tabs: any[], here: string}} props each tab is false, or its address and its text */
+export const Tabs = ({label, tabs, here}) =>
+  h("nav", {className: "tabs", "aria-label": label}, tabs.filter(Boolean).map(([to, text]) => h("a", {key: to, href: `#/${to}`, "aria-current": to === here ? "page" : undefined}, text)));
+
 export const Button = forwardRef(({primary = false, children, ...rest}, ref) =>
   h("button", {type: "button", className: primary ? "button primary" : "button", ref, ...rest}, children),
 );
@@ -203,10 +216,24 @@ export const disable = (name) =>
   );
 export const enable = (name) =>
   act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.`, null, noted(job)));
-export const cancel = (run) =>
+const cancel = (run) =>
   act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
     say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not.", null, noted(answer)),
   );
+
+/** The button of an action that kills or deletes. It asks `title` first, and `text` says what will happen. */
+export function Risky({title, text, action, onConfirm, ...rest}) {
+  const [isAsking, setAsking] = useState(false);
+  return h(Fragment, null,
+    h(Action, {...rest, onClick: () => setAsking(true)}),
+    isAsking && h(Confirm, {title, action, onConfirm, onClose: () => setAsking(false)}, h("p", null, text)),
+  );
+}
+
+export function CancelRun({run}) {
+  const text = run.status === "running" ? "The run is asked to end, and is killed if it does not. Its work may stay unfinished." : "The run will not start.";
+  return h(Risky, {title: `Cancel this run of ${run.job_name}?`, text, action: "Cancel the run", onConfirm: () => cancel(run)}, "Cancel run");
+}
 
 export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
 

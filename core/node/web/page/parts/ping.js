@@ -13,8 +13,8 @@ const snippets = (url) => ({
 });
 
 const KINDS = {
-  ping: {title: "Where its work reports", snippets, risk: "The job fails"},
-  hook: {title: "Where it takes events", snippets: (url) => ({URL: url}), risk: "Events start no run"},
+  ping: {title: "Ping URL", snippets, risk: "The job fails"},
+  hook: {title: "Hook URL", snippets: (url) => ({URL: url}), risk: "Events start no run"},
 };
 
 export function Pings({job}) {
@@ -29,7 +29,7 @@ export function Pings({job}) {
   const renew = () => act("POST", `jobs/${name}/renew-${word}-url`, undefined, () => say(`${name} has a new ${word} URL. Give it to the sender.`));
   return h("section", null,
     title,
-    !job.hook && h("p", {className: "ways"}, Object.keys(texts).map((one) => h("button", {key: one, type: "button", "aria-pressed": one === form, onClick: () => setForm(one)}, one))),
+    !job.hook && h("p", {className: "tabs"}, Object.keys(texts).map((one) => h("button", {key: one, type: "button", "aria-pressed": one === form, onClick: () => setForm(one)}, one))),
     h("pre", {className: "code", ref: shown}, texts[form]),
     h("div", {className: "actions"},
       h(Button, {onClick: () => copy(shown.current)}, "Copy"),

@@ -46,8 +46,6 @@ const Rollout = ({where, isAutonomous, rollout, onChange, errorOf}) =>
     ),
   );
 
-const withUser = ({user, ...config}, next) => (next ? {...config, user: next} : config);
-
 export function Placement({job, setJob, errorOf}) {
   const chosen = readPlacement(job.placement);
   const {where, tags, hosts, scope} = chosen;
@@ -62,13 +60,11 @@ export function Placement({job, setJob, errorOf}) {
   return h(Fragment, null,
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
     isOnHosts &&
-      h(Names, {label: "Names of the hosts, one a line", placeholder: "web-*", help: `* stands for any text, and !web-3 leaves a host out.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
+      h(Names, {label: "Names of the hosts, one per line", placeholder: "web-*", help: `* stands for any text, and !web-3 leaves a host out.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
     where !== "leader" &&
-      h(Parsed, {...labels, label: `Only ${isOnHosts ? "hosts" : "nodes"} with these tags, one a line`, placeholder: "zone=b", value: tags, error: !isOnHosts && errorOf("placement"), onChange: change("tags")}),
+      h(Parsed, {...labels, label: `Only ${isOnHosts ? "hosts" : "nodes"} with these tags, one per line`, placeholder: "zone=b", value: tags, error: !isOnHosts && errorOf("placement"), onChange: change("tags")}),
     isOnHosts && may("editor", true) && // the API fills in the scope of other callers
       h(Parsed, {...labels, label: "Only hosts that are for this scope", placeholder: "team=web", help: "Only administrators may leave it empty.", value: scope, onChange: change("scope")}),
-    isOnHosts && job.executor === "shell" &&
-      h(Field, {label: "User on the host", placeholder: "chronos-jobs", help: "The host must allow it.", value: job.config.user || "", onChange: ({target}) => setJob({...job, config: withUser(job.config, target.value)})}),
     (isOnHosts || job.autonomous) && h(Autonomous, {job, setJob, error: errorOf("autonomous")}),
     isOnHosts && h(Rollout, {where, isAutonomous: job.autonomous, rollout: job.rollout, errorOf, onChange: (rollout) => setJob({...job, rollout})}),
     where === "hosts" && (!job.autonomous || job.rollout?.reboots) && h(Reboots, {job, setJob, error: errorOf("rollout/reboots")}),

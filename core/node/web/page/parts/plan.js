@@ -1,9 +1,10 @@
 // Plans: the node says what documents would change, and what follows from that.
-import {Fragment, h, useEffect, useState} from "../h.js";
-import {send, useAccess} from "../api.js";
+import {Fragment, h} from "../h.js";
+import {send} from "../api.js";
 import {parseExact} from "../document.js";
 import {capital} from "../words.js";
 import {explain, Mark, useRested} from "./parts.js";
+import {useQuestion} from "./question.js";
 import {Change} from "./table.js";
 
 /** `route`: "plans" or "plans:apply". `body`: JSON. */
@@ -30,26 +31,30 @@ export function Remarks({entry}) {
   );
 }
 
-/** What "Save" would do with the job of the editor, in its file form. `name`: of the stored job, if there is one. `fileWarnings`: about its text as YAML. */
-export function BeforeSave({name, file, fileWarnings}) {
-  const document = {...file, ...(name && name !== file.name && {previous_name: name})};
-  const asked = useRested(file.name ? JSON.stringify({jobs: [document], on_conflict: name ? "replace" : "fail"}) : "", 250);
-  const [plan, setPlan] = useState(null);
-  const hasAccess = useAccess();
-  useEffect(() => {
-    const stop = new AbortController();
-    if (asked && hasAccess) askPlan("plans", asked, stop.signal).then(setPlan, () => stop.signal.aborted || setPlan(null)); // "Save" says what is wrong
-    return () => stop.abort();
-  }, [asked, hasAccess]);
-  if (!asked || !plan) return null;
+/** What "Save" would do with the job of the editor, in its file form. `name`: of the stored job, if there is one. */
+export function useSavePlan(name, file) {
+  const document = file && {...file, name: file.name || "unnamed", ...(name && name !== file.name && {previous_name: name})};
+  const wanted = file ? JSON.stringify({jobs: [document], on_conflict: name ? "replace" : "fail"}) : "";
+  const asked = useRested(wanted, 250);
+  const {data: plan, isCurrent} = useQuestion(asked, askSavePlan); // after an error, "Save" says what is wrong
+  const entry = plan?.changes[0] ?? plan?.unchanged[0];
+  const warnings = [...(entry?.warning_details ?? []), ...(entry?.standing_warning_details ?? [])].map((one) => ({...one}));
+  return {plan, warnings, isCurrent: isCurrent && asked === wanted};
+}
+
+const askSavePlan = (body, signal) => askPlan("plans", body, signal);
+
+/** `fileWarnings`: about the job's text as YAML. `notes`: the warnings that are beside no field. */
+export function BeforeSave({name, plan, fileWarnings, notes}) {
   const [[refused], [entry]] = [plan.refused, plan.changes];
-  const remarked = {...entry, warnings: [...fileWarnings, ...(entry?.warnings ?? [])]};
-  if (!name && remarksOf(remarked).length === 0) return null; // a new job is incomplete while it is typed
+  const remarked = {effects: entry?.effects, warnings: fileWarnings};
+  if (!name && !notes && remarksOf(remarked).length === 0) return null; // a new job is incomplete while it is typed
   return h("section", {className: "before-save", "aria-live": "polite"},
     h("h2", null, "If you save it"),
     refused && h("p", {className: "quiet"}, `It would be refused. ${explain(refused.problem)}`),
     !refused && !entry && h("p", {className: "quiet"}, "Nothing changes."),
     entry && name && h(Fields, {entry}),
     h(Remarks, {entry: remarked}),
+    notes,
   );
 }

@@ -1,10 +1,12 @@
 // The dialogs "Retry", with the daemon's plan, and "Dismiss".
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {count} from "../words.js";
+import {now} from "../clock.js";
+import {count, told} from "../words.js";
 import {Field} from "./form.js";
 import {useValues} from "./params.js";
 import {Ask, Check, noted, say, useRested} from "./parts.js";
+import {usePastTime} from "./times.js";
 import {valueText} from "./values.js";
 
 /** The members of the request that lift a refusal or widen the plan. The dialog offers one when an error is at that field, or a warning has its code. */
@@ -14,7 +16,7 @@ const OPTIONS = [
 ];
 
 /** The answer to a dry run with this body: {plan, warnings, details} or {refusal, errors}; null until it has come. */
-function usePlan(path, body) {
+export function usePlan(path, body) {
   const asked = JSON.stringify(body);
   const [answer, setAnswer] = useState(null);
   useEffect(() => {
@@ -55,11 +57,11 @@ export function Retry({problem, onClose}) {
     const link = answer.round && problem.blocks.length > 0 ? {href: `#/rounds/${answer.round}`, text: "See the round"} : {href: `#/runs?job=${problem.job_name}`, text: "See the runs"};
     say(`${problem.job_name} runs again.`, link, noted(answer));
   };
-  return h(Ask, {title: `Retry ${problem.subject}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
+  return h(Ask, {title: `Retry ${told(problem.subject)}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
     h("div", {className: "plan", role: "status"},
-      refusal && h("p", {className: "problem"}, `It cannot be retried: ${refusal}`),
-      plan?.map((line, i) => h("p", {key: i}, line)),
-      warnings.map((line) => h("p", {key: line, className: "notice"}, line)),
+      refusal && h("p", {className: "problem"}, `It cannot be retried: ${told(refusal)}`),
+      plan?.map((line, i) => h("p", {key: i}, told(line))),
+      warnings.map((line) => h("p", {key: line, className: "notice"}, told(line))),
     ),
     offered.map(({name, text}) => h(Check, {key: name, text, checked: Boolean(body[name]), onChange: (isOn) => setBody({...body, [name]: isOn})})),
     fields && h(Check, {text: "Correct a value", checked: isCorrected, onChange: setCorrected}),
@@ -71,12 +73,16 @@ export function Retry({problem, onClose}) {
 
 export function Dismiss({problem, onClose}) {
   const [comment, setComment] = useState("");
+  const [only, setOnly] = useState("");
+  const time = usePastTime(only, now());
   const send = async () => {
-    const {job_name: job, remaining} = await call("POST", `problems/${problem.id}/dismiss`, {comment});
-    say(`The problem is dismissed.${job && remaining > 0 ? ` ${job} has ${count(remaining, "other problem")}.` : ""}`);
+    const {job_name: job, remaining} = await call("POST", `problems/${problem.id}/dismiss`, {comment, scheduled_time: time.data ?? undefined});
+    say(`The ${time.data ? "due time" : "problem"} is dismissed.${job && remaining > 0 ? ` ${job} has ${count(remaining, "other problem")}.` : ""}`);
   };
-  return h(Ask, {title: `Dismiss ${problem.subject}?`, action: "Dismiss it", isReady: comment.trim() !== "", onConfirm: send, onClose},
+  return h(Ask, {title: `Dismiss ${told(problem.subject)}?`, action: "Dismiss it", isReady: comment.trim() !== "" && time.isCurrent && !time.error, onConfirm: send, onClose},
     h("p", null, "The problem leaves the list, and nothing runs again. The audit log and the notifiers get your comment."),
-    h(Field, {label: "Why does nobody need to solve it?", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+    h(Field, {label: "Comment", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+    problem.kind === "times" && problem.count > 1 &&
+      h(Field, {label: "Only this due time", help: "Such as yesterday 2:00. Empty: all of them.", value: only, error: time.error?.message, onChange: (event) => setOnly(event.target.value)}),
   );
 }

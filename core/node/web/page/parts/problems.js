@@ -1,20 +1,21 @@
 // The list of problems. The daemon decides what is in it, and writes subject and cause; no view has a rule of its own.
 import {Fragment, h, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {canTrigger, healthMark, number, plain, when} from "../words.js";
+import {canTrigger, healthMark, number, plain, told, when} from "../words.js";
 import {Later} from "./later.js";
 import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js";
 
 export const PROBLEM_TOPICS = ["job", "run", "cluster", "host"];
 const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "agent_settings", "cron_daemon"];
+export const CLUSTER_KINDS = ["node_down", "node_behind", "node_disk", "node_clock", "node_drained", "certificate", "secrets_key", "backup", "upgrade", "agent_failover"];
 const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
 const LINES = 3; // of output in a list
 const BLOCKS = 8; // names in a list
 
 /** The first page of the list, and the button for a longer one. `job`: only its problems. */
-export function useProblems(job = "") {
-  const [limit, setLimit] = useState(FIRST);
+export function useProblems(job = "", first = FIRST) {
+  const [limit, setLimit] = useState(first);
   const {data, error} = useApi(`problems?limit=${limit}${job && `&job=${job}`}`, {topics: PROBLEM_TOPICS});
   const hidden = data ? data.total - data.problems.length : 0;
   const more = hidden > 0 && h("p", {className: "further"},
@@ -34,6 +35,7 @@ function placesOf({kind, job_name: job, notifier, execution, round, blocks, host
     execution && kind !== "notifier" && ["run", `#/runs/${execution}`],
     round && (round !== execution || blocks.length > 0 || kind === "deadline") && ["round", `#/rounds/${round}`],
     kind === "calls" && ["calls", `#/jobs/${job}/calls?status=failed`],
+    CLUSTER_KINDS.includes(kind) && ["cluster", "#/cluster"],
     kind === "hosts_lost" && ["lost hosts", "#/hosts?status=lost"],
     DIFFERENCES.includes(kind) && ["host", `#/hosts/${hosts[0]}`],
     kind === "notifier" && ["messages", `#/settings/notifiers/${encodeURIComponent(notifier)}`],
@@ -56,8 +58,9 @@ export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
     blocks.length > 0 && h("p", {className: "skipped"}, h(Mark, {of: "miss"}), "Skipped because of it: ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more"),
     h("p", {className: "more"},
       since && `Since ${when(Date.parse(since), now)}. `,
+      problem.muted_until && `Muted until ${when(Date.parse(problem.muted_until), now)}. `,
       state && `The job is ${state}. `,
-      joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${subject}`}, `See the ${noun}`)), " · "),
+      joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, `See the ${noun}`)), " · "),
     ),
   );
 }
@@ -75,13 +78,14 @@ function RunNow({name, ...rest}) {
 export function ProblemActions({problem, isMain = true}) {
   const {kind, job_name: job, subject} = problem;
   const [dialog, setDialog] = useState("");
-  const action = (text, onClick, primary = isMain) => h(Action, {primary, onClick, "aria-label": `${text}: ${subject}`}, text);
+  const action = (text, onClick, primary = isMain) => h(Action, {primary, onClick, "aria-label": `${text}: ${told(subject)}`}, text);
   return h(Fragment, null,
     problem.can_retry && action("Retry", () => setDialog("Retry")),
-    kind === "silent" && h(RunNow, {name: job, primary: isMain && !problem.can_retry, "aria-label": `Run now: ${subject}`}),
+    kind === "silent" && h(RunNow, {name: job, primary: isMain && !problem.can_retry, "aria-label": `Run now: ${told(subject)}`}),
     kind === "stopped" && action("Enable", () => enable(job), isMain && !problem.can_retry),
     action("Dismiss", () => setDialog("Dismiss"), false),
-    dialog && h(Later, {part: dialog, problem, onClose: () => setDialog("")}),
+    job && !problem.mute && action("Mute", () => setDialog("MuteDialog"), false),
+    dialog && h(Later, {part: dialog, problem, targets: [{job}], onClose: () => setDialog("")}),
   );
 }
 
@@ -89,10 +93,41 @@ export function ProblemActions({problem, isMain = true}) {
 export const ProblemRow = ({problem, now, isMain, leftOut = [], children = null}) =>
   h("li", {className: "trouble"},
     h("div", null,
-      h("h3", null, h(Mark, {of: problemMark(problem)}), h("a", {href: problem.link}, problem.subject)),
-      h("p", {className: "why"}, plain(problem.cause)),
+      h("h3", null, h(Mark, {of: problemMark(problem)}), h("a", {href: problem.link}, told(problem.subject))),
+      h("p", {className: "why"}, told(problem.cause, problem.since)),
       h(ProblemFacts, {problem, now, leftOut}),
       children,
     ),
     h("div", {className: "actions"}, h(ProblemActions, {problem, isMain})),
   );
+
+/** Retry, dismiss and mute for several problems. `which` ends the text of each button. */
+export function ManyActions({problems, which, isMain = false}) {
+  const [asked, setAsked] = useState(null); // with its own problems: the list can change below a dialog
+  const targets = [...new Set(problems.map((one) => one.job_name).filter(Boolean))].map((job) => ({job}));
+  const action = (text, dialog, primary = false) => h(Action, {primary, onClick: () => setAsked(dialog)}, `${text} ${which}`);
+  return h("div", {className: "actions"},
+    problems.some((one) => one.can_retry) && action("Retry", {part: "ManyProblems", verb: "retry", problems}, isMain),
+    action("Dismiss", {part: "ManyProblems", verb: "dismiss", problems}),
+    targets.length > 0 && action("Mute", {part: "MuteDialog", targets}),
+    asked && h(Later, {...asked, onClose: () => setAsked(null)}),
+  );
+}
+
+/** One row for problems with the same cause. */
+export function ProblemGroup({problems, isMain, now}) {
+  const [isOpen, setOpen] = useState(false);
+  const [{cause, output, since}] = problems;
+  const jobs = [...new Set(problems.map((one) => one.job_name))];
+  return h("li", {className: "trouble"},
+    h("div", null,
+      h("h3", null, h(Mark, {of: problemMark(problems[0])}), `${number(problems.length)} problems with the same error`),
+      h("p", {className: "why"}, told(cause, since)),
+      h(Tail, {text: output, lines: 1}),
+      h("p", {className: "more"}, joined(jobs.slice(0, BLOCKS).map((name) => h(JobLink, {name}))), jobs.length > BLOCKS && ` and ${jobs.length - BLOCKS} more`, " · ",
+        h("button", {type: "button", "aria-expanded": isOpen, onClick: () => setOpen(!isOpen)}, isOpen ? "Hide them" : "Show each")),
+    ),
+    h(ManyActions, {problems, which: `these ${problems.length}`, isMain}),
+    isOpen && h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: false, now}))),
+  );
+}

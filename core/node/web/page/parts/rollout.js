@@ -122,7 +122,7 @@ function HostList({run, link, now}) {
       h("label", null, "Result", h("select", {value: status, onChange: ({target}) => setStatus(target.value)}, options.map(([value, text]) => h("option", {key: value, value}, text)))),
     ),
     error && h("p", {className: "problem", role: "alert"}, capital(error.message)),
-    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Host", "Result", "Started", "Took"], rows}) : pages.length > 0 && !older && h("p", {className: "quiet"}, "No host matches."),
+    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Host", "Result", "Started", "Duration"], rows}) : pages.length > 0 && !older && h("p", {className: "quiet"}, "No host matches."),
     older,
   );
 }

@@ -4,7 +4,8 @@ import {call, useApi} from "../api.js";
 import {capital, duration, furtherError, kind, result} from "../words.js";
 import {formatJob} from "./job-file.js";
 import {Output} from "./output-box.js";
-import {Action, Button, explain, Mark} from "./parts.js";
+import {Action, Button, CancelRun, explain, Mark} from "./parts.js";
+import {checkJob, CheckResult} from "./preflight.js";
 
 function describe(run) {
   if (!run.completed_at) return `${capital(result(run, Date.now()))}.`;
@@ -15,20 +16,21 @@ function describe(run) {
 }
 
 function TrialRun({started}) {
-  const run = useApi(`executions/${started.id}`, {everyMs: 2000}).data ?? started;
+  const run = useApi(`executions/${started.id}?overview=true`, {everyMs: 2000}).data ?? started;
   const link = h("a", {href: `#/runs/${run.id}`, target: "_blank"}, "Open the run");
   return h(
     Fragment,
     null,
     h("p", null, h(Mark, {of: kind(run)}), describe(run), " ", link),
     furtherError(run) && h("p", {className: "problem"}, `${capital(furtherError(run))}.`),
+    !run.completed_at && h(CancelRun, {run}),
     run.started_at && h(Output, {run}),
   );
 }
 
 /** `saved` is the name of the job that the form edits, if any. */
 export function Trial({job, saved}) {
-  const [state, setState] = useState(null); // {isBusy}, {preview, file, of}, {run} or {error}
+  const [state, setState] = useState(null); // {isBusy}, {preview, file, of}, {check, of}, {run} or {error}
   const send = (file, query) =>
     call("POST", `jobs:try?${new URLSearchParams({...(saved && {job: saved}), ...query})}`, file);
   const step = (next) => async () => {
@@ -36,17 +38,26 @@ export function Trial({job, saved}) {
     setState(await next().catch((error) => ({error})));
   };
 
+  const format = () => formatJob({...job, name: job.name || "unnamed", schedule: job.schedule || "@manually"});
+  const check = step(async () => ({check: await checkJob((await format()).file, saved), of: JSON.stringify(job)}));
   const ask = step(async () => {
-    const {file} = await formatJob({...job, name: job.name || "unnamed", schedule: job.schedule || "@manually"});
+    const {file} = await format();
     return {file, of: JSON.stringify(job), preview: await send(file, {dry_run: true})};
   });
   const start = step(async () => ({run: await send(state.file, state.preview.on ? {on: state.preview.on} : {})}));
 
-  const isAsking = state?.of === JSON.stringify(job);
+  const isCurrent = state?.of === JSON.stringify(job);
+  const isAsking = isCurrent && state.preview;
   return h(
     "div",
-    {className: "field", role: "status"},
-    h(Action, {needs: "editor", disabled: state?.isBusy, onClick: ask}, "Try it now, without saving"),
+    {className: "field trial", role: "status"},
+    h(
+      "div",
+      {className: "actions"},
+      h(Action, {needs: "editor", disabled: state?.isBusy, onClick: check}, "Check that it can start"),
+      h(Action, {needs: "editor", disabled: state?.isBusy, onClick: ask}, "Try it now, without saving"),
+    ),
+    isCurrent && state.check && h(CheckResult, {check: state.check}),
     state?.error && h("p", {className: "problem"}, `Not tried. ${explain(state.error)}`),
     isAsking && h("p", null, state.preview.summary),
     isAsking && h(Button, {onClick: start}, "Start the trial"),

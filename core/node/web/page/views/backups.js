@@ -3,7 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {may, send, useApi} from "../api.js";
 import {capital, distance, kind, result, size, stamp, when} from "../words.js";
 import {Table} from "../parts/table.js";
-import {act, Action, Button, Confirm, download, Mark, REFUSAL, say} from "../parts/parts.js";
+import {act, Action, Button, Confirm, download, Help, Mark, REFUSAL, say} from "../parts/parts.js";
 
 const BACKUP = "chronos:backup"; // the job that `backup.schedule` makes
 
@@ -22,7 +22,7 @@ async function save(path, name) {
 function Scheduled({isScheduled, now}) {
   const {data: job} = useApi(isScheduled ? `jobs/${BACKUP}?overview=true` : null, {topics: []});
   if (!isScheduled) {
-    return h("p", null, "No backups are made by a schedule. ", h("code", null, "backup.schedule"), " in the configuration of the nodes turns them on.");
+    return h("p", null, "No backups are made by a schedule. ", h("code", null, "backup.schedule"), " in the configuration of the nodes turns them on. ", h(Help, {page: "operation/backup", about: "scheduled backups"}));
   }
   if (!job) return null;
   const [newest] = job.recent;

@@ -21,7 +21,7 @@ export const Calendars = ({now}) =>
     noun: "calendar",
     lead: "Jobs choose calendars among their settings: to exclude these times, or to run only in them.",
     answer: useApi(`calendars?limit=${LISTED}`, {topics: []}),
-    columns: ["Calendar", "Has", "Last date", "Clock", "Jobs", "Changed"],
+    columns: ["Calendar", "Dates", "Last date", "Time zone", "Jobs", "Changed"],
     toRow: (one) => ({
       key: one.name,
       cells: [
@@ -47,7 +47,7 @@ export const Calendar = ({name}) =>
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
         h(Lines, {
-          label: "Days and hours, one a line",
+          label: "Days and hours, one per line",
           help: `12-25 or 12-24/01-02 (each year), 2027-12-24, 2027-12-24/2028-01-02, SAT,SUN, MON-FRI 22:00-06:00, or once: 2027-01-10 22:00/2027-01-11 04:00 (${zoneName()})`,
           error: errorOf("days") || errorOf("weekly") || errorOf("periods"),
           value: draft.lines,

@@ -1,31 +1,27 @@
 // Who is there, how many may fail, and changes of the members.
 import {Fragment, h, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {about, count, distance, duration, warningsWithout} from "../words.js";
-import {act, Action, Confirm, Mark, pageOf, say, Title, Waiting} from "../parts/parts.js";
+import {about, count, distance, duration, reserve, told, warningsWithout} from "../words.js";
+import {act, Action, Badge, Confirm, pageOf, Risky, say, Title, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
+import {AddNode, JoinCommand, NodeTokens} from "../parts/node-tokens.js";
+import {CLUSTER_KINDS, ProblemRow} from "../parts/problems.js";
 import {Backups} from "./backups.js";
 
 const ROLES = {
   Leader: "leader",
   Follower: "follower",
-  Learner: "catches up, has no vote yet",
-  Draining: "leaves when its runs have ended",
-  Unreachable: "cannot be reached",
+  Learner: "learner",
+  Draining: "leaving",
+  Unreachable: "unknown",
 };
-
-/** How many nodes that vote may fail before nothing can be decided. */
-export function reserve(nodes) {
-  const voters = nodes.filter((node) => node.voter);
-  return voters.filter((node) => node.reachable).length - (Math.floor(voters.length / 2) + 1);
-}
 
 function headline(nodes, leader) {
   const up = nodes.filter((node) => node.reachable).length;
   const answer =
     up === nodes.length
-      ? `${count(up, "node")} ${up === 1 ? "answers" : "answer"}`
-      : `${up} of ${nodes.length} nodes ${up === 1 ? "answers" : "answer"}`;
+      ? `${count(up, "node")} online`
+      : `${up} of ${nodes.length} nodes online`;
   const spare = reserve(nodes);
   if (!leader || spare < 0) {
     return [
@@ -118,11 +114,11 @@ function Add({draft, setDraft, onClose}) {
       ", and belong to no cluster.",
     ),
     h("div", {className: "field"},
-      h("label", {htmlFor: "id"}, "Its node_id"),
+      h("label", {htmlFor: "id"}, "Node ID"),
       h("input", {id: "id", required: true, value: id, placeholder: "chronos-4", onChange: (event) => setDraft({...draft, id: event.target.value})}),
     ),
     h("div", {className: "field"},
-      h("label", {htmlFor: "address"}, "Its address for other nodes"),
+      h("label", {htmlFor: "address"}, "Raft address"),
       h("input", {
         id: "address",
         required: true,
@@ -134,14 +130,36 @@ function Add({draft, setDraft, onClose}) {
   );
 }
 
-function Node({node, status, now, isOnly, hasLag, onRemove}) {
+function NodeStatus({node: {reachable, drained_at: drained, running}}) {
+  if (!reachable) return h(Badge, {of: "bad"}, "Offline");
+  if (!drained) return h(Badge, {of: "good"}, "Online");
+  return running > 0 ? h(Badge, {of: "slow"}, "Draining") : h(Badge, {of: "off"}, "Drained");
+}
+
+function Drain({node: {id, drained_at: drained}, isLast}) {
+  const send = () => act("PATCH", `cluster/nodes/${id}`, {drained: !drained}, () => say(drained ? `${id} gets runs again.` : `${id} gets no new runs.`));
+  if (drained) return h(Action, {needs: "administrator", "aria-label": `Stop draining ${id}`, onClick: send}, "Stop draining");
+  const text = `It gets no new runs, and its active runs finish. You can stop it once it is drained.${isLast ? " No other node can take its runs, so they wait." : ""}`;
+  return h(Risky, {needs: "administrator", "aria-label": `Drain ${id}`, title: `Drain ${id}?`, text, action: "Drain it", onConfirm: send}, "Drain");
+}
+
+function Problems({now}) {
+  const problems = useApi("problems?limit=1000", {topics: ["cluster"]}).data?.problems.filter((one) => CLUSTER_KINDS.includes(one.kind)) || [];
+  return problems.length > 0 && h("section", null,
+    h("h2", null, "Problems"),
+    h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: false, leftOut: ["cluster"], now}))),
+  );
+}
+
+function Node({node, status, now, isOnly, isLast, hasLag, onRemove}) {
   const lag = node.match_index === undefined ? null : Math.max(0, status.commit_index - node.match_index);
   const tags = Object.entries(node.tags)
     .map(([key, value]) => `${key}=${value}`)
     .join(", ");
   const facts = [
+    ["Status", h(NodeStatus, {node})],
     ["Role", ROLES[node.state]],
-    hasLag && ["Behind", lag === null ? "not known" : lag ? count(lag, "change") : "nothing"],
+    hasLag && ["Lag", lag === null ? "unknown" : String(lag)],
     [
       "Last contact",
       node.id === status.node_id
@@ -152,19 +170,20 @@ function Node({node, status, now, isOnly, hasLag, onRemove}) {
           ? "just now"
           : `${duration(node.last_contact_ms)} ago`,
     ],
-    ["Runs", node.reachable ? `${node.running} of ${node.capacity}` : "not known"],
-    ["Version", node.version || "not known"],
-    ["Started", node.reachable && node.since ? distance(Date.parse(node.since), now) : "not known"],
+    ["Runs", node.reachable ? h("a", {href: `#/runs?status=running&node=${node.id}`}, `${node.running} of ${node.capacity}`) : "unknown"],
+    ["Version", node.version || "unknown"],
+    ["Started", node.reachable && node.since ? distance(Date.parse(node.since), now) : "unknown"],
   ].filter(Boolean);
   return h("tr", null,
     h("th", {scope: "row"},
-      h(Mark, {of: node.reachable ? "good" : "bad"}),
       pageOf(node) && node.id !== status.node_id ? h("a", {href: pageOf(node)}, node.id) : node.id,
       h("span", {className: "quiet"}, [node.address, tags].filter(Boolean).join(", ")),
     ),
     facts.map(([name, value]) => h("td", {key: name, "data-name": name}, value)),
     may("administrator") &&
       h("td", {className: "do"},
+        h(Drain, {node, isLast}),
+        " ",
         !isOnly && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.id}`}, "Delete"),
       ),
   );
@@ -175,6 +194,7 @@ export function Cluster({now}) {
   const nodes = useApi("cluster/nodes", {topics: ["cluster", "run"]}).data?.nodes;
   const pauses = usePauses();
   const [asking, setAsking] = useState(null);
+  const [token, setToken] = useState(null);
   const [draft, setDraft] = useState({id: "", address: ""});
   if (!status || !nodes) return h(Waiting, {what: "the cluster", error});
   const [title, text] = headline(nodes, status.leader_id);
@@ -190,24 +210,28 @@ export function Cluster({now}) {
       },
       title,
     ),
+    token && h(JoinCommand, {token, now}),
     h("table", {className: "rows nodes"},
       h("thead", null,
         h("tr", null,
-          ["Node", "Role", hasLag && "Behind", "Last contact", "Runs", "Version", "Started"].filter(Boolean).map((name) =>
+          ["Node", "Status", "Role", hasLag && "Lag", "Last contact", "Runs", "Version", "Started"].filter(Boolean).map((name) =>
             h("th", {key: name, scope: "col"}, name),
           ),
           may("administrator") && h("th", {scope: "col"}, h("span", {className: "hidden"}, "Actions")),
         ),
       ),
-      h("tbody", null, nodes.map((node) => h(Node, {key: node.id, node, status, now, isOnly: nodes.length === 1, hasLag, onRemove: setAsking}))),
+      h("tbody", null, nodes.map((node) => h(Node, {key: node.id, node, status, now, isOnly: nodes.length === 1, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable), hasLag, onRemove: setAsking}))),
     ),
     h("p", {className: "quiet"},
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),
-    warningsWithout(status, "pause_in_force").map((warning) => h("p", {key: warning}, warning)),
+    warningsWithout(status, "pause_in_force").map((warning) => h("p", {key: warning, className: "notice"}, told(warning))),
     h(PauseNotices, {pauses, now}),
+    h(Problems, {now}),
+    may("administrator", true) && h(NodeTokens, {now}),
     h(Backups, {node: status.node_id, isScheduled: status.has_backup_job, now}),
-    asking === "add" && h(Add, {draft, setDraft, onClose: close}),
+    asking === "add" && h(AddNode, {isAlone: nodes.length === 1, onMade: setToken, onManual: () => setAsking("configured"), onClose: close}),
+    asking === "configured" && h(Add, {draft, setDraft, onClose: close}),
     asking === "hand over" && h(HandOver, {nodes, onClose: close}),
     asking?.id && h(Remove, {node: asking, nodes, onClose: close}),
   );

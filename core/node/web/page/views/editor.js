@@ -2,16 +2,21 @@
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, manages, useAccess, useApi, useServer} from "../api.js";
 import {after, capital, exactly, field, hasSchedule, value, warningsWithout, zone, zoneName} from "../words.js";
-import {Action, Button, Check, copy, explain, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
-import {PIPELINE_FIELDS, PipelineFields} from "../parts/declarations.js";
+import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
+import {PipelineFields} from "../parts/declarations.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
-import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
+import {Choice, errorAt, Field, isAt, Names, Parsed} from "../parts/form.js";
 import {leavesOut, useAllPauses} from "../parts/pauses.js";
 import {Placement} from "../parts/placement.js";
-import {BeforeSave} from "../parts/plan.js";
+import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
-import {CONTROLS, NAME_LISTS} from "../fields.js";
+import {withRoomForDelay, withVariablesInEnv} from "../edits.js";
+import {NAME_LISTS} from "../fields.js";
+import {Advice} from "../parts/advice.js";
+import {Folded} from "../parts/controls.js";
+import {ExecutorOptions} from "../parts/executor-options.js";
+import {ALERTS, HookFields, JobFields, OtherFields, RETRIES} from "../parts/job-fields.js";
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
 import {useQuestion} from "../parts/question.js";
 import {Trial} from "../parts/trial.js";
@@ -21,6 +26,7 @@ const EXAMPLES = [
   ["every night at 04:00", "0 4 * * *"],
   ["weekdays at 09:00", "0 9 * * 1-5"],
   ["the 1st of the month", "0 6 1 * *"],
+  ["only by hand", "@manually"],
 ];
 const OVERLAP = [
   ["forbid", "Skip the new run"],
@@ -71,22 +77,6 @@ function useMeaning(job, name) {
   return isNarrowed && meaning?.next ? {...meaning, isNarrowed: true} : meaning;
 }
 
-/** The options that an executor knows. */
-function Known({executor}) {
-  const options = useApi(`executors/${executor}`, {topics: []}).data?.config.options || [];
-  return options.length > 0 && h("details", {className: "field"},
-    h("summary", null, "What it takes"),
-    h("dl", null,
-      options.map((one) =>
-        h("div", {key: one.name},
-          h("dt", null, h("code", null, one.name), ` ${one.type}${one.required ? ", required" : ""}${one.default === null ? "" : `, default ${one.default}`}`),
-          h("dd", null, one.help),
-        ),
-      ),
-    ),
-  );
-}
-
 const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
 
 /** The job with another executor, or with pings in place of one. `shelf` keeps what a choice removes, for the way back. */
@@ -108,7 +98,7 @@ function WorkChoice({job, isNew, onChange}) {
   if (job.ping && !isNew) return h("p", {className: "field quiet"}, "Its work runs elsewhere and reports with pings.");
   const known = [...new Set(["shell", "http", ...executors.map((one) => one.name), job.executor].filter(Boolean))].map((one) => [one, WORK[one] || one]);
   const options = isNew ? [...known, [PING, "It runs elsewhere and sends pings"]] : known;
-  return h(Choice, {legend: "What runs", name: "executor", options, chosen: job.executor || PING, onChange});
+  return h(Choice, {legend: "Type", name: "executor", options, chosen: job.executor || PING, onChange});
 }
 
 /** `schedule` is the one that the job gets back without a period. */
@@ -117,51 +107,15 @@ function Ping({job, schedule, setJob, errorOf}) {
   const setEvery = ({target}) => setJob({...job, schedule: target.value ? undefined : schedule, ping: {...(target.value && {every: target.value}), ...rest}});
   const setGrace = ({target}) => setJob({...job, ping: {...job.ping, grace: target.value}});
   return h(Fragment, null,
-    h(Field, {label: "Time from one ping to the next", help: "Such as 1h. Empty: pings are due by a schedule.", value: every, error: errorOf("ping/every"), onChange: setEvery}),
-    h(Field, {label: "A ping may be late by", help: "Then the run fails.", required: true, value: rest.grace || "", error: errorOf("ping/grace"), onChange: setGrace}),
+    h(Field, {label: "Ping interval", help: "Such as 1h. Empty: pings are due by a schedule.", value: every, error: errorOf("ping/every"), onChange: setEvery}),
+    h(Field, {label: "Grace period", help: "The run fails if its ping is later than this.", required: true, value: rest.grace || "", error: errorOf("ping/grace"), onChange: setGrace}),
   );
 }
 
-/** Image, command and namespace of a pod. All other options are JSON. */
-function Pod({config, error, onChange}) {
-  const [wantsAll, setWantsAll] = useState(false);
-  if (wantsAll || config.pod_template || Array.isArray(config.command))
-    return h(Fragment, null, h(Options, {config, error, onChange}), h(Known, {executor: "kubernetes"}));
-  const own = (name) => ({value: config[name] || "", onChange: ({target}) => onChange({...config, [name]: target.value || undefined})});
-  return h(Fragment, null,
-    h(Field, {label: "Image", help: "Such as registry.example.com/report:3.", required: true, error, ...own("image")}),
-    h(Field, {label: "Command", help: "Runs with /bin/sh in the container. Empty: the entry point of the image."}, (common) => h("textarea", {...common, rows: 3, ...own("command")})),
-    h(Field, {label: "Namespace", help: "Empty: the first one that the node allows.", ...own("namespace")}),
-    h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWantsAll(true)}, "Show all options")),
-  );
-}
+/** A part of the form. `page`: of the manual. */
+const Card = ({title, page, children}) => h("section", {className: "card"}, h("div", {className: "title"}, h("h2", null, title), h(Help, {page, about: title})), children);
 
-function Work({job, canBeStrict, isStrictPreset, onStrict, set, errorOf}) {
-  const {executor, config = {}} = job;
-  const main = {shell: "command", http: "url"}[executor];
-  const error = errorOf("config", "executor", "command", "webhook");
-  if (executor === "kubernetes") return h(Pod, {config, error, onChange: (next) => set("config", next)});
-  if (executor === "systemd")
-    return h(Field, {label: "Unit", help: "Such as backup.service. Choose hosts that list it under units in their agent.yaml.", required: true, error, value: config.unit || "", onChange: ({target}) => set("config", {unit: target.value})});
-  const shell = config.strict ? "bash, or else /bin/sh," : "/bin/sh";
-  const help =
-    executor === "shell"
-      ? `Runs with ${/^#!/.test(config.command) ? "the interpreter of its first line" : shell} on the ${job.placement?.hosts ? "host" : "node"}. Name secrets as variables or files; everybody who may read the job sees this text.`
-      : "Sent as POST. Any answer from 200 to 299 counts as success.";
-  const followsCommand = executor === "shell" && isStrictPreset && Boolean(config.strict) === suitsStrict(config.command); // otherwise the YAML has set it
-  const setMain = ({target}) => set("config", {...config, [main]: target.value, ...(followsCommand && {strict: suitsStrict(target.value) || undefined})});
-  return h(Fragment, null,
-    main && !config.argv
-      ? h(Field, {label: executor === "shell" ? "Command" : "URL", help, error}, (common) =>
-          h("textarea", {...common, rows: executor === "shell" ? 3 : 1, required: true, value: config[main] || "", onChange: setMain}),
-        )
-      : h(Fragment, null, h(Options, {key: executor, config, error, onChange: (next) => set("config", next)}), h(Known, {executor})),
-    executor === "shell" && canBeStrict && !config.argv &&
-      h(Check, {text: "Fail at the first failing line or part of a pipe (strict)", checked: Boolean(config.strict), onChange: onStrict}),
-  );
-}
-
-function Schedule({job, set, meaning, errorOf, now}) {
+function Schedule({job, set, meaning, errorOf, notes, now}) {
   const zoneError = errorAt(meaning?.error, "timezone") || errorOf("timezone");
   const lines = [].concat(job.schedule || ""); // one schedule a line: Enter adds one
   const change = (event) => {
@@ -179,6 +133,7 @@ function Schedule({job, set, meaning, errorOf, now}) {
         ),
       ),
     ),
+    notes,
     h(Field, {label: "Time zone", error: zoneError}, (common) =>
       h(Fragment, null,
         h("input", {...common, list: "zones", value: job.timezone, onChange: (event) => set("timezone", event.target.value)}),
@@ -188,33 +143,12 @@ function Schedule({job, set, meaning, errorOf, now}) {
   );
 }
 
-function Limits({job, defaults, set, errorOf}) {
-  const retry = !job.ping && {max_attempts: defaults["/retry_policy/max_attempts"], initial_interval: defaults["/retry_policy/initial_interval"], ...job.retry_policy};
-  const setRetry = (name, next) => set("retry_policy", {...retry, [name]: next});
-  return h(Fragment, null,
-    h(Choice, {legend: "If the previous run is still running", name: "concurrency", options: OVERLAP, chosen: job.concurrency || defaults["/concurrency"], onChange: (next) => set("concurrency", next)}),
-    h("div", {className: "row"},
-      retry &&
-        h(Field, {
-          label: "Attempts",
-          type: "number",
-          min: 1,
-          max: 100,
-          value: retry.max_attempts,
-          error: errorOf("retry_policy/max_attempts"),
-          onChange: (event) => setRetry("max_attempts", Number(event.target.value)),
-        }),
-      retry &&
-        h(Field, {
-          label: "Wait before the second",
-          value: retry.initial_interval,
-          error: errorOf("retry_policy/initial_interval"),
-          onChange: (event) => setRetry("initial_interval", event.target.value),
-        }),
-      h(Field, {label: "Timeout of an attempt", value: job.timeout || "", placeholder: defaults["/timeout"], error: errorOf("timeout"), onChange: (event) => set("timeout", event.target.value || undefined)}),
-    ),
+const Limits = ({form, defaults, set}) =>
+  h(Fragment, null,
+    h("div", {className: "row"}, [...(form.job.ping ? [] : RETRIES), "timeout"].map((path) => h("div", {key: path}, h(JobFields, {paths: [path], form, hasHelp: false})))),
+    h(Choice, {legend: "If the previous run is still running", name: "concurrency", options: OVERLAP, chosen: form.job.concurrency || defaults["/concurrency"], onChange: (next) => set("concurrency", next)}),
+    form.notesOf("concurrency"),
   );
-}
 
 function Notifiers({job, set, onNew}) {
   const known = useApi("notifiers", {topics: []}).data?.notifiers || [];
@@ -252,9 +186,6 @@ function Some({legend, known, chosen = [], onChange}) {
   );
 }
 
-const OTHER_CONTROLS = CONTROLS.filter((one) => one.name !== "deadline");
-const OF_WATCHED = ["max_silence", "warn_after"];
-
 /** When a run must be done, and what makes a success count as a failure. */
 function Expectations({job, set, errorOf}) {
   const {expect = {}} = job;
@@ -267,11 +198,11 @@ function Expectations({job, set, errorOf}) {
     h(Parsed, {label, help, value: expect[name] || [], toLines: (all) => [].concat(all), fromLines: (lines) => lines.filter((line) => line.trim()), error: errorOf(`expect/${name}`), onChange: setRule(name)});
   return h("details", {className: "field", open: isUsed || Boolean(errorOf("expect", "deadline")) || undefined},
     h("summary", null, job.ping ? "Deadline" : "Deadline and expectations"),
-    h(Field, {label: "Must have succeeded by", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
+    h(Field, {label: "Deadline", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
     !job.ping && h(Fragment, null,
-      h(Field, {label: "Fails if it takes less than", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
-      texts("output_contains", "Output must contain, one text a line", "Plain text. A run fails unless it prints each of them."),
-      texts("output_lacks", "Output must not contain, one text a line", "A run fails if it prints one of them, also with exit code 0."),
+      h(Field, {label: "Minimum duration", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
+      texts("output_contains", "Output must contain, one text per line", "Plain text. A run fails unless it prints each of them."),
+      texts("output_lacks", "Output must not contain, one text per line", "A run fails if it prints one of them, also with exit code 0."),
     ),
   );
 }
@@ -283,31 +214,23 @@ function withParents(job, parents, isSuggested) {
   return {...job, depends_on: parents, ...(isSuggested && hasTurned && job.schedule === from && {schedule: to})};
 }
 
-const MORE = ["tags", "placement", "autonomous", "rollout/", "exclude", "only", "locks", "depends_on", ...OTHER_CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
-
-/** A field that needs no form of its own. */
-function Control({control: {name, label, help, choices}, job, defaults, set, errorOf}) {
-  if (!choices) return h(Field, {label, help, value: job[name] || "", error: errorOf(name), onChange: (event) => set(name, event.target.value || null)});
-  return h(Choice, {legend: label, name, options: Object.entries(choices), chosen: job[name] || defaults[`/${name}`], onChange: (next) => set(name, next)});
-}
+const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "locks", "depends_on"];
 
 /** What most jobs leave as it is. */
-function More({job, defaults, isFresh, set, setJob, errorOf}) {
+function More({job, isFresh, set, setJob, errorOf}) {
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
   const [isOnHosts] = useState(Boolean(job.placement?.hosts)); // at first: the part stays open when that changes
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
-  const tags = h(Parsed, {label: "Tags, one a line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
-  const controls = OTHER_CONTROLS.filter((one) => !job.watched || OF_WATCHED.includes(one.name)).map((control) => h(Control, {key: control.name, control, job, defaults, set, errorOf}));
-  if (job.watched) return h(Fragment, null, tags, controls);
+  const tags = h(Parsed, {label: "Tags, one per line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
+  if (job.watched) return tags;
   return h("details", {className: "field", open: isOnHosts || MORE.some((name) => errorOf(name)) || undefined},
     h("summary", null, "More: tags, placement, calendars, locks, dependencies"),
     tags,
     !job.ping && h(Placement, {job, setJob, errorOf}),
-    h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
-    h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
-    !job.ping && h(Names, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
-    h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
-    controls,
+    h(Some, {legend: "Excluded calendars", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
+    h(Some, {legend: "Allowed calendars", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
+    !job.ping && h(Names, {label: "Locks, one per line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
+    h(Parsed, {label: "Runs after these jobs, one per line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
   );
 }
 
@@ -355,8 +278,7 @@ function Yaml({job, formatted, written, setJob}) {
   );
 }
 
-function Preview({name, job, isEdited, fileWarnings, written, setJob, meaning, now}) {
-  const formatted = useFormatted(job);
+function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
   const times = job.ping?.every || (after(job) && !hasSchedule(job)) ? null : meaning;
   return h("div", {className: "preview"},
     h("section", {"aria-live": "polite"},
@@ -371,7 +293,7 @@ function Preview({name, job, isEdited, fileWarnings, written, setJob, meaning, n
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
       after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
     ),
-    isEdited && formatted.data && h(BeforeSave, {name, file: formatted.data.file, fileWarnings}),
+    outcome,
     h(Yaml, {job, formatted, written, setJob}),
   );
 }
@@ -411,22 +333,31 @@ async function store(name, base, job) {
   return call("PUT", path, file, options);
 }
 
-/** Errors of these fields appear beside their controls. */
-const SHOWN = [...MORE, ...PIPELINE_FIELDS, "name", "description", "schedule", "timezone", "config", "executor", "command", "webhook", "timeout", "deadline", "expect/", "ping/every", "ping/grace", "retry_policy/max_attempts", "retry_policy/initial_interval"];
+/** The form has a place for the warnings about these fields, and about each option of the executor. The preview has the others. */
+const NOTED = ["schedule", "timeout", "concurrency", ...RETRIES, ...ALERTS];
+
+/** The refusal of a variable in a command, as a warning with its correction. */
+function variableAdvice(job, plan) {
+  const better = plan?.refused.length > 0 && job.executor === "shell" && withVariablesInEnv(job);
+  return better ? [{field: "/config/command", message: "A secret in a command is visible in the process list. Pass it in the environment instead.", better}] : [];
+}
+
+/** A new job is sent in its short form, so the node may name an option without "/config". */
+const longForm = (pointer) => pointer.replace(/^\/webhook$/, "/config/url").replace(/^\/webhook\//, "/config/").replace(/^\/(command|argv|env|cwd|user|strict)\b/, "/config/$1");
 
 const cloneNotes = (job) =>
   [
     "A new job with the same settings.",
     job.enabled === false ? "It is disabled, as the original is." : "It is enabled as soon as you save it.",
     job.ping && "It gets its own ping URL.",
-    JSON.stringify(job.config || {}).includes(MASK) && `Secrets are not copied: enter them again in place of each ${MASK}. "Edit as YAML" shows them all.`,
+    JSON.stringify(job.config || {}).includes(MASK) && `Secrets are not copied: enter them again in place of each ${MASK}.`,
   ].filter(Boolean).join(" ");
 
 export function Editor(props) {
   const described = useJobFields();
   const cluster = useApi("cluster/status", {topics: []});
   if (!described.data || !cluster.data) return h(Waiting, {what: "the form", error: described.error || cluster.error});
-  return h(JobForm, {...props, described: described.data.fields, canBeStrict: cluster.data.feature_level >= LEVEL_OF_STRICT});
+  return h(JobForm, {...props, described: described.data.fields.filter((one) => one.feature_level <= cluster.data.feature_level), canBeStrict: cluster.data.feature_level >= LEVEL_OF_STRICT});
 }
 
 function JobForm({name, query, described, canBeStrict, now}) {
@@ -443,29 +374,40 @@ function JobForm({name, query, described, canBeStrict, now}) {
   const read = useQuestion(edit?.written?.text || "", readJob);
   const job = read.isCurrent && read.data ? fromFile(read.data.job, edit.job) : edit?.job || base;
   const meaning = useMeaning(job, name);
+  const formatted = useFormatted(job && withRoomForDelay(job, base));
+  const review = useSavePlan(name, formatted.data?.file);
   if (!job) return h(Waiting, {what: `job ${name || original}`, error: missing});
   const fileWarnings = (edit?.written ? read.data?.warnings : edit?.fileWarnings) ?? [];
   /** Warnings about the YAML outlast its text, until the form changes the executor's options. */
   const change = (next) => setEdit({...edit, base, written: null, fileWarnings: next.job.config === job.config ? fileWarnings : [], ...next});
   const setJob = (next, written = null) => change({job: next, written});
   const chooseWork = (next) => change(withWork(job, next, canBeStrict, edit?.shelf));
-  const onStrict = (isOn) => change({job: {...job, config: {...job.config, strict: isOn || undefined}}, hasChosenStrict: true});
   const isStrictPreset = canBeStrict && stored?.executor !== "shell" && !edit?.hasChosenStrict;
   const set = (one, next) => setJob({...job, [one]: next});
-  const errorOf = (...fields) =>
-    problem?.errors.filter((one) => fields.some((prefix) => one.field.startsWith(`/${prefix}`))).map((one) => one.message).join("; ") || undefined;
+  const setConfig = (config, option) => {
+    const wasSuggested = Boolean(job.config?.strict) === suitsStrict(job.config?.command); // otherwise the YAML has set it
+    const follows = job.executor === "shell" && option === "command" && isStrictPreset && wasSuggested;
+    change({job: {...job, config: follows ? {...config, strict: suitsStrict(config.command) || undefined} : config}, ...(option === "strict" && {hasChosenStrict: true})});
+  };
+  const errorOf = (...paths) => paths.map((path) => errorAt(problem, path)).filter(Boolean).join("; ") || undefined;
+  const warnings = [...variableAdvice(job, review.plan), ...review.warnings];
+  const advice = (some) => some.length > 0 && h(Advice, {warnings: some, job, setJob, isCurrent: formatted.isCurrent && review.isCurrent});
+  const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
+  const notesOf = (path) => advice(warnings.filter((one) => isNoted(one) && isAt(one.field, path)));
+  const otherNotes = advice(warnings.filter((one) => !isNoted(one)).map((one) => ({...one, message: one.field ? `${field(one.field)}: ${one.message}` : one.message})));
+  const form = {job, setJob, described, errorOf, notesOf};
   const save = async (from) => {
     setProblem(null);
     try {
       const last = edit?.written && (await readJob(edit.written.text)); // the node may not have read the last key yet
-      const newest = last ? fromFile(last.job, job) : job;
+      const newest = withRoomForDelay(last ? fromFile(last.job, job) : job, base);
       const saved = await store(name, from, from === base ? newest : {...newest, version: from.version});
       forgetDraft(place);
       sayChanged(saved, `${saved.name} is saved.`, null, noted({warnings: [...(last?.warnings ?? fileWarnings), ...(saved.warnings ?? [])]}));
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
       if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});
-      else setProblem({message: error.message, errors: error.errors || []});
+      else setProblem({message: error.message, errors: (error.errors || []).map((one) => ({...one, field: longForm(one.field)}))});
     }
   };
   /** A stored job gets it at once, and other edits stay a draft. If that is refused, "Save" tries again and says why. */
@@ -486,7 +428,6 @@ function JobForm({name, query, described, canBeStrict, now}) {
     setEdit({base: conflict.theirs, job: conflict.theirs});
     setConflict(null);
   };
-  const others = problem && (problem.errors.filter((one) => !SHOWN.some((shown) => one.field.startsWith(`/${shown}`))).map((one) => `${field(one.field)}: ${one.message}`).join("; ") || (problem.errors.length ? "See the fields above." : problem.message));
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
     h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : original ? `Clone ${original}` : "New job"),
@@ -500,24 +441,35 @@ function JobForm({name, query, described, canBeStrict, now}) {
             save(base);
           },
         },
-        h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
-        h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
-        job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
-        job.executor && !job.watched && h(Fragment, null, h(Work, {job, canBeStrict, isStrictPreset, onStrict, set, errorOf}), !job.cron_entry && h(Trial, {job, saved: name})),
-        job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
-        !job.ping?.every && !job.watched && h(Schedule, {job, set, meaning, errorOf, now}),
-        !job.watched && h(Limits, {job, defaults, set, errorOf}),
-        h(Notifiers, {job, set, onNew: () => setAdding(true)}),
-        h(Expectations, {key: `expect ${base.version}`, job, set, errorOf}),
-        h(More, {key: base.version, isFresh: !name && !original, job, defaults, set, setJob, errorOf}),
-        !job.ping && !job.watched && h(PipelineFields, {key: `pipeline ${base.version}`, job, set, errorOf}),
-        others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
-        h("div", {className: "actions"},
+        h("div", {className: "row halves"},
+          h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
+          h(Field, {label: "Description", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
+        ),
+        !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, meaning, errorOf, notes: notesOf("schedule"), now})),
+        h(Card, {title: "What runs", page: job.ping ? "guides/pings" : "guides/commands-and-webhooks"},
+          job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
+          job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, errorOf, notesOf, onChange: setConfig}),
+          job.executor && !job.watched && !job.cron_entry && h(Trial, {job: withRoomForDelay(job, base), saved: name}),
+          job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
+        ),
+        !job.watched && h(Card, {title: "Retries and limits", page: "guides/failures"}, h(Limits, {form, defaults, set})),
+        h(Card, {title: "Alerts", page: "guides/notifications"},
+          h(Notifiers, {job, set, onNew: () => setAdding(true)}),
+          h(Folded, {title: "Thresholds: failures in a row, slow runs, silence", isNeeded: Boolean(job.watched) || ALERTS.some((one) => job[one] || errorOf(one))}, h(JobFields, {paths: ALERTS, form})),
+          h(Expectations, {key: base.version, job, set, errorOf}),
+        ),
+        h(Card, {title: "Other settings", page: "index"},
+          h(More, {key: base.version, isFresh: !name && !original, job, set, setJob, errorOf}),
+          !job.ping && !job.watched && h(Fragment, null, h(PipelineFields, {key: base.version, job, set, errorOf}), h(HookFields, {form})),
+          !job.watched && h(OtherFields, {form}),
+        ),
+        h("div", {className: "actions save"},
+          problem && h("p", {className: "problem", role: "alert"}, `Not saved. ${problem.errors.length > 0 ? explain(problem) : problem.message}`),
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),
           h("a", {className: "button", href: name || original ? `#/jobs/${name || original}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
         ),
       ),
-      h(Preview, {name, job, isEdited: Boolean(edit), fileWarnings, written: edit?.written && {...edit.written, ...read}, setJob, meaning, now}),
+      h(Preview, {job, formatted, outcome: review.plan && (edit || otherNotes) && h(BeforeSave, {name, plan: review.plan, fileWarnings, notes: otherNotes}), written: edit?.written && {...edit.written, ...read}, setJob, meaning, now}),
     ),
   );
 }

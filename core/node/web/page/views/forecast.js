@@ -60,6 +60,13 @@ function Lane({lane: {subject, runs, counted}, from, until, now}) {
   );
 }
 
+const FrequentLane = ({lanes, start, onOpen}) =>
+  h("li", {className: "band"},
+    h("span", {className: "who"}, h("button", {type: "button", onClick: onOpen}, count(lanes.length, "frequent job"))),
+    h("span", {className: "lane", "aria-hidden": true}, h("i", {className: "often", style: {left: percent(start), right: 0}})),
+    h("span", {className: "note"}, count(lanes.reduce((sum, lane) => sum + lane.subject.runs, 0), "run")),
+  );
+
 /** Labels of a time axis. @param {{labels: string[]}} props */
 const Axis = ({labels, before = null, after = null}) =>
   h("div", {className: "band axis"},
@@ -72,16 +79,21 @@ const Axis = ({labels, before = null, after = null}) =>
 export function Coming({from, until, now, filter = {}}) {
   const {data, error} = useApi(address({...filter, from: iso(from), until: iso(until), limit: LISTED}), CHANGES);
   const [shown, setShown] = useState(FIRST.lanes);
+  const [showsFrequent, setShowsFrequent] = useState(false);
   const lanes = useMemo(() => data && lanesOf(data), [data]);
   if (!data || Date.parse(data.from) !== from || Date.parse(data.until) !== until) return h(Waiting, {what: "the runs", error});
-  const listed = lanes.filter((lane, i) => i < shown || lane.runs.some((run) => run.misses_deadline || run.waits_for_lock));
+  const frequent = lanes.filter((lane) => lane.counted);
+  const isFolded = frequent.length > 1 && !showsFrequent;
+  const single = isFolded ? lanes.filter((lane) => !lane.counted) : lanes;
+  const listed = single.filter((lane, i) => i < shown || lane.counted || lane.runs.some((run) => run.misses_deadline || run.waits_for_lock));
   const parts = until - from > 4 * HOUR ? 8 : 4;
   const labels = Array.from({length: parts}, (_, i) => clock(from + (i * (until - from)) / parts));
   if (lanes.length === 0) return h("p", {className: "quiet"}, "Nothing will run.");
   return h("div", {className: "lanes"},
     h(Axis, {labels}),
-    h("ul", {style: {"--parts": parts}}, listed.map((lane) => h(Lane, {key: lane.subject.id, lane, from, until, now}))),
-    h(More, {shown: listed.length, all: lanes.length, onClick: () => setShown(lanes.length)}),
+    h("ul", {style: {"--parts": parts}}, listed.map((lane) => h(Lane, {key: lane.subject.id, lane, from, until, now})),
+      isFolded && h(FrequentLane, {lanes: frequent, start: (now - from) / (until - from), onOpen: () => setShowsFrequent(true)})),
+    h(More, {shown: listed.length, all: single.length, onClick: () => setShown(lanes.length)}),
     data.totals.listable_runs > LISTED && h("p", {className: "quiet"}, `These are the first ${number(LISTED)} of ${count(data.totals.listable_runs, "run")}. Choose an hour or a filter for the others.`),
   );
 }
@@ -117,11 +129,13 @@ function moveFocus(event) {
 function Hour({hour, past, scale, now, isChosen, isQuietest, onChoose}) {
   if (!hour) return h("span", {className: "gone"});
   const isOver = hour.end <= now;
-  const height = (work) => ({height: `max(2px, ${percent(work / scale.most)})`});
+  const height = (work) => ({height: `max(2px, ${percent(Math.sqrt(work / scale.most))})`}); // one long job must not hide the short ones
+  const isSteady = isOver ? scale.steady > 0 && past?.success >= scale.steady / 2 : hour.frequent_runs > 0;
+  const done = (past?.success ?? 0) - (isSteady ? scale.steady : 0);
   const label = describeHour(hour, past);
   const content = [
-    h("span", {key: "above", className: "above"},
-      isOver ? past?.success > 0 && h("i", {className: "done", style: height(past.success * scale.perRun)}) : workOf(hour) > 0 && h("i", {style: height(workOf(hour))}),
+    h("span", {key: "above", className: isSteady ? "above steady" : "above"},
+      isOver ? done > 0 && h("i", {className: "done", style: height(done * scale.perRun)}) : workOf(hour) > 0 && h("i", {style: height(workOf(hour))}),
     ),
     h("span", {key: "below", className: "below"},
       (hour.missed_deadlines > 0 || past?.failed > 0) && h("i", {className: "bad"}),
@@ -166,7 +180,9 @@ function Day({one, pasts, scale, now, quietest, chosen, choose, filter}) {
 function Calendar({data, days, buckets, ...rest}) {
   const pasts = new Map(buckets.map((bucket) => [Date.parse(bucket.start), bucket]));
   const all = data.steps.reduce((sum, step) => sum + workOf(step), 0);
-  const scale = {most: Math.max(1, ...data.steps.map(workOf)), perRun: all / Math.max(1, data.totals.runs)}; // the past has only counts
+  const frequent = data.steps.map((step) => step.frequent_runs ?? 0);
+  const others = data.totals.runs - frequent.reduce((sum, runs) => sum + runs, 0);
+  const scale = {steady: Math.max(...frequent), most: Math.max(1, ...data.steps.map(workOf)), perRun: all / Math.max(1, others)}; // the past has only counts
   const quietest = Date.parse(data.quietest_hour?.start);
   return h("section", {className: "calendar"},
     h("h2", {className: "hidden"}, "Calendar"),
@@ -174,9 +190,10 @@ function Calendar({data, days, buckets, ...rest}) {
     h("ol", {onKeyDown: moveFocus, "aria-label": "Days. The arrow keys move through their hours."}, days.map((one) => h(Day, {key: one.start, one, pasts, scale, quietest, ...rest}))),
     h("p", {className: "quiet caption legend"},
       h("span", null, "Bars: the work in each hour. Choose an hour or a day for its runs."),
-      h("span", null, h(Mark, {of: "bad"}), "deadline missed"),
-      h("span", null, h(Mark, {of: "miss"}), "wait for a lock"),
-      h("span", null, h(Mark, {of: "good"}), "quietest hour"),
+      scale.steady > 0 && h("span", null, "Striped band: jobs that run more than twice an hour."),
+      h("span", null, h("i", {className: "swatch bad"}), "deadline missed"),
+      h("span", null, h("i", {className: "swatch miss"}), "wait for a lock"),
+      h("span", null, h("i", {className: "swatch calm"}), "quietest hour"),
     ),
   );
 }
@@ -222,7 +239,7 @@ const namesOf = (list) => useApi(`${list}?limit=1000`, {topics: [], everyMs: 600
 
 function Filters({filter, setFilter, days}) {
   const field = (name, label, offers) =>
-    h("label", null, label,
+    (offers.length > 0 || filter[name]) && h("label", null, label,
       h("input", {value: filter[name], placeholder: "any", list: `offers-${name}`, autoComplete: "off", spellCheck: false, onChange: ({target}) => setFilter({...filter, [name]: target.value})}),
       h("datalist", {id: `offers-${name}`}, offers.map((value) => h("option", {key: value, value}))),
     );

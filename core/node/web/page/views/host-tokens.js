@@ -11,7 +11,7 @@ import {Table} from "../parts/table.js";
 const ENDS = [["1h", "an hour"], ["24h", "a day"], ["30d", "30 days"], ["365d", "a year"]];
 
 /** The field for a host's `for`. */
-export const SCOPE = {label: "For the scope with these tags, one a line", placeholder: "team=web", help: "Its editors may run commands there. Empty: only administrators may."};
+export const SCOPE = {label: "For the scope with these tags, one per line", placeholder: "team=web", help: "Its editors may run commands there. Empty: only administrators may."};
 export const readScope = (lines) => readLabels(lines, "/for");
 
 export const BackToHosts = ({to = "", text = ""}) =>
@@ -77,7 +77,7 @@ export function HostTokens({now}) {
   return h(Fragment, null,
     h(BackToHosts),
     h(Title, {lead: "A machine needs a token only to join. After that it has its own key.", actions: h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts")}, "Host tokens"),
-    rows.length > 0 ? h(Table, {columns: ["Token", "Names", "Tags", "For", "Joined", "Uses left", "Ends", ""], rows}) : h("p", {className: "none"}, "There is no host token."),
+    rows.length > 0 ? h(Table, {columns: ["Token", "Names", "Tags", "For", "Joined", "Uses left", "Expires", ""], rows}) : h("p", {className: "none"}, "There is no host token."),
     data.next_cursor && h("p", {className: "quiet"}, `These are the first ${LISTED}. `, h("code", null, "chronosctl host token list"), " shows all."),
     leaving && h(Revoke, {token: leaving, onClose: () => setLeaving(null)}),
   );
@@ -107,9 +107,9 @@ export function NewHostToken({now}) {
           h(Field, {label: "Name of the token", autoFocus: true, ...typed("name")}),
           h(Field, {label: "Names that the hosts may have", help: "Such as web-*. A machine joins under its own name.", ...typed("names")}),
           h(Field, {label: "Number of hosts", type: "number", min: 1, ...typed("uses")}),
-          h(Lines, {label: "Tags that they get, one a line", placeholder: "role=web", ...lines("tags")}),
+          h(Lines, {label: "Tags that they get, one per line", placeholder: "role=web", ...lines("tags")}),
           h(Lines, {...SCOPE, ...lines("for")}),
-          h(Choice, {legend: "The token ends after", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
+          h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
           h(Check, {text: "Ephemeral: delete a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),
           problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
           h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Create the token"), h("a", {className: "button", href: "#/hosts"}, "Cancel")),

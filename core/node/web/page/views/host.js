@@ -4,6 +4,7 @@ import {call, may, useApi} from "../api.js";
 import {labelLines, mergePatch, readLabels} from "../document.js";
 import {count, duration, hostMark, kind, pairs, result, when} from "../words.js";
 import {errorAt, Lines} from "../parts/form.js";
+import {MuteDialog} from "../parts/mutes.js";
 import {usePages} from "../parts/pages.js";
 import {act, Action, Confirm, explain, JobLink, Mark, More, say, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
@@ -55,7 +56,7 @@ function Runs({name, now}) {
   return h("section", null,
     h("div", {className: "title"}, h("h2", null, "Runs"), may("editor") && h("a", {href: `#/new?host=${name}`}, "New job on this host")),
     pages.length === 0 && h(Waiting, {what: "its runs", error}),
-    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took"], rows}) : pages.length > 0 && h("p", {className: "quiet"}, "There is no run on it."),
+    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Duration"], rows}) : pages.length > 0 && h("p", {className: "quiet"}, "There is no run on it."),
     older,
   );
 }
@@ -76,7 +77,12 @@ function Actions({host: {name, version, draining, running, autonomous_jobs: copi
   return h(Fragment, null,
     h(Action, {primary: draining, everywhere: true, onClick: drain}, draining ? "Stop draining" : "Drain"),
     h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
-    h(More, {items: ["Replace", "Delete"].map((verb) => [verb, () => setAsked(verb), "administrator"])}),
+    h(More, {items: [
+      ["Run a command", () => (location.hash = `#/host-command?host=${name}`), "editor"],
+      ["Mute alerts", () => setAsked("Mute")],
+      ...["Replace", "Delete"].map((verb) => [verb, () => setAsked(verb), "administrator"]),
+    ]}),
+    asked === "Mute" && h(MuteDialog, {targets: [{host: name}], onClose: () => setAsked("")}),
     ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history.", ...ofCopies),
     ask("Delete", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), ...ofCopies, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
   );
@@ -119,7 +125,7 @@ export function EditHost({name}) {
     h(BackToHosts, {to: `hosts/${name}`, text: name}),
     h("h1", null, `Edit ${name}`),
     h("form", {className: "form", onSubmit: save},
-      h(Lines, {label: "Tags, one a line", placeholder: "role=web", help: "Jobs choose their hosts by name and tags.", value: draft.tags, error: errorAt(problem, "tags"), onChange: (tags) => setEdit({...draft, tags})}),
+      h(Lines, {label: "Tags, one per line", placeholder: "role=web", help: "Jobs choose their hosts by name and tags.", value: draft.tags, error: errorAt(problem, "tags"), onChange: (tags) => setEdit({...draft, tags})}),
       h(Lines, {...SCOPE, value: draft.scope, error: errorAt(problem, "for"), onChange: (scope) => setEdit({...draft, scope})}),
       problem && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
       h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Save"), h("a", {className: "button", href: `#/hosts/${name}`}, "Cancel")),

@@ -3,7 +3,7 @@ import {Fragment, h} from "../h.js";
 import {may, useApi} from "../api.js";
 import {count, hostMark, number, pairs, pattern, when} from "../words.js";
 import {useFilter, usePages} from "../parts/pages.js";
-import {Fold, Mark, Title, Waiting} from "../parts/parts.js";
+import {Badge, Fold, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 
 const NONE = {name: "", tag: "", status: "", token: ""};
@@ -50,7 +50,7 @@ const toRow = (now) => (host) => ({
   key: host.name,
   cells: [
     h("a", {href: `#/hosts/${host.name}`}, host.name),
-    h(Fragment, null, h(Mark, {of: hostMark(host)}), host.status, host.status === "lost" && ` since ${when(Date.parse(host.since), now)}`,
+    h(Fragment, null, h(Badge, {of: hostMark(host)}, host.status), host.status === "lost" && ` since ${when(Date.parse(host.since), now)}`,
       Math.abs(host.clock_skew_ms) > 5000 && `, clock skew ${host.clock_skew_ms / 1000} s`),
     pairs(host.tags),
     host.system || "",
@@ -69,9 +69,10 @@ export function Hosts({query, now}) {
   if (!pages.at(-1)?.next_cursor) hosts.sort((a, b) => a.name.localeCompare(b.name, "en", {numeric: true})); // a part keeps the order of its pages
   if (!any) return h(Waiting, {what: "the hosts", error: failure});
   if (any.counts.all === 0) return h(NoHosts);
-  const actions = may("administrator") && h(Fragment, null,
-    h("a", {className: "button", href: "#/host-tokens"}, "Host tokens"),
-    h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts"),
+  const actions = h(Fragment, null,
+    may("editor") && h("a", {className: "button", href: "#/host-command"}, "Run a command"),
+    may("administrator") && h("a", {className: "button", href: "#/host-tokens"}, "Host tokens"),
+    may("administrator") && h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts"),
   );
   return h(Fragment, null,
     h(Title, {actions, lead: filter.token && `Only those that joined with the token ${filter.token}.`}, counts ? count(counts.all, "host") : "Hosts"),

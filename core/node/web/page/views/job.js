@@ -1,26 +1,33 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, canTrigger, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, number, openRuns, place, plain, result, value, when, workOf, zoneName} from "../words.js";
+import {after, canTrigger, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, number, openRuns, place, result, told, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
 import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
-import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, Linked, Mark, More, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, CancelRun, Confirm, disable, enable, JobLink, joined, Linked, Mark, More, NextTimes, runNow, say, Tabs, Title, Waiting} from "../parts/parts.js";
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
-import {code, Parents, Terms} from "../parts/job-settings.js";
-import {Later, later} from "../parts/later.js";
+import {code, JobSettings, Parents, Terms} from "../parts/job-settings.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {problemMark, ProblemRow, solvable, useProblems} from "../parts/problems.js";
 import {useTitle} from "../parts/tab.js";
 import {usePastTime} from "../parts/times.js";
+import {DeleteJob} from "../parts/deletion.js";
+import {ManagedBy} from "../parts/drift.js";
+import {JobMutes, MuteDialog} from "../parts/mutes.js";
+import {EarlyWarnings} from "../parts/outlook.js";
+import {Pings} from "../parts/ping.js";
+import {CheckDialog} from "../parts/preflight.js";
+import {Join} from "../parts/round.js";
+import {JobCopies} from "./copies.js";
+import {Runs} from "./runs.js";
+import {Search} from "./search.js";
+import {Trends} from "./trends.js";
 
-const JobCopies = later("JobCopies");
-const JobSettings = later("JobSettings");
-const Pings = later("Pings");
-
+const TABS = {runs: Runs, trends: Trends, search: Search};
 const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
 const OPEN = 3; // running runs in the head, and as many that wait
@@ -76,7 +83,7 @@ function GapRow({job, gap, now, mayBackfill}) {
   );
 }
 
-const toVersions = () => document.getElementById("versions").scrollIntoView();
+const toVersions = () => document.getElementById("versions")?.scrollIntoView();
 
 function ChangeRow({change, now}) {
   return h("li", {className: "changed"},
@@ -112,14 +119,14 @@ function Story({job, isWatched, schedule, skips, runs, versions, missed, now}) {
   };
   return h("section", null,
     h("div", {className: "title"},
-      h("h2", null, "Every time it was due"),
+      h("h2", null, "History"),
       mayBackfill && h("a", {href: `#/jobs/${job}/backfill`}, "Backfill past times"),
     ),
     skips && h("p", null, h("strong", null, "Skipped: "), skips.text),
     entries.length === 0 && h("p", {className: "quiet"}, "It has not run yet."),
     h("ul", {className: "slots"}, entries.slice(0, all ? undefined : ROWS).map(row)),
     entries.length > ROWS && !all && h(Button, {onClick: () => setAll(true)}, "Show more"),
-    runs.length === LIMIT && (all || entries.length <= ROWS) && h("p", {className: "further"}, h("a", {href: `#/runs?job=${job}`}, "All its runs")),
+    runs.length === LIMIT && (all || entries.length <= ROWS) && h("p", {className: "further"}, h("a", {href: `#/jobs/${job}/runs`}, "All its runs")),
   );
 }
 
@@ -174,7 +181,8 @@ function Work({job}) {
   const {config = {}, executor} = job;
   const main = workOf(job);
   const options = Object.entries(config).filter(([name]) => !main || !["command", "argv", "url", "method"].includes(name));
-  const option = ([name, one]) => [name, name === "env" ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))];
+  const described = useApi(`executors/${executor}`, {topics: [], everyMs: 600000}).data?.config.options || [];
+  const option = ([name, one]) => [described.find((other) => other.name === name)?.label || name, ["env", "headers"].includes(name) && !Array.isArray(one) ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))];
   return h("section", null,
     h("div", {className: "title"},
       h("h2", null, main ? (executor === "http" ? "Web request" : "Command") : `Runs with ${executor}`),
@@ -230,7 +238,7 @@ function Upcoming({job, now}) {
       h("p", {className: "quiet"}, `The job is due ${data.after_run} after the end of each run.`),
     );
   return h("section", null,
-    h("h2", null, job.enabled ? "Next five times" : "Next times, once it is enabled"),
+    h("h2", null, job.enabled ? "Next runs" : "Next times, once it is enabled"),
     data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : data.at_boot ? "At each boot of a host." : "No run is scheduled."),
     data && h(NextTimes, {times: data.upcoming, timezone: job.timezone, now}),
     h("p", {className: "quiet"}, `${schedule} in ${job.timezone}`),
@@ -250,7 +258,7 @@ const FOLLOWERS = 5; // in the head
 /** The mark and the first words. "OK" is only for a job that has run, and has no problem. */
 function standing({health}, runs, [problem]) {
   if (health.state !== "ok") return [healthMark(health), healthWords(health)];
-  if (problem) return [problemMark(problem), plain(problem.cause)];
+  if (problem) return [problemMark(problem), told(problem.cause, problem.since)];
   const ended = runs.find((run) => run.completed_at && run.status !== "skipped");
   if (ended?.unusual) return ["unusual", `its newest run ${ended.unusual}`];
   return runs.length > 0 ? ["good", "OK"] : ["open", "no run yet"];
@@ -289,11 +297,11 @@ function OpenRuns({name, status, isMain, isWatched, now}) {
   const runs = useApi(`jobs/${name}/executions?overview=true&status=${status}&limit=${OPEN + 1}`, {topics: ["run"]}).data?.executions || [];
   return h(Fragment, null,
     runs.slice(0, OPEN).map((run) =>
-      isAsking(run) ? h(Approval, {key: run.id, run, isNamed: true, isMain: isMain && run === runs.find(isAsking), now}) : h("p", {key: run.id, className: "notice going"},
+      isAsking(run) ? h(Approval, {key: run.id, run, isNamed: true, isMain: isMain && run === runs.find(isAsking), now}) : h("div", {key: run.id, className: "notice going"},
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
         `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
         run.deadline ? `${capital(deadlineWords(run.deadline, now))}. ` : run.expected_at && `Expected to end ${when(Date.parse(run.expected_at), now)}. `,
-        !isWatched && h(Action, {onClick: () => cancel(run)}, "Cancel"),
+        !isWatched && h(CancelRun, {run}),
       ),
     ),
     runs.length > OPEN && h("p", {className: "further"}, h("a", {href: `#/runs?job=${name}&status=${status}`}, `All runs that ${status === "running" ? "are running" : "wait"}`)),
@@ -328,46 +336,53 @@ function Calls({job, hasRuns}) {
 const isStep = (job, steps) => steps.length > 1 || job.depends_on?.length > 0;
 
 /** `isMain`: no problem and no approval has the main action. */
-function Head({job, runs, problems, steps, isMain, now}) {
+function Head({job, runs, problems, steps, tab, isMain, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
-  const [isPausing, setPausing] = useState(false);
-  const [isLeaving, setLeaving] = useState(false);
+  const [dialog, setDialog] = useState("");
+  const onClose = () => setDialog("");
   const needs = job.cron_entry ? "administrator" : "editor";
   const hasEnded = ["ended", "max_runs"].includes(job.disabled_reason);
   const actions = h(Fragment, null,
     !job.enabled && !job.watched && h(Action, {primary: isMain && !hasEnded, onClick: () => enable(name)}, "Enable"),
     pause && h(Resume, {pause, name, primary: isMain && job.enabled}),
     canTrigger(job) && h(Action, {primary: isMain && (job.enabled ? !pause : hasEnded), onClick: () => runNow(name)}, "Run now"),
-    !pause && job.enabled && !job.watched && h(Action, {onClick: () => setPausing(true)}, "Pause"),
+    !pause && job.enabled && !job.watched && h(Action, {onClick: () => setDialog("pause")}, "Pause"),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
+    job.watched && h(Action, {onClick: () => setDialog("mute")}, "Mute alerts"),
     h(More, {items: [
+      !job.watched && ["Mute alerts", () => setDialog("mute")],
+      !job.ping && !job.cron_entry && ["Check that it can start", () => setDialog("check"), needs],
       !job.cron_entry && ["Clone", () => (location.hash = `#/new?from=${name}`), needs],
       job.enabled && !job.watched && ["Disable", () => disable(name)],
-      !(job.watched && job.enabled) && ["Delete", () => setLeaving(true), needs],
+      !(job.watched && job.enabled) && ["Delete", () => setDialog("delete"), needs],
     ]}),
   );
   return h(Fragment, null,
     h(Title, {actions, lead: h(Lead, {job, runs, problems, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
-    h("nav", {className: "ways", "aria-label": `More about ${name}`},
-      isStep(job, steps) && h("a", {href: `#/pipelines/${name}`}, "Pipeline"),
-      h("a", {href: `#/runs?job=${name}`}, "Its runs"),
-      h("a", {href: `#/jobs/${name}/trends`}, "Trends"),
-      h("a", {href: `#/search?job=${name}`}, "Search its output"),
-    ),
-    isPausing && h(PauseDialog, {which: {jobs: [name]}, hasSteps: isStep(job, steps), onClose: () => setPausing(false)}),
-    isLeaving && h(Later, {part: "DeleteJob", job, onClose: () => setLeaving(false)}),
+    h(Tabs, {label: `Views of ${name}`, here: `jobs/${name}${tab ? `/${tab}` : ""}`, tabs: [
+      [`jobs/${name}`, "Summary"],
+      [`jobs/${name}/runs`, "Runs"],
+      [`jobs/${name}/trends`, "Trends"],
+      [`jobs/${name}/search`, "Search"],
+      isStep(job, steps) && [`pipelines/${name}`, "Pipeline"],
+    ]}),
+    dialog === "pause" && h(PauseDialog, {which: {jobs: [name]}, hasSteps: isStep(job, steps), onClose}),
+    dialog === "mute" && h(MuteDialog, {targets: [{job: name}], onClose}),
+    dialog === "check" && h(CheckDialog, {name, onClose}),
+    dialog === "delete" && h(DeleteJob, {job, onClose}),
   );
 }
 
 /** `key`: the name or the id in the address. */
-export function Job({name: key, query, now}) {
+export function Job({name: key, tab, query, now}) {
   const {data: job, error} = useApi(`jobs/${key}?overview=true`, {topics: ["job", "run", "cluster", "host"]});
   const runs = useApi(`jobs/${key}/executions?overview=true&limit=${LIMIT}`).data?.executions;
   const versions = useApi(`jobs/${key}/versions`, {topics: ["job"]}).data?.versions || [];
   const missed = useApi(`jobs/${key}/missed?limit=${LIMIT}`).data?.missed || [];
   const steps = useApi(`jobs/${key}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
   const list = useProblems(key);
+  const warnings = useApi("attention", {topics: ["job"]}).data?.early_warnings?.filter((one) => one.job_id === job?.id) || [];
   useTitle(job?.name);
   if (!job || !runs || !list.data) return h(Waiting, {what: `job ${key}`, error: error || list.error});
   const {name} = job;
@@ -375,18 +390,24 @@ export function Job({name: key, query, now}) {
   const main = solvable(problems);
   const needsApproval = !main && job.open_runs?.reason === "approval";
   const asked = runs.find((run) => run.status === "skipped") || runs[0];
-  return h(Fragment, null,
+  const head = h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h(Head, {job, runs, problems, steps, isMain: !main && !needsApproval, now}),
-    job.managed_by && h(Later, {part: "ManagedBy", of: job.managed_by, now}),
+    h(Head, {job, runs, problems, steps, tab, isMain: !tab && !main && !needsApproval, now}),
+  );
+  if (tab) return h(Fragment, null, head, h(TABS[tab], {name, query, now}));
+  return h(Fragment, null,
+    head,
+    h(JobMutes, {name, now}),
+    warnings.length > 0 && h(EarlyWarnings, {warnings, now}),
+    job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
     h(Problems, {problems, main, hasRounds: isStep(job, steps), more: list.more, now}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),
-    job.join && h(Later, {part: "Join", join: job.join, now}),
+    job.join && h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
-    h("div", {className: "sides"},
+    h("div", {className: "sides cards"},
       h("div", null,
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         job.hook && h(Pings, {job}),

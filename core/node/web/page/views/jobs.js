@@ -1,13 +1,13 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
-import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
+import {about, after, capital, coming, count, distance, hasSchedule, healthReason, number, result, when, zone, zoneName} from "../words.js";
 import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Health} from "../parts/health.js";
 import {Later} from "../parts/later.js";
 import {deadlineMark} from "../parts/notes.js";
-import {Action, Button, explain, Fold, Mark, REFUSAL, say, useRested, Waiting} from "../parts/parts.js";
+import {Action, Badge, Button, explain, Fold, REFUSAL, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
@@ -28,27 +28,25 @@ const RESULTS = [
 /** Class, title, the order that a click on it chooses, and that order in words. */
 const COLUMNS = [
   ["job", "Job", "name", "name"],
-  ["recent", "Last 20 runs", "last_run", "last run"],
-  ["result", "Health", "health", "health"],
-  ["usual", "Usually", "duration", "duration"],
-  ["schedule", "Schedule"],
+  ["result", "Status", "health", "status"],
+  ["recent", "Recent runs", "last_run", "last run"],
+  ["usual", "Duration", "duration", "duration"],
+  ["schedule", "Schedule", "schedule", "schedule"],
   ["next", "Next run", "next_run", "next run"],
 ];
-const SORTS = [["", "default"], ...COLUMNS.filter(([, , sort]) => sort).map(([, , sort, text]) => [sort, text])];
-const TAGS = 3; // in a row
+const SORTS = [["", "default"], ...COLUMNS.flatMap(([, , sort, text]) => [[sort, text], [`-${sort}`, `${text}, reversed`]])];
+const TAGS = 2; // in a row
 const TOPICS = {topics: ["job", "run", "cluster"]}; // pauses are events of the cluster
 
 const WAITS = {retired: "no host has its line", ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
 
-const Below = ({children}) => h("small", {className: "quiet"}, children);
-
 function nextRun(job, now) {
-  if (job.held) return "its schedule cannot be read";
-  if (!job.enabled) return WAITS[job.disabled_reason] || "once it is enabled";
+  if (job.held) return "invalid schedule";
+  if (!job.enabled) return WAITS[job.disabled_reason] || "when enabled";
   const next = job.next_run && Date.parse(job.next_run);
-  if (next) return h(Fragment, null, when(next, now), " ", h(Below, null, coming(next, now)));
+  if (next) return h("span", {title: coming(next, now)}, when(next, now));
   if (job.health.state === "paused") return "after the pause";
-  if (/^\s*@after/i.test(job.schedule)) return "counts from the end of this run";
+  if (/^\s*@after/i.test(job.schedule)) return "after this run";
   return hasSchedule(job) ? "no further time" : "";
 }
 
@@ -57,13 +55,15 @@ function Schedule({job}) {
   const own = job.ping?.every ? `a ping every ${job.ping.every}` : hasSchedule(job) && `${job.ping ? "a ping " : ""}${job.schedule_description || lines}`;
   const text = [own, after(job)].filter(Boolean).join(", and ") || "only when triggered";
   const isElsewhere = hasSchedule(job) && !job.ping?.every && job.timezone !== zone();
-  return h(Fragment, null, h("span", {className: "clamp", title: own ? `${text}: ${lines}` : text}, text), isElsewhere && h(Below, null, zoneName(job.timezone)));
+  const whole = isElsewhere ? `${text}, ${zoneName(job.timezone)}` : text;
+  return h("span", {title: own ? `${whole}: ${lines}` : whole}, whole);
 }
 
 /** The newest run, beside a health that has no reason. */
 function newest({recent: [run]}, now) {
-  const ago = run.status === "running" || run.status === "pending" ? "" : ` ${distance(Date.parse(run.scheduled_time), now)}`;
-  return result(run, now) + ago;
+  if (run.status === "running" || run.status === "pending") return result(run, now);
+  const ago = distance(Date.parse(run.scheduled_time), now);
+  return run.status === "success" ? ago : `${result(run, now)} ${ago}`;
 }
 
 /** Without those that the group or the filter says already. */
@@ -76,15 +76,20 @@ function Tags({job, view, onTag}) {
 }
 
 /** The health. That of a job that is ok gives way to what the overview knows: a late round, or an unusual newest run. */
-function Standing({job, outlook: {deadlines = [], unusual = []}, now}) {
+function Standing({job, outlook: {deadlines = [], unusual = [], early_warnings: warnings = []}, now}) {
   const {health, recent: [run]} = job;
+  if (health.state === "disabled") return h(Badge, {of: "off"}, "disabled");
   if (health.state !== "ok") return h(Health, {health});
   const late = deadlines.find((one) => one.job_id === job.id);
+  const warning = warnings.find((one) => one.job_id === job.id);
   const odd = run && unusual.find((one) => one.job_name === job.name && Date.parse(one.completed_at) >= Date.parse(run.scheduled_time));
-  if (late) return h(Fragment, null, h(Mark, {of: deadlineMark(late)}), late.state === "missed" ? "missed its deadline" : "its deadline is at risk");
-  if (odd) return h(Fragment, null, h(Mark, {of: "unusual"}), `unusual: ${odd.unusual}`);
-  if (!run) return h(Fragment, null, h(Mark, {of: "open"}), "has not run yet");
-  return h(Fragment, null, h(Health, {health}), h("span", {className: "quiet"}, `, ${newest(job, now)}`));
+  const badge = (of, word, detail) => h(Fragment, null, h(Badge, {of}, word), " ", h("span", {title: detail}, detail));
+  if (late) return badge(deadlineMark(late), "late", late.state === "missed" ? "missed its deadline" : "its deadline is at risk");
+  if (warning) return badge("unusual", "cannot start", warning.cause);
+  if (odd) return badge("unusual", "unusual", odd.unusual);
+  if (!run) return badge("open", "no runs", "");
+  if (run.status === "running") return badge("run", "running", newest(job, now).replace(/^running:? /, ""));
+  return badge("good", "ok", newest(job, now));
 }
 
 /** An order or a grouping that the user has chosen can part the steps of a pipeline. */
@@ -96,12 +101,12 @@ function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
     h("th", {scope: "row"},
-      h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name),
-      job.pipeline && !gathersSteps(view) && h(Below, null, "in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
+      h("a", {href: `#/jobs/${job.name}`, title: [job.name, job.description].filter(Boolean).join(": ")}, job.name),
+      job.pipeline && !gathersSteps(view) && h("small", {className: "quiet"}, " in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
       h(Tags, {job, view, onTag}),
     ),
-    h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
-    h("td", {className: "result"}, h("span", {className: "clamp"}, h(Standing, {job, outlook, now}))),
+    h("td", {className: "result", title: healthReason(health) || undefined}, h(Standing, {job, outlook, now})),
+    h("td", {className: "recent"}, h(Strip, {runs: job.recent, places: 14})),
     h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
     h("td", {className: "schedule"}, h(Schedule, {job})),
     h("td", {className: "next"}, nextRun(job, now)),
@@ -117,7 +122,7 @@ function Filters({view, change, counts, tags, search}) {
   return h("form", {className: "filters of-jobs", role: "search", onSubmit: (event) => event.preventDefault()},
     h("label", {className: "search"},
       h("span", {className: "hidden"}, "Find a job"),
-      h("input", {ref: search, type: "search", placeholder: "Name or description", value: view.q, onChange: set("q")}),
+      h("input", {ref: search, type: "search", placeholder: "Name, description or command", value: view.q, onChange: set("q")}),
     ),
     h(Fold, {values: [view.state !== "all", view.tag, view.last_status]}),
     h("fieldset", {className: "choice"},
@@ -169,10 +174,13 @@ const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
 function Table({jobs, view, change, chosen, choose, now}) {
   const outlook = useApi("attention", TOPICS).data || {};
   const row = (job) => h(Row, {key: job.id, job, outlook, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
-  const column = ([name, title, sort, words]) =>
-    h("th", {key: name, scope: "col", className: name, "aria-sort": sort === view.sort ? (["last_run", "duration"].includes(sort) ? "descending" : "ascending") : undefined},
-      sort ? h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: sort === view.sort ? "" : sort})}, title) : title,
+  const column = ([name, title, sort, words]) => {
+    const turn = [sort, `-${sort}`].indexOf(view.sort);
+    const directions = ["last_run", "duration"].includes(sort) ? ["descending", "ascending"] : ["ascending", "descending"];
+    return h("th", {key: name, scope: "col", className: name, "aria-sort": directions[turn]},
+      h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: [sort, `-${sort}`, ""][turn + 1]})}, title),
     );
+  };
   return h("table", {className: "jobs"},
     h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown", isHead: true}), COLUMNS.map(column))),
     (gathersSteps(view) ? byPipeline(jobs) : grouped(jobs, view.group)).map((group, i) =>
@@ -190,7 +198,7 @@ function useJobs(view) {
   const matching = useApi(isNarrowed(asked) ? countRequest(asked) : null, TOPICS).data;
   const areMany = Boolean(matching?.next_cursor);
   const {path, limit, isOrdered} = request(asked, areMany);
-  const {data, error} = useApi(path, TOPICS);
+  const {data, error} = useApi(path, {...TOPICS, list: asked.q && "jobs"});
   const place = address(asked);
   useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
   const ofAll = data?.counts && {...data.counts, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
@@ -247,7 +255,7 @@ export function Jobs({query, now}) {
     chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     jobs.length > 0
       ? h(Table, {jobs, view, change, chosen, choose, now})
-      : h("p", {className: "quiet"}, isCut ? "None of the first jobs matches. " : "No job matches. ", h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
+      : h("p", {className: "quiet"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? "There is no job yet. " : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
     isCut &&
       h("p", {className: "further"},
         limit < MOST && jobs.length === limit ? h(Button, {onClick: () => change({rows: Math.min(MOST, limit + ROWS)})}, "Show more") : "More jobs can match. Find them by name or tag.",

@@ -14,7 +14,7 @@ export const Locks = ({now}) =>
     noun: "lock",
     lead: "Runs of jobs that name a lock wait until it is free. A lock allows one run at a time, unless you give it another number.",
     answer: useApi(`locks?limit=${LISTED}`, {topics: ["run"]}),
-    columns: ["Lock", "Allows", "Held by", "Waiting", "Jobs", "Changed"],
+    columns: ["Lock", "Capacity", "Held by", "Waiting", "Jobs", "Changed"],
     toRow: (lock) => ({
       key: lock.name,
       cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), runs(lock.holders), runs(lock.waiters), served(lock), lock.updated_at ? changed(lock, now) : ""],

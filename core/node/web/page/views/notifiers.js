@@ -1,11 +1,13 @@
 // Notifiers, which send a message when a job fails, recovers or is missed.
 import {Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
-import {kind, result, when} from "../words.js";
+import {kind, result, when, zone} from "../words.js";
 import {labelLines, readLabels, refusal} from "../document.js";
 import {FORMS} from "../fields.js";
 import {filled, notifierType, receiver, TYPES} from "../notifier-types.js";
-import {Choice, DocumentForm, Field, Lines, Options} from "../parts/form.js";
+import {Choice, DocumentForm, Field, Lines} from "../parts/form.js";
+import {Control} from "../parts/controls.js";
+import {ExecutorOptions} from "../parts/executor-options.js";
 import {Health} from "../parts/health.js";
 import {List, LISTED, served} from "../parts/lists.js";
 import {act, Action, Ask, Check, Mark, REFUSAL, say} from "../parts/parts.js";
@@ -23,27 +25,47 @@ const EVENTS = [
   ["early_warning", "will not be able to start", "early warnings"],
   ["blocked", "is skipped because of another job", "skipped steps"],
   ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
+  ["success", "succeeds, with its output", "successes"],
 ];
-const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "unusual"].includes(event)); // what the server chooses, too
+const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "unusual", "success"].includes(event)); // what the server chooses, too
 const NOTES = ["approval"]; // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
   ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait, notify_after_failures, notify_after, report, report_at, timezone});
-const SHARED = "This is a secret. Put it into a file on each node, and write ${file:/etc/chronos/secrets/NAME}.";
+const SHARED = "Anybody who knows it can send messages, so store it as a secret.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {
   ...Object.fromEntries(FORMS.map(({name, member, addressLabel}) => [name, [[member, addressLabel, SHARED]]])),
   smtp: [
-    ["to", "To, one address a line"],
+    ["to", "To, one address per line"],
     ["from", "From"],
     ["host", "Mail server"],
-    ["user", "User name there", "Empty: the server asks for none.", true],
-    ["password", "Password there", "${file:/etc/chronos/secrets/mail-password} reads it from a file, which all nodes need.", true],
+    ["user", "User name", "Empty: the server asks for none.", true],
+    ["password", "Password", "", true],
   ],
   http: [["url", "URL", "It gets a POST with JSON."]],
   shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
 };
+
+const THRESHOLDS = [
+  {name: "notify_after_failures", label: "Notify after failures in a row", type: "integer", default: 1},
+  {name: "notify_after", label: "Notify after a problem has lasted", type: "duration", help: "Empty: at once. A job can override both thresholds."},
+];
+const REPORT = [
+  {name: "report_at", label: "Time of the report", default: "08:00"},
+  {name: "timezone", label: "Time zone"},
+];
+
+function Timing({draft, set, errorOf}) {
+  const control = (of) => h(Control, {key: of.name, of, value: draft[of.name], error: errorOf(of.name), onChange: (value) => set({[of.name]: value})});
+  const setReport = (report) => set(report ? {report, timezone: draft.timezone ?? zone()} : {report: undefined, report_at: undefined, timezone: undefined, on: draft.on.filter((event) => event !== "report")});
+  return h(Fragment, null,
+    THRESHOLDS.map(control),
+    h(Choice, {legend: "Summary report", name: "report", options: [["", "None"], ["daily", "Daily"], ["weekly", "Weekly, on Mondays"]], chosen: draft.report ?? "", onChange: setReport}),
+    draft.report && h("div", {className: "row halves"}, REPORT.map(control)),
+  );
+}
 
 function eventWords({on}) {
   if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
@@ -101,11 +123,12 @@ function Type({draft, set, errorOf}) {
   const change = (name) => (value) => set({config: {...config, [name]: value}});
   const fieldOf = ([name, label, help, isOptional = false]) => {
     const common = {key: type + name, label, help, required: !isOptional, error: errorOf(`config/${name}`), value: config[name] ?? ""};
+    if (help === SHARED || name === "password") return h(Control, {key: common.key, of: {name: `${type}_${name}`, label, help, required: !isOptional, secret: true}, value: config[name], error: common.error, onChange: change(name)});
     return Array.isArray(config[name]) ? h(Lines, {...common, onChange: change(name)}) : h(Field, {...common, onChange: (event) => change(name)(event.target.value)});
   };
   return h(Fragment, null,
-    h(Choice, {legend: "How it sends", name: "type", options: TYPES[type] ? types : [...types, [type, type]], chosen: type, onChange: choose}),
-    isWhole ? h(Options, {key: type, config, error: errorOf("config"), onChange: (next) => set({config: next})}) : FIELDS[type].map(fieldOf),
+    h(Choice, {legend: "Type", name: "type", options: TYPES[type] ? types : [...types, [type, type]], chosen: type, onChange: choose}),
+    isWhole ? h(ExecutorOptions, {key: type, executor: draft.executor, config, errorOf, onChange: (next) => set({config: next})}) : FIELDS[type].map(fieldOf),
     !isWhole && h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWhole(true)}, "Show all options")),
   );
 }
@@ -131,7 +154,7 @@ export function NewNotifier({onMade, onClose}) {
     h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
     h(Type, {draft, set, errorOf: () => undefined}),
     mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
-    !isOwn && h(Lines, {label: "Only for jobs with these tags, one a line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
+    !isOwn && h(Lines, {label: "Only for jobs with these tags, one per line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
   );
 }
 
@@ -181,6 +204,7 @@ export const Notifier = ({name, now}) =>
           ),
           h(Check, {text: "Notify of each failure, not only the first in a row", checked: draft.repeat, onChange: (repeat) => set({repeat})}),
           h(Check, {text: "Send the last lines of the output, too", checked: Boolean(draft.output), onChange: (output) => set({output})}),
+          h(Timing, {draft, set, errorOf}),
         );
       },
     }),

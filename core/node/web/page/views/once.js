@@ -2,22 +2,10 @@
 import {Fragment, h, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
 import {mergePatch} from "../document.js";
-import {errorAt, Field, Names, Options} from "../parts/form.js";
+import {errorAt, Names} from "../parts/form.js";
+import {ExecutorOptions} from "../parts/executor-options.js";
 import {useValues} from "../parts/params.js";
 import {Action, Check, explain, sayStarted, Waiting} from "../parts/parts.js";
-
-const MAIN = {shell: ["command", "Command"], http: ["url", "URL"]};
-
-/** The command or the address, or all options. */
-function Config({executor, config, onChange, error}) {
-  const [name, label] = MAIN[executor] || [];
-  const [isWhole, setWhole] = useState(typeof config[name] !== "string");
-  if (isWhole) return h(Options, {config, error, onChange});
-  return h(Fragment, null,
-    h(Field, {label, error}, (common) => h("textarea", {...common, rows: 3, required: true, value: config[name], onChange: (event) => onChange({...config, [name]: event.target.value})})),
-    h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWhole(true)}, "Show all options")),
-  );
-}
 
 /** `first`, `firstHosts`: the parameters and hosts that the form begins with. `isPlain`: only values can be given. */
 export function Once({name, first = undefined, firstHosts = [], isPlain = false}) {
@@ -47,8 +35,8 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
     h("p", {className: "lead"}, isPlain ? "The values count for this run, and for the jobs that depend on it." : `${name} itself stays as it is.`),
     h("form", {className: "form", onSubmit: start},
       values.fields,
-      !isPlain && may("editor") && h(Config, {executor: job.executor, config, error: errorAt(problem, "config"), onChange: (next) => setEdit({base, config: next})}),
-      job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one a line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
+      !isPlain && may("editor") && h(ExecutorOptions, {executor: job.executor, config, errorOf: (path) => errorAt(problem, path), onChange: (next) => setEdit({base, config: next})}),
+      job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one per line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       !(job.placement?.all && hosts.length > 0) && h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
       problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),

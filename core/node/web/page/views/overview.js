@@ -1,7 +1,8 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, useApi, useServer} from "../api.js";
-import {about, clock, coming, count, day, isAway, kind, number, openRuns, result} from "../words.js";
+import {about, clock, coming, count, day, isAway, isOfJob, kind, number, openRuns, reserve, result} from "../words.js";
+import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
@@ -9,11 +10,12 @@ import {Later} from "../parts/later.js";
 import {EarlyWarnings, LateWork, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
-import {PROBLEM_TOPICS, ProblemRow, solvable, useProblems} from "../parts/problems.js";
-import {reserve} from "./cluster.js";
+import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
 
 const DAY = 24 * 3600000;
 const FIRST = 10; // rows before "Show more"
+
+const GROUPED = 100; // problems that are read at first, so that an outage is one row
 
 const down = (nodes) => `${nodes.length === 1 ? nodes[0].id : `${nodes.length} nodes`} cannot be reached`;
 
@@ -81,18 +83,23 @@ const Strays = ({stages, what, more, n}) =>
   );
 
 function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
-  const row = (problem) => {
+  const [isWhole, setWhole] = useState(false);
+  const groups = byCause(problems);
+  const isCut = !isWhole && groups.length > FIRST;
+  const row = (group) => {
+    const [problem] = group;
+    if (group.length > 1) return h(ProblemGroup, {key: problem.id, problems: group, isMain: group.includes(main), now});
     const item = problem.execution && items.find(({health}) => health.execution === problem.execution);
     return h(ProblemRow, {key: problem.id, problem, isMain: problem === main, now}, item && h(Hints, {item}));
   };
   return h("section", {className: "urgent"},
-    h("h2", {className: "hidden"}, "Problems"),
+    h("div", {className: "title"}, h("h2", null, "Problems"), groups.length > 1 && h(ManyActions, {problems, which: more ? `the first ${problems.length}` : "all"})),
     h("ul", {className: "troubles"},
-      gone.length > 0 && h(Gone, {gone, nodes}),
+      gone.length > problems.filter((one) => one.kind === "node_down").length && h(Gone, {gone, nodes}),
       strays.map((one) => h(Strays, {key: one.stages, ...one})),
-      problems.map(row),
+      groups.slice(0, isCut ? FIRST : undefined).map(row),
     ),
-    more,
+    isCut ? h("p", {className: "further"}, h(Button, {onClick: () => setWhole(true)}, `Show ${groups.length - FIRST} more`)) : more,
   );
 }
 
@@ -106,7 +113,7 @@ function Within({start, step, now}) {
   const range = `since=${start}&until=${new Date(from + step).toISOString()}&limit=${limit}`;
   const answers = SELECTIONS.map((selection) => useApi(`executions?overview=true&${selection}&${range}`).data?.executions);
   if (!answers.every(Boolean)) return null;
-  const runs = answers.flat().sort((a, b) => ORDER.indexOf(kind(a)) - ORDER.indexOf(kind(b)));
+  const runs = answers.flat().filter(isOfJob).sort((a, b) => ORDER.indexOf(kind(a)) - ORDER.indexOf(kind(b)));
   return h("section", {className: "within"},
     h("h2", null, `${day(from)} ${clock(from)} to ${clock(from + step)}`),
     runs.length === 0 && from + step <= now && h("p", {className: "quiet"}, "Nothing ran."),
@@ -125,7 +132,7 @@ function Within({start, step, now}) {
 }
 
 function Running({problems, open, now}) {
-  const runs = useApi("executions?status=running&overview=true&limit=20", {topics: ["run"]}).data?.executions || [];
+  const runs = useApi("executions?status=running&overview=true&limit=20", {topics: ["run"]}).data?.executions.filter(isOfJob) || [];
   return h("section", null,
     h("div", {className: "title"}, h("h2", null, "Running now"), h("a", {href: "#/runs"}, "All runs")),
     open?.waiting > 0 && h("p", null, h("a", {href: "#/runs?status=pending"}, openRuns(open))),
@@ -174,7 +181,7 @@ function Next({now}) {
 
 export function Overview({now}) {
   const {data, error} = useApi("attention", {topics: PROBLEM_TOPICS});
-  const list = useProblems();
+  const list = useProblems("", GROUPED);
   const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
   const pauses = usePauses();
   const drift = useApi("drift", {topics: ["job"]}).data;
@@ -224,7 +231,7 @@ export function Overview({now}) {
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
     total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
     late.length > 0 && h(LateWork, {deadlines: late, now}),
-    data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings}),
+    data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings, now}),
     unusual.length > 0 && h(Unusual, {runs: unusual, now}),
     h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),
   );

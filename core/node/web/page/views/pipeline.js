@@ -118,7 +118,7 @@ export function Rounds({query, now}) {
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the rounds", error}),
     pages.length > 0 && rounds.length === 0 && !older && h("p", {className: "quiet"}, "There is no such round."),
-    rounds.length > 0 && h(Table, {isPlain: true, columns: ["First job", "Due", "Result", "Steps", "Took"], rows: rounds.map((round) => toRow(round, now))}),
+    rounds.length > 0 && h(Table, {isPlain: true, columns: ["First job", "Due", "Result", "Steps", "Duration"], rows: rounds.map((round) => toRow(round, now))}),
     older,
   );
 }

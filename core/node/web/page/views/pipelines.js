@@ -1,6 +1,6 @@
 // All pipelines: how each goes, and when it is due.
 import {Fragment, h} from "../h.js";
-import {coming, count, exactly, number, plain, when} from "../words.js";
+import {coming, count, exactly, number, told, when} from "../words.js";
 import {dueWords, nameOf} from "../graph/steps.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Mark, Title, Waiting} from "../parts/parts.js";
@@ -17,8 +17,8 @@ function stepWords({steps, step_count: all}) {
   return `${count(all, "step")}: ${names.join(", ")}${names.length < all ? ` and ${number(all - names.length)} more` : ""}`;
 }
 
-function Worst({problem: {subject, cause, round, job_id: job, link}}) {
-  return h("p", {className: "worst clamp"}, h("a", {href: round ? `#/rounds/${round}?step=${job}` : link}, subject), `: ${plain(cause)}`);
+function Worst({problem: {subject, cause, round, job_id: job, link, since}}) {
+  return h("p", {className: "worst clamp"}, h("a", {href: round ? `#/rounds/${round}?step=${job}` : link}, told(subject)), `: ${told(cause, since)}`);
 }
 
 function Row({pipeline, now}) {
@@ -44,9 +44,9 @@ export function Pipelines({query, now}) {
   const [filter, setFilter] = useFilter({q: "", problems: ""}, query, "pipelines");
   const {pages, error, older} = usePages("pipelines", filter, now, PIPELINE_TOPICS, {further: "Show more"});
   const pipelines = pages.flatMap((page) => page.pipelines);
-  const none = filter.q || filter.problems ? "No pipeline matches." : "There is no pipeline yet. Give a job depends_on, and it runs after another one.";
+  const none = filter.q || filter.problems ? "No pipeline matches." : "There is no pipeline yet. To make one, edit a job and fill in \"Runs after these jobs\".";
   return h(Fragment, null,
-    h(Title, {actions: h("a", {href: "#/rounds"}, "All rounds")}, "Pipelines"),
+    h(Title, {actions: h("a", {className: "button", href: "#/rounds"}, "All rounds")}, "Pipelines"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     pages.length === 0 && h(Waiting, {what: "the pipelines", error}),
     pages.length > 0 && pipelines.length === 0 && !older && h("p", {className: "quiet"}, none),

@@ -1,7 +1,7 @@
 // One problem. Messages link here, so people often come after it has closed.
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
-import {capital, plain} from "../words.js";
+import {capital, told} from "../words.js";
 import {Mark, Title, Waiting} from "../parts/parts.js";
 import {PROBLEM_TOPICS, ProblemActions, ProblemFacts, problemMark} from "../parts/problems.js";
 
@@ -12,14 +12,14 @@ export function Problem({name, now}) {
   const {data: problem, error} = useApi(`problems/${name}`, {topics: PROBLEM_TOPICS});
   if (error?.status === 404) return h(Closed);
   if (!problem) return h(Waiting, {what: "the problem", error});
-  const lead = h(Fragment, null, h(Mark, {of: problemMark(problem)}), capital(plain(problem.cause)));
+  const lead = h(Fragment, null, h(Mark, {of: problemMark(problem)}), capital(told(problem.cause, problem.since)));
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/"}, "Overview")),
-    h(Title, {lead, actions: h(ProblemActions, {problem})}, problem.subject),
+    h(Title, {lead, actions: h(ProblemActions, {problem})}, told(problem.subject)),
     h("div", {className: "whole"},
       h(ProblemFacts, {problem, now, isWhole: true}),
       problem.changes && h("h2", null, "Changed since the last success"),
-      problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, plain(line)))),
+      problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, told(line)))),
       h("p", null, "In a terminal: ", h("code", null, problem.command)),
     ),
   );

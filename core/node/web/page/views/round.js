@@ -26,7 +26,7 @@ function facts(round, now) {
   const started = round.triggered_by ? `by ${round.triggered_by}` : TRIGGERS[round.trigger];
   return [
     started && ["Started", started],
-    ms !== null && [isOpen(round) ? "Running for" : "Took", duration(ms)],
+    ms !== null && [isOpen(round) ? "Running for" : "Duration", duration(ms)],
     ...deadlineFacts(round, now),
     round.resumes > 0 && ["Retried", count(round.resumes, "time")],
     round.correction && ["Corrected to", `${setLine(round.correction.after)} (${round.correction.comment})`],
@@ -40,7 +40,7 @@ function stepFacts(step, steps, now) {
   const more = step.parents.length - parents.length + (step.other_parents || 0);
   return [
     step.started_at && ["Started", clockSeconds(Date.parse(step.started_at))],
-    ms !== null && [isOpen(step) ? "Running for" : "Took", duration(ms)],
+    ms !== null && [isOpen(step) ? "Running for" : "Duration", duration(ms)],
     step.deadline && ["Deadline", deadlineWords(step.deadline, now)],
     step.attempts > 1 && ["Attempts", String(step.attempts)],
     parents.length > 0 && ["After", h(Fragment, null, joined(parents), more > 0 && ` and ${number(more)} more`)],

@@ -7,7 +7,7 @@ import {Attempts} from "../parts/attempts.js";
 import {Ended, Repaired} from "../parts/ended.js";
 import {DeadlineNotice, deadlineFacts} from "../parts/notes.js";
 import {useTitle} from "../parts/tab.js";
-import {Action, cancel, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
+import {CancelRun, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {Tail} from "../parts/problems.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
@@ -24,7 +24,7 @@ function pingTimes(run, now) {
     (run.trigger !== "manual" || !started) && [run.trigger === "manual" ? "Expected since" : "Due", when(due, now)],
     started && started !== ended && ["Start reported by a ping", exactly(started, now)],
     ended && [isReported ? "Reported by a ping" : "Ended", `${exactly(ended, now)}, ${distance(ended, now)}`],
-    run.duration_ms > 0 && ["Took", duration(run.duration_ms)],
+    run.duration_ms > 0 && ["Duration", duration(run.duration_ms)],
     started && !ended && ["Running for", duration(Math.max(0, now - started))],
   ];
 }
@@ -39,7 +39,7 @@ function times(run, now) {
     !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
     started && ["Started", isAway(run) ? distance(started, now) : exactly(started, now)],
     started && run.completed_at && ["Ended", exactly(end, now)],
-    started && !isAway(run) && [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))],
+    started && !isAway(run) && [isOver ? "Duration" : "Running for", duration(Math.max(0, end - started))],
   ];
 }
 
@@ -60,9 +60,9 @@ function facts(run, job, good, now) {
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
     ...deadlineFacts(run, now),
-    run.usage?.cpu_ms > 0 && ["Processor time", duration(run.usage.cpu_ms)],
+    run.usage?.cpu_ms > 0 && ["CPU time", duration(run.usage.cpu_ms)],
     run.usage?.peak_memory_bytes > 0 && ["Peak memory", size(run.usage.peak_memory_bytes)],
-    run.output_bytes > 0 && ["Printed", size(run.output_bytes)],
+    run.output_bytes > 0 && ["Output size", size(run.output_bytes)],
     run.host && ["Host", h("a", {href: `#/hosts/${encodeURIComponent(run.host)}`}, run.host)],
     run.node_id && [run.detached ? "Last node" : "Node", run.node_id],
     run.attempts.at(-1)?.attempt > 1 && ["Attempts", String(run.attempts.at(-1).attempt)],
@@ -76,6 +76,9 @@ function LostHost({run: {id, host}}) {
   return data?.status === "lost" && h(GiveUp, {id, host});
 }
 
+/** The job of a trial is hidden, and ends with its run. */
+const isTrial = (run) => run.job_name.includes(":trial-");
+
 const isOpen = ({status}) => status === "running" || status === "pending";
 
 /** The call or else the round of a run that did not succeed. They say whether the failure still needs a repair. */
@@ -87,10 +90,11 @@ function useCause(run) {
 
 function Actions({run, job, cause, now}) {
   const isLive = isOpen(run);
+  if (!isLive && isTrial(run)) return null;
   return h(Fragment, null,
     run.hosts?.total > 0 && h(RolloutActions, {run}),
     isLive && run.host && h(LostHost, {run}),
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : !job?.ping && h(Ended, {run, cause, now}),
+    isLive ? h(CancelRun, {run}) : !job?.ping && h(Ended, {run, cause, now}),
   );
 }
 
@@ -135,7 +139,7 @@ export function Run({name: id, query, now}) {
   if (!run) return h(Waiting, {what: "run with this id", error});
   const title = sentence(run, now);
   return h(Fragment, null,
-    h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
+    h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", isTrial(run) ? "Trial" : h("a", {href}, name)),
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : furtherError(run), actions: !isNotifier && (job ? !job.watched : Boolean(jobError)) && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),

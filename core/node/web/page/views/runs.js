@@ -1,23 +1,18 @@
 // The runs of all jobs, the newest first.
 import {Fragment, h} from "../h.js";
-import {duration, kind, owner, place, result, when} from "../words.js";
+import {duration, isOfJob, kind, place, result, when} from "../words.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
-import {Button, Mark, Title, Waiting} from "../parts/parts.js";
+import {Button, JobLink, Mark, Title, Waiting} from "../parts/parts.js";
 import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
 
 const FIELDS = ["job", "tag", "status", "node", "since", "before"];
 const NONE = {job: "", tag: "", status: "", node: "", since: "", before: "", round: "", unusual: ""};
 
-const Owner = ({run}) => {
-  const {name, href, isNotifier} = owner(run);
-  return h(Fragment, null, h("a", {href}, name), isNotifier && h("span", {className: "quiet"}, "a message"));
-};
-
 const toRow = (now) => (run) => ({
   key: run.id,
   cells: [
-    h(Owner, {run}),
+    h(JobLink, {name: run.job_name}),
     when(Date.parse(run.scheduled_time), now),
     h(Fragment, null, h(Mark, {of: run.unusual ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, run.unusual || result(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
@@ -37,23 +32,23 @@ function ToSearch({filter: {job, tag, status, since}}) {
   );
 }
 
-export function Runs({query, now}) {
-  const [filter, setFilter] = useFilter(NONE, query, "runs");
+/** With `name`, it is a tab of that job. */
+export function Runs({name, query, now}) {
+  const [filter, setFilter] = useFilter(NONE, query, name ? `jobs/${name}/runs` : "runs");
   const jobs = useJobs();
-  const {pages, error, older} = usePages("executions", {...toParameters(filter), overview: "true"}, now, ["run"]);
-  const runs = pages.flatMap((page) => page.executions);
+  const {pages, error, older} = usePages("executions", {...toParameters(filter), job: name || filter.job, overview: "true"}, now, ["run"]);
+  const runs = pages.flatMap((page) => page.executions).filter(isOfJob);
   const completeSince = Date.parse(pages.at(-1)?.complete_since);
   const isCut = completeSince > 0 && (!older || Date.parse(runs.at(-1)?.scheduled_time) < completeSince);
   const shown = filter.unusual ? {...filter, status: "unusual"} : filter;
   const setShown = (next) => setFilter(next.status === "unusual" ? {...next, status: "", unusual: "true"} : {...next, unusual: ""});
   const lead = filter.round && h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds");
-  const order = "The newest first, by the time of their creation.";
   return h(Fragment, null,
-    h(Title, {lead: lead || order, actions: h(ToSearch, {filter})}, filter.round ? "Runs of one round" : "Runs"),
-    h(RunFilters, {names: FIELDS, filter: shown, setFilter: setShown, jobs, results: [["unusual", "unusual"]], now}),
+    !name && h(Title, {lead, actions: h(ToSearch, {filter})}, filter.round ? "Runs of one round" : "Runs"),
+    h(RunFilters, {names: name ? FIELDS.slice(2) : FIELDS, filter: shown, setFilter: setShown, jobs, results: [["unusual", "unusual"]], now}),
     error?.status === 404 ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})}) : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),
-    runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took", "Ran on"], rows: runs.map(toRow(now))}),
+    runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Duration", "Ran on"], rows: runs.map(toRow(now))}),
     isCut && h("p", {className: "quiet"}, `The list is complete only from ${when(completeSince, now)} on. Retention has deleted earlier runs.`),
     older,
   );

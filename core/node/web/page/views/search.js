@@ -1,7 +1,7 @@
 // Which run printed a text. The matches appear as the nodes find them.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {send, useAccess, useApi} from "../api.js";
-import {capital, count, kind, size, when} from "../words.js";
+import {capital, count, kind, size, told, when} from "../words.js";
 import {useFilter} from "../parts/pages.js";
 import {Button, Check, explain, Mark, useRested} from "../parts/parts.js";
 import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
@@ -89,20 +89,21 @@ function Results({search, text, now}) {
   const isSerious = gaps.some(({reason}) => reason === "node_away" || reason === "error") || groups.length === 0;
   return h(Fragment, null,
     h("p", {role: "status"}, summary(search, groups.length, now), " ", !search.isOver && h("button", {type: "button", onClick: search.stop}, "Stop")),
-    gaps.length > 0 && h("ul", {className: isSerious ? "gaps notice" : "gaps quiet"}, gaps.map(({reason, message}) => h("li", {key: message}, reason === "limit" ? `These are the newest ${LIMIT} lines. Narrow the search to see others.` : reason === "per_output" ? `Of each output, the first ${PER_OUTPUT} lines are here. Choose one to see all.` : capital(message)))),
+    gaps.length > 0 && h("ul", {className: isSerious ? "gaps notice" : "gaps quiet"}, gaps.map(({reason, message}) => h("li", {key: message}, reason === "limit" ? `These are the newest ${LIMIT} lines. Narrow the search to see others.` : reason === "per_output" ? `Of each output, the first ${PER_OUTPUT} lines are here. Choose one to see all.` : capital(told(message))))),
     h("ul", {className: "found"}, groups.map(([key, matches]) => h(Found, {key, matches, text, now}))),
   );
 }
 
-export function Search({query, now}) {
-  const [filter, setFilter] = useFilter(NONE, query, "search");
+/** With `name`, it is a tab of that job. */
+export function Search({name: job, query, now}) {
+  const [filter, setFilter] = useFilter(NONE, query, job ? `jobs/${job}/search` : "search");
   const [text, setText] = useState(filter.q);
   const [asked, setAsked] = useState(now); // times such as "1 hour ago" count from here
   const jobs = useJobs();
   const hasHosts = useApi("hosts?limit=1", {topics: []}).data?.counts.all > 0;
   const {case: hasCase, ...others} = filter;
   const since = usePastTime(filter.since, now, asked);
-  const parameters = {...toParameters(others), since: since.data};
+  const parameters = {...toParameters(others), job: job || filter.job, since: since.data};
   const all = Object.entries({...parameters, ignore_case: hasCase ? "" : "true", limit: LIMIT, per_output: PER_OUTPUT}).filter(([, value]) => value);
   const wanted = filter.q && since.isCurrent ? `${asked} search?${new URLSearchParams(all)}` : "";
   const [turn, path] = useRested(wanted, 300).split(" ");
@@ -114,14 +115,14 @@ export function Search({query, now}) {
   };
   const refusal = search.error?.status;
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/runs"}, "Runs")),
-    h("h1", null, "Search in output"),
+    !job && h("p", {className: "back"}, h("a", {href: "#/runs"}, "Runs")),
+    !job && h("h1", null, "Search in output"),
     h("form", {className: "query", role: "search", onSubmit: submit},
       h("input", {type: "search", value: text, "aria-label": "Text in the output", placeholder: "no space left on device", autoFocus: !filter.q, spellCheck: false, onChange: ({target}) => setText(target.value)}),
       h(Button, {primary: true, type: "submit"}, "Search"),
       h(Check, {text: "Match case", checked: Boolean(hasCase), onChange: (isOn) => setFilter({...filter, case: isOn ? "true" : ""})}),
     ),
-    h(RunFilters, {names: FIELDS.filter((name) => name !== "host" || hasHosts || filter.host), filter, setFilter, jobs, now}),
+    h(RunFilters, {names: FIELDS.slice(job ? 2 : 0).filter((name) => name !== "host" || hasHosts || filter.host), filter, setFilter, jobs, now}),
     !path && h("p", {className: "quiet"}, "Finds plain text in the kept output and the errors of all runs, the newest first."),
     path && refusal === 404 && filter.job && search.error.subject?.kind === "job"
       ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})})

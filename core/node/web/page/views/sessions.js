@@ -3,7 +3,7 @@ import {h} from "../h.js";
 import {useApi} from "../api.js";
 import {distance, when} from "../words.js";
 import {List, LISTED} from "../parts/lists.js";
-import {act, Action, say} from "../parts/parts.js";
+import {act, Risky, say} from "../parts/parts.js";
 
 /** @param {{id: string, name: string}} session */
 const end = ({id, name}) => act("DELETE", `sessions/${id}`, undefined, () => say(`A session of ${name} is deleted.`));
@@ -16,7 +16,7 @@ export const Sessions = ({now}) =>
     mayAdd: false,
     lead: "A person whose session you delete can sign in again, unless you remove the account, too.",
     answer: useApi(`sessions?limit=${LISTED}`, {topics: []}),
-    columns: ["Person", "Signed in", "Last used", "Ends", ""],
+    columns: ["Person", "Signed in", "Last used", "Expires", ""],
     toRow: (session) => ({
       key: session.id,
       cells: [
@@ -24,7 +24,7 @@ export const Sessions = ({now}) =>
         when(Date.parse(session.created_at), now),
         distance(Date.parse(session.last_used_at), now),
         session.state === "valid" ? when(Date.parse(session.expires_at), now) : "expired",
-        h(Action, {needs: "administrator", onClick: () => end(session), "aria-label": `Delete a session of ${session.name}`}, "Delete"),
+        h(Risky, {needs: "administrator", title: `Delete this session of ${session.name}?`, text: "The person is signed out there.", action: "Delete the session", onConfirm: () => end(session), "aria-label": `Delete a session of ${session.name}`}, "Delete"),
       ],
     }),
   });

@@ -4,6 +4,7 @@ import {manages, may} from "../api.js";
 
 const PLACES = [
   ["notifiers", "Notifiers", "Messages when a job fails, recovers or is missed"],
+  ["mutes", "Mutes", "Times in which a job, a tag or a host sends no alerts"],
   ["variables", "Variables", "Values and secrets that jobs share"],
   ["calendars", "Calendars", "Days and hours that jobs exclude, or are limited to"],
   ["locks", "Locks", "Mutexes and semaphores: how many runs may use the same thing at once"],
@@ -14,7 +15,16 @@ const PLACES = [
   ["audit", "Audit log", "Who changed what, and when", "administrator"],
 ];
 
-const mayAdd = (path) => ({pauses: may("operator"), tokens: true, teams: may("administrator"), sessions: false, audit: false})[path] ?? manages();
+/** What only the files of the nodes can set. */
+const GUIDES = [
+  {page: "operation/sign-in", name: "Users", text: "Add a user with a password, or single sign-on"},
+  {page: "operation/backup", name: "Backups", text: "Turn on scheduled backups"},
+  {page: "operation/agents", name: "Agents", text: "Let other machines join as hosts"},
+  {page: "operation/secrets", name: "Encryption", text: "Save or replace the key that Chronos generates with the first secret"},
+  {page: "operation/tls", name: "HTTPS", text: "Give the API and this page a certificate"},
+];
+
+const mayAdd = (path) => ({pauses: may("operator"), tokens: true, teams: may("administrator"), mutes: false, sessions: false, audit: false})[path] ?? manages();
 
 export const Settings = () =>
   h(Fragment, null,
@@ -24,5 +34,8 @@ export const Settings = () =>
         h("li", {key: path}, h("a", {href: `#/settings/${path}`}, name), h("span", {className: "quiet"}, text), mayAdd(path) && h("a", {className: "add", href: `#/new/${path.slice(0, -1)}`}, `New ${path.slice(0, -1)}`)),
       ),
     ),
-    h("p", {className: "quiet"}, "Backups and nodes are in the ", h("a", {href: "#/cluster"}, "cluster"), ". All else is in the configuration of each node."),
+    may("administrator") && h("section", null,
+      h("h2", null, "In the configuration of the nodes"),
+      h("ul", {className: "index"}, GUIDES.map(({page, name, text}) => h("li", {key: page}, h("a", {href: `#/manual/${page}`}, name), h("span", {className: "quiet"}, text)))),
+    ),
   );

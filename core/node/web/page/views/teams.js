@@ -61,8 +61,8 @@ export const Team = ({name}) =>
       const bound = (field) => ({key: field, value: draft[field] ?? "", error: errorOf(field), onChange: (event) => set({[field]: event.target.value})});
       return h(Fragment, null,
         LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, help: "Empty: no limit."})),
-        h(Lines, {label: "Only on nodes with these tags, one a line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
-        h(Lines, {label: "Shares of limits, one a line", help: "Empty: the default shares.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
+        h(Lines, {label: "Only on nodes with these tags, one per line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
+        h(Lines, {label: "Shares of limits, one per line", help: "Empty: the default shares.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
         TEXTS.map(([field, label, help]) => h(Field, {...bound(field), label, help})),
       );
     },

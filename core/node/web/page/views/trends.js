@@ -4,7 +4,7 @@ import {useApi} from "../api.js";
 import {about, count, duration, number, size, stamp, when} from "../words.js";
 import {DAY, DayChart, dayName} from "../parts/day-chart.js";
 import {useFilter} from "../parts/pages.js";
-import {JobLink, Title, Waiting} from "../parts/parts.js";
+import {Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 
 const RANGES = ["30", "90", "400"]; // days
@@ -15,7 +15,7 @@ const CHARTS = [
   ["Results", "Runs that went wrong are red, skipped and cancelled ones grey.", {unit: "count", value: (row) => row.runs}],
   ["Lateness", "From the due time to the start: the median, and up to the latest.", {unit: "ms", value: (row) => row.late_ms?.median, high: (row) => row.late_ms?.max, isWhole: true}],
   ["Output", "The median of what the successes printed.", {unit: "bytes", value: (row) => row.output_bytes?.median}],
-  ["Processor time", "The median of the successes.", {unit: "ms", value: (row) => row.cpu_ms?.median}],
+  ["CPU time", "The median of the successes.", {unit: "ms", value: (row) => row.cpu_ms?.median}],
   ["Peak memory", "The most that a run used.", {unit: "bytes", value: (row) => row.peak_memory_bytes?.max}],
 ].map(([title, caption, series]) => ({title, caption, series: /** @type {any} */ (series)}));
 
@@ -50,7 +50,7 @@ function Readout({name, day: {t, row}}) {
     row.duration_ms && `took ${took(row)}`,
     row.late_ms && `${duration(row.late_ms.median)} late`,
     row.output_bytes && `printed ${size(row.output_bytes.median)}`,
-    row.cpu_ms && `processor ${duration(row.cpu_ms.median)}`,
+    row.cpu_ms && `CPU ${duration(row.cpu_ms.median)}`,
     row.peak_memory_bytes && `memory ${size(row.peak_memory_bytes.max)}`,
   ];
   return h("p", {className: "readout", role: "status"}, h("strong", null, row ? h("a", {href: runsOf(name, t)}, dayName(t)) : dayName(t)), `: ${facts ? facts.filter(Boolean).join(" · ") : "no runs"}`);
@@ -96,8 +96,7 @@ export function Trends({name, query, now}) {
     RANGES.map((days) => h("label", {key: days}, h("input", {type: "radio", name: "days", checked: days === range, onChange: () => setFilter({days})}), h("span", null, `${days} days`))),
   );
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name})),
-    h(Title, {actions, lead: verdict(data)}, `Trends of ${name}`),
+    h("div", {className: "title further"}, h("p", null, verdict(data)), actions),
     data.days.length > 0 && h(Charts, {key: data.since, name, data, now}),
   );
 }

@@ -44,7 +44,7 @@ export function Variables({now}) {
   return h(List, {
     list: "variables",
     noun: "variable",
-    lead: h(Fragment, null, "A job writes ", use("NAME"), " where it needs the value. The next attempt of each run gets a new value."),
+    lead: h(Fragment, null, "In the job form, choose a variable under Environment or Headers. A command reads it from its environment. In a file, write ", use("NAME"), " there."),
     answer,
     actions: h(Rotate, {secrets: (answer.data?.variables || []).filter((one) => one.secret && manages(one.tags || {}))}),
     columns: ["Variable", "Value", "Jobs", "Changed"],
@@ -52,7 +52,7 @@ export function Variables({now}) {
       key: one.name,
       cells: [
         h("a", {href: `#/settings/variables/${one.name}`}, one.name),
-        one.secret ? h("span", {className: "quiet"}, "secret, never shown") : h("code", null, cut(one.value)),
+        one.secret ? h("span", {className: "quiet"}, one.unset ? "secret without a value" : "secret, never shown") : h("code", null, cut(one.value)),
         served(one),
         changed(one, now),
       ],
@@ -65,7 +65,7 @@ export const Variable = ({name}) =>
     list: "variables",
     noun: "variable",
     name,
-    lead: name && h(Fragment, null, "Jobs write ", use(name), "."),
+    lead: name && h(Fragment, null, "Use it as ", use(name), " in the environment or a header of a job."),
     fresh: {name: "", value: "", secret: false},
     toDraft: (one) => ({...one, value: one.secret ? "" : one.value, isKept: one.secret}),
     toBody: ({value, secret, isKept}) => ({value: isKept && !value ? MASK : value, secret}),

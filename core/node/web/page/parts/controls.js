@@ -1,0 +1,202 @@
+// The control for a value that the node describes: a job field, or an option of an executor.
+// An empty control means that the value is not set. Text that is no valid value goes to the node, which says why.
+import {Fragment, h, useState} from "../h.js";
+import {parseExact} from "../document.js";
+import {Field, Parsed, useWritten} from "./form.js";
+import {Button, Check, Icon} from "./parts.js";
+import {valueText} from "./values.js";
+import {useVariables, VariablePicker} from "./variable-picker.js";
+
+const EXAMPLES = {
+  duration: "such as 10m",
+  size: "such as 512MiB",
+  time: "such as 2030-01-31T18:00:00Z",
+  json: "JSON or text",
+};
+
+function read(type, text) {
+  const isNumber = ["int", "integer", "number"].includes(type);
+  const isJson = type === "json" || (type === "text_or_list" && text.startsWith("["));
+  try {
+    return isNumber || isJson ? parseExact(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+function write(type, value) {
+  if (value === undefined) return "";
+  const needsQuotes = typeof value === "string" && read(type, value) !== value;
+  return needsQuotes ? JSON.stringify(value) : valueText(value);
+}
+
+/** A reference replaces the text, but follows a word such as "Bearer". */
+const withReference = (text, reference) =>
+  /^(Bearer|Basic|Token) ?$/i.test(text) ? `${text.trim()} ${reference}` : reference;
+
+function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, onChange}) {
+  const variables = useVariables();
+  const [{text: rows}, setWritten] = useWritten(value, (map) =>
+    Object.entries(map ?? {}).map(([name, one]) => [name, write(type, one)]),
+  );
+  const [added, setAdded] = useState(-1);
+  const setRows = (next) => {
+    const named = next.filter(([name]) => name.trim()).map(([name, text]) => [name.trim(), read(type, text)]);
+    const map = named.length > 0 ? Object.fromEntries(named) : undefined;
+    setWritten({text: next, of: JSON.stringify(map)});
+    onChange(map);
+  };
+  const add = () => {
+    setAdded(rows.length);
+    setRows([...rows, ["", ""]]);
+  };
+
+  const row = (pair, i) => {
+    const [name, text] = pair;
+    const which = `${noun} ${i + 1}`;
+    const set = (...next) => setRows(rows.map((one, k) => (k === i ? next : one)));
+    const isTwice = name && rows.slice(0, i).some(([other]) => other.trim() === name.trim());
+    const validate = (input) => input?.setCustomValidity(isTwice ? "This name is in the list twice." : "");
+    return h(
+      "div",
+      {key: i, className: "pair"},
+      h("input", {
+        ref: validate,
+        "aria-label": `Name of ${which}`,
+        placeholder: "name",
+        spellCheck: false,
+        required: text !== "",
+        autoFocus: i === added,
+        value: name,
+        onChange: ({target}) => set(target.value, text),
+      }),
+      h("textarea", {
+        "aria-label": `Value of ${which}`,
+        placeholder: "value",
+        spellCheck: false,
+        rows: Math.min(6, text.split("\n").length),
+        value: text,
+        onChange: ({target}) => set(name, target.value),
+      }),
+      type === "string" &&
+        h(VariablePicker, {
+          label: which,
+          suggestion: name,
+          variables,
+          onPick: (reference, own) => set(name || own, withReference(text, reference)),
+        }),
+      h(
+        Button,
+        {"aria-label": `Remove ${which}`, onClick: () => setRows(rows.filter((_, k) => k !== i))},
+        h(Icon, {of: "remove"}),
+      ),
+    );
+  };
+  return h(
+    "fieldset",
+    {className: "field"},
+    h("legend", null, label),
+    rows.map(row),
+    h(Button, {onClick: add}, h(Icon, {of: "add"}), `Add ${noun}`),
+    (error || help) && h("p", {className: error ? "problem" : "quiet"}, error || help),
+  );
+}
+
+function Secret({attributes, label, name, onChange}) {
+  const variables = useVariables();
+  return h(
+    "div",
+    {className: "pair"},
+    h("input", {
+      ...attributes,
+      type: attributes.value.startsWith("${") || name.endsWith("url") ? "text" : "password",
+      autoComplete: "new-password",
+    }),
+    h(VariablePicker, {label, suggestion: name, variables, onPick: (reference) => onChange(reference)}),
+  );
+}
+
+function Text({of: {name, label, help, type, required, secret, rows = 0, default: preset}, value, error, onChange}) {
+  const [{text}, setWritten] = useWritten(value, (one) => write(type, one));
+  const set = ({target}) => {
+    const made = target.value === "" ? undefined : read(type, target.value);
+    setWritten({text: target.value, of: JSON.stringify(made)});
+    onChange(made);
+  };
+
+  const lines = text.split("\n").length;
+  return h(Field, {label, help, error}, (common) => {
+    const attributes = {
+      ...common,
+      required,
+      value: text,
+      placeholder: write(type, preset ?? undefined) || EXAMPLES[type],
+      onChange: set,
+    };
+    if (secret) return h(Secret, {attributes, label, name, onChange});
+    return rows > 0 || lines > 1
+      ? h("textarea", {...attributes, rows: Math.min(20, Math.max(rows, lines))})
+      : h("input", attributes);
+  });
+}
+
+function Select({
+  of: {label, help, required, choices, choice_labels: labels, default: preset},
+  value,
+  error,
+  onChange,
+}) {
+  const all = value === undefined || choices.includes(value) ? choices : [...choices, valueText(value)];
+  return h(Field, {label, help, error}, (common) =>
+    h(
+      "select",
+      {...common, required, value: value ?? preset ?? "", onChange: ({target}) => onChange(target.value || undefined)},
+      !preset && h("option", {value: ""}, required ? "Choose" : "Default"),
+      all.map((one, i) => h("option", {key: one, value: one}, labels?.[i] ?? one)),
+    ),
+  );
+}
+
+function Switch({of: {label, help, required, default: preset}, value, error, onChange}) {
+  const set = (isOn) => onChange(isOn === Boolean(preset) && !required ? undefined : isOn);
+  return h(
+    "div",
+    {className: "field"},
+    h(Check, {text: label, checked: Boolean(value ?? preset), onChange: set}),
+    (error || help) && h("p", {className: error ? "problem" : "quiet"}, error || help),
+  );
+}
+
+function List({of: {label, help, type, required}, ...rest}) {
+  const toLines = (all) => [].concat(all ?? []).map((one) => write(type, one));
+  const fromLines = (lines) =>
+    lines.some(Boolean) ? lines.filter(Boolean).map((line) => read(type, line)) : undefined;
+  return h(Parsed, {label: `${label}, one per line`, help, required, toLines, fromLines, ...rest});
+}
+
+function controlFor({type, list, map, choices}) {
+  if (map) return Pairs;
+  if (list) return List;
+  if (choices) return Select;
+  return ["bool", "boolean"].includes(type) ? Switch : Text;
+}
+
+/** `of` is the description. `notes` appear below the control. */
+export const Control = ({of, value, error, notes = null, onChange}) =>
+  h(Fragment, null, h(controlFor(of), {of, value: value ?? undefined, error, onChange}), notes);
+
+/** A closed part of a form. It opens when `isNeeded` becomes true, and only the person closes it. */
+export function Folded({title, isNeeded = false, children}) {
+  const [isOpen, setOpen] = useState(isNeeded);
+  const [wasNeeded, setWasNeeded] = useState(isNeeded);
+  if (isNeeded !== wasNeeded) {
+    setWasNeeded(isNeeded);
+    setOpen(isOpen || isNeeded);
+  }
+  return h(
+    "details",
+    {className: "field", open: isOpen, onToggle: ({currentTarget}) => setOpen(currentTarget.open)},
+    h("summary", null, title),
+    isOpen && children,
+  );
+}

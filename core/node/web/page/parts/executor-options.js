@@ -1,0 +1,78 @@
+// The form of an executor's options, from the node's description of them.
+import {Fragment, h, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {valueAt, withValue} from "../edits.js";
+import {Control, Folded} from "./controls.js";
+import {Options} from "./form.js";
+
+/** Most jobs of these executors need only these options. Any other executor shows the first ones that it declares. */
+const COMMON = {
+  shell: ["command", "strict", "env", "cwd", "user"],
+  http: ["url", "method", "headers", "body"],
+  kubernetes: ["image", "command", "namespace", "env"],
+};
+const FIRST = 6;
+const NOUNS = {env: "variable", headers: "header"};
+const LONG = ["command", "query", "statement", "script"];
+
+/** What the description does not say about the look of an option. */
+function refine(option, executor, config) {
+  const {name, label, type, content, required} = option;
+  return {
+    ...option,
+    label: label || name,
+    noun: NOUNS[name],
+    type: name === "command" && type === "json" ? "text_or_list" : type, // the command "true" is no boolean
+    rows: content || type === "json" || LONG.includes(name) ? 3 : 0,
+    required: required || (executor === "shell" && name === "command" && !config.argv),
+    path: name.split("."),
+  };
+}
+
+function Described({executor, described, config, errorOf, notesOf = (_path) => null, onChange}) {
+  const options = described.map((one) => refine(one, executor, config));
+  const isSet = (option) => valueAt(config, option.path) !== undefined;
+  const [setAtFirst] = useState(() => options.filter(isSet).map(({name}) => name)); // no control moves while a person types
+  const offered = options.filter((one) => !one.deprecated || setAtFirst.includes(one.name));
+
+  const common = COMMON[executor] ?? offered.slice(0, FIRST).map(({name}) => name);
+  const usual = setAtFirst.includes("argv")
+    ? ["argv", ...common.filter((name) => !["command", "strict"].includes(name))]
+    : common;
+  const names = new Set([...usual, ...described.filter((one) => one.required).map(({name}) => name), ...setAtFirst]);
+  const first = [...names].flatMap((name) => offered.filter((one) => one.name === name));
+  const others = offered.filter((one) => !names.has(one.name));
+
+  const pointer = (option) => `config/${option.path.join("/")}`;
+  const control = (option) =>
+    h(Control, {
+      key: option.name,
+      of: option,
+      value: valueAt(config, option.path),
+      error: errorOf(pointer(option)),
+      notes: notesOf(pointer(option)),
+      onChange: (value) => onChange(withValue(config, option.path, value) ?? {}, option.name),
+    });
+  const isPlaced = options.some((one) => errorOf(pointer(one)));
+  return h(
+    Fragment,
+    null,
+    first.map(control),
+    !isPlaced && errorOf("config") && h("p", {className: "field problem"}, errorOf("config")),
+    others.length > 0 &&
+      h(
+        Folded,
+        {title: "More options", isNeeded: others.some((one) => isSet(one) || errorOf(pointer(one)))},
+        others.map(control),
+      ),
+  );
+}
+
+/** `onChange` gets the new config and the name of the option. `errorOf` and `notesOf` take a path such as "config/env". */
+export function ExecutorOptions(props) {
+  const {executor, config, errorOf, onChange} = props;
+  const {data, error} = useApi(`executors/${encodeURIComponent(executor)}`, {topics: [], everyMs: 600000});
+  if (data) return h(Described, {key: executor, described: data.config.options, ...props});
+  if (!error) return h("p", {className: "field quiet", "aria-busy": true}, "Loading the options");
+  return h(Options, {config, error: errorOf("config"), onChange}); // this node lacks the plugin
+}

@@ -1,0 +1,165 @@
+# ctest: once release timeout=600
+"""Everyday tasks that must succeed on the web page without YAML, and the layout that they rely on."""
+import shutil
+import unittest
+
+from harness import BUILD, Node, Receiver, TestCase, wait_for
+from members import free_port
+from web_page import Guarded, PageCase
+
+ROWS_IN_VIEW = "return [...document.querySelectorAll('tbody tr')].filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length"
+
+
+class Search(TestCase):
+    def test_a_search_finds_only_what_the_reader_may_see(self):
+        with Guarded("  anonymous: read\n") as node:
+            def found(query):
+                return [job["name"] for job in node.get(f"/api/v1/jobs?{query}").json["jobs"]]
+            node.headers = {"Authorization": f"Bearer {node.token}"}
+            node.create(name="a", schedule="@manually", command='cd /srv\npg_dump "shop"', env={"PASSWORD": "hunter2"})
+            node.create(name="b", schedule="@manually", executor="shell", config={"argv": ["pg_dump", "crm"]})
+            node.create(name="c", ping={"every": "1h"})
+            for text, names in ("PG_DUMP", ["a", "b"]), ("dump%20%22shop", ["a"]), ("hunter2", []):
+                self.assertEqual(found(f"q={text}&in_command=true"), names)
+            self.assertEqual(found("q=pg_dump"), [])
+            node.headers = {}
+            self.assertEqual(found("q=pg_dump&in_command=true"), [])
+
+
+class Everyday(PageCase):
+    def save_and_run(self, node, name):
+        self.browser.press_moving("Save")
+        self.browser.sees("It has not run yet")
+        self.browser.press_moving("Run now")
+        [run] = wait_for(lambda: node.executions(name), "the run")
+        return node.ended(run["id"])
+
+    def test_a_backup_with_a_password(self):
+        with Node() as node:
+            page = self.show(node, "new")
+            page.write("Name", "backup")
+            page.write("Command", 'printf %s "$PGPASSWORD" > dump')
+            page.write("Working directory", str(node.work))
+            page.press_moving("Add variable")
+            page.write("Name of variable 1", "PGPASSWORD")
+            page.choose("Use a secret: variable 1", "New secret")
+            page.write("Secret value", "correct horse")
+            page.press("Save the secret")
+            page.sees(r"PGPASSWORD: .?\$\{var:PGPASSWORD\}")
+            self.assertEqual(node.get("/api/v1/jobs").json["jobs"], [], "the dialog does not submit the form below it")
+            page.write("Schedule", "* 2 1 1 *")
+            page.press_moving("Apply the fix")
+            page.press_moving("Check that it can start")
+            page.sees("(can start|unknown) on ")
+
+            self.assertEqual(self.save_and_run(node, "backup")["status"], "success")
+            self.assertEqual((node.work / "dump").read_text(), "correct horse")
+            self.assertEqual(node.get("/api/v1/jobs/backup").json["schedule"], "0 2 1 1 *")
+            self.assertTrue(node.get("/api/v1/variables/PGPASSWORD").json["secret"])
+
+            page.press_moving("Edit")
+            page.write("Retry delay", "5m")
+            page.write("Command", "cd /srv\n  docker exec -it db dump ${var:PGPASSWORD}")
+            page.press_moving("Apply the fix")
+            page.sees("docker fails with -it")
+            page.press_moving("Apply the fix")
+            page.sees(r"(?s)If you save it.*initial_interval\s+1s\s+5m")
+            page.press_moving("Save")
+            page.sees("History")
+            self.assertEqual(node.get("/api/v1/jobs/backup").json["config"]["command"], 'cd /srv\n  docker exec -i db dump "$PGPASSWORD"')
+
+    def test_a_post_with_a_header(self):
+        with Node() as node, Receiver() as shop:
+            node.put("/api/v1/variables/SHOP_TOKEN", {"value": "abc123", "secret": True})
+            page = self.show(node, "new?name=refresh&schedule=@manually")
+            page.press("A web request")
+            page.write("URL", shop.url)
+            page.press_moving("Add header")
+            page.write("Name of header 1", "Authorization")
+            page.write("Value of header 1", "Bearer")
+            page.sees("SHOP_TOKEN")
+            page.choose("Use a secret: header 1", "SHOP_TOKEN")
+            page.write("Body", '{"all": true}')
+
+            self.save_and_run(node, "refresh")
+            [(method, _, headers, body)] = shop.received
+            self.assertEqual((method, headers["Authorization"], body), ("POST", "Bearer abc123", b'{"all": true}'))
+
+    def test_an_outage_of_six_jobs(self):
+        with Node() as node:
+            database = node.work / "database"
+            for i in range(6):
+                node.create(name=f"report-{i}", schedule="@manually", command=f"[ -e {database} ] || {{ echo 10:00:0{i} connection refused; exit 2; }}")
+                node.ended(node.trigger(f"report-{i}")["id"])
+            node.create(name="other", schedule="@manually", command="echo disk full; exit 2")
+            node.ended(node.trigger("other")["id"])
+
+            page = self.show(node)
+            page.sees("6 problems with the same error")
+            page.press_moving("Mute these 6")
+            page.write("Comment", "the database is down")
+            page.press("Mute the alerts")
+            page.sees("Muted until")
+            self.assertEqual(len(node.get("/api/v1/mutes").json["mutes"]), 6)
+
+            database.touch()
+            page.press_moving("Retry these 6")
+            page.press_moving("Retry them")
+            page.sees("Retried 6 of 6 problems")
+            page.sees("1 problem needs attention")
+            self.assertEqual([len(node.executions(name)) for name in ("report-0", "report-5", "other")], [2, 2, 1])
+
+    def test_the_list_of_jobs(self):
+        with Node() as node:
+            for i in range(20):
+                node.create(name=f"job-{i:02}", schedule="@yearly", command="true" if i > 1 else "rsync a b", tags={"team": "web", "old": "yes"})
+            page = self.show(node, "jobs")
+            page.rows(20)
+            for width, height, rows in (390, 664, 7), (1440, 900, 18):
+                page.look(width, height)
+                self.assertGreaterEqual(page.script(ROWS_IN_VIEW), rows)
+
+            page.write("Name, description or command", "rsync")
+            page.rows(2)
+            page.press("Choose all that are shown", "input")
+            page.press("Edit tags")
+            page.write("Add tags", "kind=copy")
+            page.write("Remove the tags", "old")
+            page.press("Save the tags")
+            page.sees("2 jobs are changed")
+            self.assertEqual(node.get("/api/v1/jobs/job-01").json["tags"], {"team": "web", "kind": "copy"})
+
+    def test_a_plugin_gets_a_form(self):
+        node = Node()
+        plugin = shutil.copy(next(BUILD.glob("tests/**/executor_noop.so")), node.work)
+        node.config = f"plugins: {{load: [{{path: {plugin}}}]}}\nexecutors: {{noop: {{}}}}\n"
+        with node:
+            page = self.show(node, "new?name=a&schedule=@manually")
+            page.press("noop")
+            page.write("Exit code", "3")
+            page.press("Fail")
+            page.press_moving("Save")
+            page.sees("a is saved")
+            self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"exit_code": 3, "fail": True})
+
+    def test_a_drain_and_a_join_command_from_a_phone(self):
+        with Node() as node:
+            name = node.get("/api/v1/cluster/status").json["node_id"]
+            self.browser.look(390)
+            page = self.show(node)
+            page.press("Menu")
+            page.press("Cluster", "nav a")
+            page.press_moving(f"Drain {name}")
+            page.press("Drain it")
+            page.sees("Drained")
+            page.press_moving(f"Stop draining {name}")
+            page.sees("Online")
+
+            page.press_moving("Add a node")
+            page.write("Address of this node", f"127.0.0.1:{free_port('127.0.0.1')}")
+            page.press("Create the join command")
+            page.sees("(?s)chronosctl node join .*Join tokens")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
