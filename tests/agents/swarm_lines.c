@@ -157,7 +157,12 @@ void swarm_lines_run(struct swarm_host *host)
         host->unanswered += line->exit_code >= 0;
         line->hung_ms = line->exit_code < 0 ? due_ms : 0;
         line->hung_after_ms = after_ms;
-        if (host->cron == CRON_IS_AGENT)
+        if (strcmp(line->output, "range of declines") == 0)
+            protocol_encode(PROTOCOL_RANGE,
+                            &(struct protocol_range){line->job, ++host->ranges, due_ms, due_ms, 1, RUN_SUCCESS,
+                                                     REASON_DECLINED, is_due(line), .after_ms = after_ms},
+                            &host->plain);
+        else if (host->cron == CRON_IS_AGENT)
             report(host, line, due_ms, after_ms);
         else
             protocol_encode(PROTOCOL_RANGE,

@@ -4,7 +4,7 @@ import json
 import os
 import unittest
 
-from ctl import REFUSED, RUN_FAILED, USAGE, CtlCase
+from ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
 from harness import rfc3339, wait_for
 
 
@@ -75,7 +75,9 @@ class Check(CtlCase):
 
     def test_the_name_of_a_stored_job(self):
         self.node.create(name="backup", schedule="@yearly", command="no-such-program", env={"PASSWORD": "a secret"})
-        self.assertIn("chronosctl job get backup -o json | chronosctl job check -f -", self.err("job", "check", "backup", code=USAGE))
+        self.assertIn("no-such-program is not in PATH", self.out("job", "check", "backup", code=REFUSED))
+        self.assertIn('there is no job "bakup"', self.err("job", "check", "backup", "bakup", code=NOT_FOUND))
+        self.assertIn("or the name of a job", self.err("job", "check", code=USAGE))
         self.assertIn("no-such-program is not in PATH", self.out("job", "check", "-f", "-", stdin=self.out("job", "get", "backup", "-o", "json"), code=REFUSED))
 
     def test_a_pause_of_all_jobs(self):

@@ -20,7 +20,8 @@ from members import Cluster
 SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 1))
 ABSOLUTE = re.compile(r"""(?<![\w/.:*~})])/(?!dev/null)""")
 PARTS = ["good", "gone", "./made", "/bin/crlf", "cd /gone", "cd /bin", "./good", "true", "echo : >made", "sh made", "good >/gone/log", "good <made", "set -e",
-         "set +e", "exit 0", "! gone", "exec gone", "gone &>log", "PATH=/gone good", "if good", "gone() { :; }", "x=$(echo : >made)", "(gone)", "trap 'exit 0' 0"]
+         "set +e", "exit 0", "! gone", "exec gone", "gone &>log", "PATH=/gone good", "if good", "gone() { :; }", "x=$(echo : >made)", "(gone)", "trap 'exit 0' 0",
+         "exit 1", "gone || exit", "cd /bin || exit 1", "sh -c gone", "sh -c 'cd /bin && ./good'", "sh -e lost", "set +o pipefail"]
 
 
 def check(node, **job):
@@ -65,6 +66,27 @@ class Differential(CtlCase):
                 refused += self.is_refused(command, prepare)
             self.assertGreater(refused, len(commands) // 5, f"seed {seed}")
 
+    def test_usual_ways_to_call_a_script(self):
+        def prepare(root):
+            stand_in(root / "bin/good")
+            for name in ("sh", "bash", "flock", "python3"):
+                (root / "bin" / name).symlink_to(f"/usr/bin/{name}")
+
+        for command in ("bash -eu /gone", "python3 -u /gone.py", "sh -c 'cd /bin && ./gone'", "flock -n /lock -c 'gone --all'",
+                        "cd /gone || exit 1; good", "cd /bin || exit\n./gone", "bash -c 'set -euo pipefail; gone | good; good'"):
+            with self.subTest(command):
+                self.assertTrue(self.is_refused(command, prepare))
+        self.assertTrue(self.is_refused("gone | good >dump", prepare, strict=True))
+        has_source = subprocess.run("command -v source", shell=True, capture_output=True).returncode == 0
+        self.assertEqual(self.is_refused("source /bin/good && good", prepare), not has_source)
+
+        for command, why in (("gone || exit 0", "hides this failure"), ("sh -c gone | cat", "hides this failure"), ("ls; gone", "an earlier step"),
+                             ("echo >/tmp/made-beside | sh /tmp/made-beside", "an earlier step"),
+                             ("set -eo pipefail; gone | while read a; do :; done || true", "hides this failure"),
+                             ("bash -lc gone", "which script"), ("sh $SCRIPT", "which script"), ("nice $PROGRAM", "only when the command runs")):
+            place, = check(self.node, command=command)["places"]
+            self.assertEqual((place["result"], why in place["message"]), ("unknown", True), place)
+
     def test_random_lists(self):
         def prepare(root):
             stand_in(root / "bin/good")
@@ -99,6 +121,10 @@ class OneNode(CtlCase):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             for scheme, phase in (("http", "response"), ("https", "TLS")):
                 self.assertIn(f"phase at the timeout: {phase}", self.timeout_of(webhook=f"{scheme}://127.0.0.1:{silent.getsockname()[1]}", timeout="3s"))
+
+    def test_a_webhook_that_cannot_connect_says_so(self):
+        with socket.create_server(("127.0.0.1", 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+            self.assertIn("phase at the timeout: connect", self.timeout_of(webhook=f"http://127.0.0.1:{full.getsockname()[1]}", timeout="2s"))
 
     def test_the_check_of_a_webhook_verifies_its_certificate_and_sends_nothing(self):
         pem, key = str(self.file("server.pem", "")), str(self.file("server.key", ""))

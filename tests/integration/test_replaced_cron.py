@@ -45,6 +45,7 @@ class Words(TestCase):
 
     def test_a_line_that_cannot_start_gets_an_early_warning_without_its_secret(self):
         self.tab.write_text(f"0 0 1 6 * {USER} /no/backup --password=hunter2hunter2\n0 0 1 6 * {USER} touch {self.host.work}/ran\n")
+        self.assertEqual(self.node.patch("/api/v1/hosts/web-1", {"draining": True}).status, 200)  # which stops no line
 
         def warnings():
             return [one for one in self.node.get("/api/v1/attention").json.get("early_warnings", []) if "/no/backup does not exist" in one["cause"]]

@@ -4,7 +4,7 @@ import shutil
 import unittest
 from pathlib import Path
 
-from world import Node
+from world import CtlCase, Fleet, Node, listens
 
 from test_differences import Hosts
 from test_problems import HOUR_S, MINUTE_S, ONCE
@@ -126,6 +126,19 @@ class Warnings(Hosts):
         self.assertEqual(self.warnings(), [])
         self.node.stop()
         self.assertEqual(self.node.run("node", "store", "check", self.node.data_dir).wait(), 0)
+
+
+class Status(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def test_equal_warnings_share_a_line(self):
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1", "web-2", "web-3")
+            self.node.create(name="backup", schedule="0 3 * * *", command="/no/such", **ON_ALL)
+            self.node.clock.step(70)
+            line, = (line for line in self.out("status", "--check").splitlines() if "cannot start" in line)
+            self.assertRegex(line, r"on web-1: /no/such does not exist.* \(also on web-2, web-3\)$")
 
 
 class Trials(Hosts):

@@ -232,6 +232,17 @@ class Results(Lines):
         self.assertEqual((self.problems("kind"), self.groups()[0][2]), ([("work",)], "failed"))
         self.check_store()
 
+    def test_declines_in_the_ranges_of_an_outage_are_no_work(self):
+        job = self.line("flock -n /lock /opt/sync")
+        self.api("PATCH", f"/jobs/{job}", {"max_silence": "3m"})
+        self.result(job, 0, "range of declines")
+        self.swarm.order("away")
+        self.minutes(6)
+        self.swarm.order("back")
+        self.minutes(2)
+        self.assertEqual((self.last(job)["reason"], self.groups()[0][2], self.problems("kind")), ("declined", "declined", [("silent",)]))
+        self.check_store()
+
     def test_work_of_anacron_shows_no_success(self):
         self.result(self.line("test -x /usr/sbin/anacron || run-parts /etc/cron.daily"), 0, "declined")
         self.assertEqual(self.groups()[0][2], "left_to_anacron")
@@ -302,6 +313,11 @@ class Problems(Lines):
         self.minutes(60)
         self.assertEqual((self.problems(), self.told()[-2:], len({event["alert_key"] for event in self.events()})), ([], ["failed", "recovered"], 1))
         self.check_store()
+
+    def test_a_muted_host_does_not_silence_the_command_on_others(self):
+        for host in ("web-1", "web-3"):
+            self.api("POST", "/mutes", {"host": host, "until": "2035-01-02T00:00:00Z", "comment": "known"})
+        self.fail_in_spread_minutes()
 
     def test_one_command_is_dismissed_at_once(self):
         self.fail_in_spread_minutes()

@@ -6,6 +6,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "state/results/report.h"
+#include "state/watched/decline.h"
 
 enum {
     LIVE_WINDOW = 256,                            /* live results without an ACK */
@@ -219,6 +220,10 @@ static void tell_attempt(const struct copies *copies, const struct copy *copy, s
         .is_catchup = result->is_catchup,
         .is_backlog = !result->is_live,
         .has_more = has_more};
+    if (result->reason == REASON_DECLINED) {
+        message.report.reason = REASON_SKIPS_REST;
+        message.report.cause = (struct bytes){WATCHED_CAUSE_DECLINED, strlen(WATCHED_CAUSE_DECLINED)};
+    }
     (void)details_read(copies, result, &memory, &message);
     withhold_output(copies, copy, &message);
     tell(copies, PROTOCOL_REPORT, &message);

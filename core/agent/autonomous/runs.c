@@ -11,6 +11,7 @@
 #include "state/jobs/missed.h"
 #include "state/policy/policy.h"
 #include "state/results/report.h"
+#include "state/watched/decline.h"
 
 enum {
     STARTS_PER_TURN = 64, /* the link gets its turn between them */
@@ -141,7 +142,8 @@ static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index
     char id[ID_TEXT_SIZE];
     struct due_run *run = &copy->runs[index];
     const struct supervisor_slot slot = runs_slot(copies, run->slot);
-    struct due_result result = result_of(run, report->outcome, report->reason);
+    const bool is_declined = copy->line != NULL && cause_is_decline(report->cause); /* a range keeps no cause */
+    struct due_result result = result_of(run, report->outcome, is_declined ? REASON_DECLINED : report->reason);
     result.attempt = run->attempt;
     result.is_catchup = run->is_catchup;
     result.exit_code = report->exit_code;

@@ -345,18 +345,37 @@ static void append_late_work(const struct invocation *invocation, const cJSON *a
     buffer_deinit(&text);
 }
 
+/* Appends the following places with the same job and cause. Returns the warning after them, or NULL. */
+static const cJSON *append_equal_warnings(const cJSON *first, struct buffer *text)
+{
+    const cJSON *other = first->next;
+    for (; other != NULL; other = other->next) {
+        const bool is_same_job = json_has_string(other, "job_id", json_get_text(first, "job_id"));
+        if (!is_same_job || !json_has_string(other, "cause", json_get_text(first, "cause")))
+            break;
+        buffer_append_string(text, other == first->next ? " (also on " : ", ");
+        buffer_append_string(text, json_get_text(other, json_get(other, "host") != NULL ? "host" : "node_id"));
+    }
+
+    if (other != first->next)
+        buffer_append_char(text, ')');
+    return other;
+}
+
 static void append_early_warnings(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     enum { SHOWN_MAX = 20 };
-    const cJSON *warning;
+    const cJSON *warning = cJSON_GetArrayItem(json_get(attention, "early_warnings"), 0);
     struct buffer text = {.limit = LINE_MAX};
-    int shown = 0;
-    cJSON_ArrayForEach(warning, json_get(attention, "early_warnings")) {
+    for (int shown = 0; warning != NULL && shown <= SHOWN_MAX; shown++) {
         buffer_clear(&text);
-        buffer_append_string(
-            &text, shown < SHOWN_MAX ? text_in(warning, "summary") : "and more; see chronosctl status -o json");
-        if (shown++ <= SHOWN_MAX)
-            append_line(invocation, out, "Warning:", CELL_BUSY, &text);
+        if (shown < SHOWN_MAX) {
+            buffer_append_string(&text, text_in(warning, "summary"));
+            warning = append_equal_warnings(warning, &text);
+        } else {
+            buffer_append_string(&text, "and more; see chronosctl status -o json");
+        }
+        append_line(invocation, out, "Warning:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);
 }

@@ -19,10 +19,11 @@
 enum {
     TEXT_BYTES_MAX = 512 * 1024,
     JSON_BYTES_MAX = 4 << 20,
-    ERROR_SHOWN_MAX = 200, /* bytes of a run's error in a line of the text */
-    WHOLE_ERRORS_MAX = 3,  /* with so few events, errors are not cut, because they often end with a remedy */
-    GROWTH_MAX = 128,      /* bytes that escapes add to one text, so that a message stays within its limits */
-    WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
+    ERROR_SHOWN_MAX = 200,   /* bytes of a run's error in a line of the text */
+    WHOLE_ERRORS_MAX = 3,    /* with so few events, errors are not cut, because they often end with a remedy */
+    WHOLE_TIMEOUTS_MAX = 10, /* their errors end with the place where the run hung */
+    GROWTH_MAX = 128,        /* bytes that escapes add to one text, so that a message stays within its limits */
+    WHOLE_ITEMS = 5,         /* subject, text, total, json, notifier */
 };
 
 #define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
@@ -391,6 +392,7 @@ static bool add_summaries(cJSON *events)
     struct buffer line;
     cJSON *event;
     bool is_whole = true;
+    int timeouts = 0;
     buffer_init(&line, TEXT_BYTES_MAX);
     cJSON_ArrayForEach(event, events) {
         buffer_clear(&line);
@@ -398,7 +400,9 @@ static bool add_summaries(cJSON *events)
             append_work(&line, event);
         else
             append_sentence(&line, event);
-        append_cause(&line, event, error_max);
+        const bool is_timeout = json_has_string(event, "status", "timeout");
+        timeouts += is_timeout;
+        append_cause(&line, event, is_timeout && timeouts <= WHOLE_TIMEOUTS_MAX ? RUN_ERROR_MAX : error_max);
         append_counts(&line, event);
         is_whole = is_whole && !line.failed && cJSON_AddStringToObject(event, "summary", line.data) != NULL;
     }
@@ -612,6 +616,7 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         append_cron_line(&message->text, event, "  ");
         append_lines(&message->text, json_get_text(event, "output"), "    ");
         append_lines(&message->text, json_get_text(event, "inputs"), "    ");
+        append_lines(&message->text, json_get_text(event, "changes"), "  Since the last success: ");
         if (json_get_string(event, "command") != NULL) { /* the others need no action */
             append_details(&message->text, event, "  ");
             append_due_time(&message->text, event, "  Scheduled: ");

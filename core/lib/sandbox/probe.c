@@ -12,10 +12,11 @@
 
 enum { COMMANDS_MAX = 64, ARGUMENTS_MAX = 16, LOOKAHEAD_WORDS_MAX = 512, SYNTAX_BYTES_MAX = 16 * 1024 };
 
-/* Only built-in commands, because the job may set PATH. `code` is the exit code for the next finding. */
+/* Only built-in commands, because the job may set PATH. `code` is the exit code for the next finding, and `doubt`
+ * says why that finding is not certain. */
 static const char functions[] =
     "set -f\n"
-    "say() { printf '%s\\n' \"$*\"; exit $code; }\n"
+    "say() { printf '%s\\n' \"$*$doubt\"; exit $code; }\n"
     "whole() { case $1 in /*) path=$1 ;; *) path=${PWD%/}/${1#./} ;; esac; }\n"
     "exists() {\n"
     "  whole \"$1\"; [ -e \"$path\" ] && return\n"
@@ -60,6 +61,7 @@ static const char functions[] =
     "  *) search -x \"$1\" || say \"$1 is not in PATH; install it, or write its full path\" ;;\n"
     "  esac; interpreter \"$path\"\n"
     "}\n"
+    "has_source() { command -v source >/dev/null || say \"$1 has no command source; write . instead, or use bash\"; }\n"
     "syntax() {\n"
     "  for shell in $1; do [ -x $shell ] || continue; why=$($shell -n -c -- \"$2\" 2>&1); [ $? = 2 ] || return; done\n"
     "  [ -z \"$why\" ] || say \"correct the syntax of the command: ${why%%'\n'*}\"\n"
@@ -80,10 +82,13 @@ struct reading {
     const struct probe_subject *subject;
     struct buffer *out;
     struct command_words words;
-    bool is_bash, stops_at_error;
-    bool is_blind;    /* earlier commands may have changed files or variables, or may skip this one */
-    bool will_blind;  /* so may a command of this pipeline */
-    bool is_decisive; /* a failure of the current command fails the whole */
+    struct command_words pipeline; /* `words` at the beginning of the current pipeline */
+    bool is_bash, stops_at_error, has_pipefail;
+    bool is_own_shell; /* the command gets the same shell as the probe */
+    bool is_hidden;    /* the text is the argument of a command whose failure may not show */
+    bool is_blind;     /* earlier commands may have changed files or variables, or may skip this one */
+    bool will_blind;   /* so may a command of this pipeline */
+    bool is_decisive;  /* a failure of the current command fails the whole */
 };
 
 struct simple_command {
@@ -105,14 +110,15 @@ static bool begins_with(const char *text, const char *prefix)
 
 /* --- writing --- */
 
-static void begin_call(const struct reading *r, const char *function, bool is_certain)
+static void begin_call(const struct reading *r, const char *function, bool is_certain, const char *doubt)
 {
-    buffer_appendf(r->out, "code=%d; %s ", is_certain ? PROBE_EXIT_CERTAIN : PROBE_EXIT_UNSURE, function);
+    const int code = is_certain ? PROBE_EXIT_CERTAIN : PROBE_EXIT_UNSURE;
+    buffer_appendf(r->out, "code=%d; doubt='%s'; %s ", code, is_certain ? "" : doubt, function);
 }
 
 static void write_call(const struct reading *r, const char *function, bool is_certain, const char *argument)
 {
-    begin_call(r, function, is_certain);
+    begin_call(r, function, is_certain, "");
     command_append_quoted(r->out, argument);
     buffer_append_char(r->out, '\n');
 }
@@ -130,13 +136,33 @@ static bool is_literal(const struct command_word *word)
     return !word->is_cut && !is_other_home && !has_pattern;
 }
 
+/* The parts of a pipeline start together, so one may create the input of another in time. */
+static bool is_written_beside(const struct reading *r, const char *path)
+{
+    struct command_words words = r->pipeline;
+    struct command_word word = {.kind = WORD_PLAIN};
+    words.substitution = NULL;
+    for (int i = 0; i < LOOKAHEAD_WORDS_MAX && word.kind != WORD_END; i++) {
+        command_words_next(&words, &word);
+        if (word.kind == WORD_THEN)
+            return false;
+        if (word.kind == WORD_OUTPUT && strcmp(word.text, path) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void look_at(const struct reading *r, const char *function, const struct command_word *word)
 {
     const bool is_accepted =
         strcmp(function, "program") == 0 ? r->subject->accepts_no_start : r->subject->accepts_errors;
     const bool is_visible = r->is_decisive && !is_accepted;
 
-    begin_call(r, function, is_visible && !r->is_blind);
+    const bool is_read = command_is_among(function, " input script shell_script ");
+    const bool may_appear = r->is_blind || (is_read && is_written_beside(r, word->text));
+    const char *doubt = may_appear ? " (unless an earlier step or command provides it, or skips this part)"
+                                   : " (the job hides this failure, so its run may count as a success)";
+    begin_call(r, function, is_visible && !may_appear, doubt);
     buffer_append_string(r->out, word->has_tilde ? "\"$HOME\"" : "");
     command_append_quoted(r->out, word->text + word->has_tilde);
     buffer_append_char(r->out, '\n');
@@ -154,34 +180,81 @@ static bool hides_failure(const struct reading *r, const struct command_word *wo
     return word->begin[0] == '&' && !r->is_bash;
 }
 
+/* After "||": reads an "exit 1" that passes the failure on, and the operator after it. False: nothing was read. */
+static bool take_failing_exit(struct command_words *words, struct command_word *ret_end)
+{
+    struct command_words ahead = *words;
+    struct command_word word;
+    command_words_next(&ahead, &word);
+    if (word.kind != WORD_PLAIN || word.is_cut)
+        return false;
+    if (strcmp(word.text, "exit") != 0)
+        return false;
+
+    command_words_next(&ahead, &word);
+    const bool is_code = word.kind == WORD_PLAIN && !word.is_cut;
+    if (is_code && command_is_among(word.text, " 1 2 "))
+        command_words_next(&ahead, &word);
+    const bool ends_list = word.kind == WORD_END || (word.kind == WORD_THEN && word.begin[0] != '&');
+    if (!ends_list || ahead.is_unsure)
+        return false;
+
+    *words = ahead;
+    *ret_end = word;
+    return true;
+}
+
+/* What has followed a command so far. */
+struct sequel {
+    bool is_chained;    /* "&&" */
+    bool has_ended;     /* ";" or the end of its line */
+    bool needs_command; /* the last operator lacks its right side */
+};
+
+/* False: with this word, the failure of the command may not show. */
+static bool extend_sequel(const struct reading *r, const struct command_word *word, struct sequel *sequel)
+{
+    const bool begins_command = sequel->needs_command && word->kind == WORD_PLAIN;
+    if (begins_command && command_is_among(word->text, keywords))
+        return false;
+    if (hides_failure(r, word))
+        return false;
+    const bool is_lost_in_pipe = !sequel->is_chained && !r->has_pipefail;
+    if (word->kind == WORD_PIPE && is_lost_in_pipe)
+        return false;
+
+    const bool is_and = word->kind == WORD_THEN && word->begin[0] == '&';
+    if (word->kind == WORD_THEN && !is_and) {
+        sequel->has_ended = !sequel->needs_command;
+        return true;
+    }
+
+    sequel->is_chained |= is_and;
+    sequel->needs_command = is_and || word->kind == WORD_PIPE;
+    return !sequel->has_ended;
+}
+
 /* Reads ahead from the beginning of a command. */
 static bool is_decisive(const struct reading *r)
 {
     struct command_words ahead = r->words;
     struct command_word word;
-    bool is_chained = false, has_ended = false, needs_command = false;
+    struct sequel sequel = {.is_chained = false};
     ahead.substitution = NULL;
 
     for (int i = 0; i < LOOKAHEAD_WORDS_MAX; i++) {
         command_words_next(&ahead, &word);
         if (word.kind == WORD_END)
             return !ahead.is_unsure;
-        if (hides_failure(r, &word))
-            return false;
-        if (word.kind == WORD_PIPE && !is_chained)
+        const bool may_pass_on = !sequel.has_ended && !r->subject->accepts_errors;
+        if (word.kind == WORD_ELSE && may_pass_on)
+            return take_failing_exit(&ahead, &word);
+        if (!extend_sequel(r, &word, &sequel))
             return false;
 
-        const bool is_and = word.kind == WORD_THEN && word.begin[0] == '&';
-        if (word.kind != WORD_THEN || is_and) {
-            if (has_ended)
-                return false;
-            is_chained |= is_and;
-            needs_command = is_and || word.kind == WORD_PIPE;
-        } else if (r->stops_at_error && !is_chained) {
+        const bool stops_shell = r->stops_at_error && !sequel.is_chained;
+        if (sequel.has_ended && stops_shell)
             return !ahead.is_unsure;
-        } else {
-            has_ended = !needs_command;
-        }
     }
     return false;
 }
@@ -239,6 +312,7 @@ static void read_command(struct reading *r, struct simple_command *ret)
 
         const bool moves_paths = begins_with(word->text, "PATH") || begins_with(word->text, "HOME");
         r->is_blind |= moves_paths || begins_with(word->text, "CDPATH");
+        r->is_blind |= begins_with(word->text, "BASH_ENV");
         if (ret->count == 0 && is_assignment(word))
             continue;
         if (ret->count < ARGUMENTS_MAX)
@@ -246,7 +320,8 @@ static void read_command(struct reading *r, struct simple_command *ret)
     }
 }
 
-/* The position of the program that a wrapper such as nice(1) starts. Returns `count` if that is not known. */
+/* The position of the program that a wrapper such as nice(1) starts, or of the first word that the check does not
+ * understand. Returns `count` if there is neither. */
 static uint32_t skip_wrapper(const struct simple_command *command, uint32_t at)
 {
     static const struct wrapper {
@@ -271,43 +346,100 @@ static uint32_t skip_wrapper(const struct simple_command *command, uint32_t at)
         return command->count;
 
     uint32_t operands = wrapper->operands;
-    while (++at < command->count && is_literal(&command->arguments[at])) {
+    for (at++; at < command->count && is_literal(&command->arguments[at]); at++) {
         const char *text = command->arguments[at].text;
         if (command_is_among(text, wrapper->switches) || is_assignment(&command->arguments[at]))
             continue;
         if (command_is_among(text, wrapper->options))
             at++;
-        else if (text[0] == '-')
-            break;
-        else if (operands-- == 0)
+        else if (text[0] == '-' || operands-- == 0)
             return at;
     }
-    return command->count;
+    return at < command->count ? at : command->count;
 }
 
-static void look_at_script(const struct reading *r, const char *program, const struct command_word *argument)
-{
-    const bool is_special = argument->text[0] == '-' || argument->text[0] == '+';
-    if (is_special || !is_literal(argument))
-        return;
+static void follow_commands(struct reading *r);
 
+/* The text after "sh -c". It is shorter than the text around it, which ends the recursion. */
+static void follow_inline_text(const struct reading *r, const char *shell, const struct command_word *text)
+{
+    if (text->is_cut) {
+        give_up(r, "the text after -c is too long for the check, or known only when the command runs");
+        return;
+    }
+
+    struct reading inner = {.subject = r->subject,
+                            .out = r->out,
+                            .is_bash = strcmp(shell, "bash") == 0,
+                            .is_blind = r->is_blind,
+                            .is_hidden = !r->is_decisive};
+    inner.words = (struct command_words){
+        .at = text->text, .end = text->text + strlen(text->text), .substitution = on_substitution, .arg = &inner};
+    buffer_append_string(r->out, "(\n");
+    follow_commands(&inner);
+    buffer_append_string(r->out, "exit 0) || exit\n");
+}
+
+struct interpreter {
+    const char *names;
+    const char *switches; /* letters of options that may come before the script, and change nothing about it */
+    const char *instead;  /* options that replace the script */
+    const char *suffix;   /* other arguments need not name a file */
+};
+
+static const struct interpreter *find_interpreter(const char *program)
+{
+    static const struct interpreter interpreters[] = {
+        {shells, "euxv", " -s ", ""}, {" python ", "uBOEIs", " - -c -m ", ""}, {" perl ruby ", "w", " -e ", ""},
+        {" php ", "qf", " -r ", ""},  {" Rscript ", "", " -e ", ""},           {" node ", "", " -e ", ".js"},
+    };
     char name[COMMAND_WORD_SIZE];
     size_t size = (size_t)snprintf(name, sizeof name, "%s", base_name(program));
     while (size > 1 && strchr("0123456789.", name[size - 1]) != NULL)
         name[--size] = '\0';
 
-    /* Node adds a missing extension. */
-    const bool is_javascript = strcmp(name, "node") == 0 && strstr(argument->text, ".js") != NULL;
-    if (command_is_among(name, shells))
-        look_at(r, "shell_script", argument);
-    else if (is_javascript || command_is_among(name, " python perl php ruby Rscript "))
-        look_at(r, "script", argument);
+    for (size_t i = 0; i < sizeof interpreters / sizeof *interpreters; i++)
+        if (command_is_among(name, interpreters[i].names))
+            return &interpreters[i];
+    return NULL;
+}
+
+static bool is_switch(const struct command_word *word, const char *letters)
+{
+    if (word->is_cut || word->text[0] != '-')
+        return false;
+    return word->text[1] != '\0' && word->text[1 + strspn(word->text + 1, letters)] == '\0';
+}
+
+/* The arguments of `program` follow it, up to `end`. */
+static void look_at_script(const struct reading *r, const struct command_word *program, const struct command_word *end)
+{
+    const struct interpreter *interpreter = find_interpreter(program->text);
+    if (interpreter == NULL)
+        return;
+
+    const struct command_word *argument = program + 1;
+    while (argument < end && is_switch(argument, interpreter->switches))
+        argument++;
+    if (argument == end || command_is_among(argument->text, interpreter->instead))
+        return;
+
+    const bool is_shell = interpreter->names == shells;
+    const bool is_inline = is_shell && is_switch(argument, "ceuxv");
+    const bool is_option = argument->text[0] == '-' || argument->text[0] == '+';
+    if (is_inline && argument + 1 < end)
+        follow_inline_text(r, base_name(program->text), argument + 1);
+    else if (is_option || !is_literal(argument))
+        give_up(r, "the check cannot tell which script the interpreter gets");
+    else if (strstr(argument->text, interpreter->suffix) != NULL)
+        look_at(r, is_shell ? "shell_script" : "script", argument);
 }
 
 static void follow_options(struct reading *r, const char *options)
 {
     if (options[0] == '+')
-        r->stops_at_error = false;
+        r->stops_at_error = r->has_pipefail = false;
+    r->has_pipefail |= strcmp(options, "pipefail") == 0 && r->stops_at_error; /* so not after "+o" */
     if (options[0] != '-')
         return;
 
@@ -328,6 +460,8 @@ static void follow_built_in(struct reading *r, const struct simple_command *comm
 
     const struct command_word *operand = &command->arguments[1];
     const bool is_known = command->count == 2 && is_literal(operand);
+    if (r->is_own_shell && strcmp(name, "source") == 0)
+        look_at(r, "has_source", &(struct command_word){.text = "/bin/sh"});
     if (is_known && command_is_among(name, " . source "))
         look_at(r, "shell_script", operand);
     if (strcmp(name, "cd") != 0)
@@ -347,25 +481,34 @@ static void follow_command(struct reading *r, const struct simple_command *comma
         follow_built_in(r, command);
         return;
     }
-    if (!is_literal(first)) {
-        give_up(r, "the name of a program is known only when the command runs");
-        return;
-    }
 
+    const char *wrapper = "";
     for (uint32_t at = 0; at < command->count; at = skip_wrapper(command, at)) {
         const struct command_word *program = &command->arguments[at];
+        const bool has_inline_text = strcmp(wrapper, "flock") == 0 && strcmp(program->text, "-c") == 0;
+        if (has_inline_text && at + 1 < command->count) {
+            follow_inline_text(r, "sh", program + 1);
+            return;
+        }
+        if (!is_literal(program) || program->text[0] == '-') {
+            give_up(r, "the name of a program is known only when the command runs");
+            return;
+        }
+
+        wrapper = base_name(program->text);
         if (strcmp(program->text, "exec") != 0)
             look_at(r, "program", program);
-        if (at + 1 < command->count)
-            look_at_script(r, program->text, program + 1);
+        look_at_script(r, program, command->arguments + command->count);
     }
 }
 
 static void follow_commands(struct reading *r)
 {
-    struct simple_command command;
+    struct simple_command command = {.count = 0};
     for (int count = 0; count < COMMANDS_MAX; count++) {
-        r->is_decisive = is_decisive(r);
+        if (command.end.kind != WORD_PIPE)
+            r->pipeline = r->words;
+        r->is_decisive = !r->is_hidden && is_decisive(r);
         read_command(r, &command);
         const bool has_keyword = command.count > 0 && command_is_among(command.arguments[0].text, keywords);
         if (has_keyword || command.end.kind == WORD_GROUP) {
@@ -375,6 +518,9 @@ static void follow_commands(struct reading *r)
 
         if (command.count > 0)
             follow_command(r, &command);
+        /* What follows "|| exit 1" runs only after a success. */
+        if (command.end.kind == WORD_ELSE && !r->subject->accepts_errors)
+            (void)take_failing_exit(&r->words, &command.end);
         if (command.end.kind == WORD_END)
             return;
 
@@ -420,7 +566,7 @@ static void look_at_syntax(const struct reading *r, const char *text, bool is_de
 
     const bool has_values = strstr(text, "${param:") != NULL || strstr(text, "${output:") != NULL;
     const bool is_fatal = reads_all_lines(text) && !r->subject->accepts_errors;
-    begin_call(r, "syntax", is_fatal && !has_values);
+    begin_call(r, "syntax", is_fatal && !has_values, "");
     buffer_appendf(r->out, "'%s' ", candidates);
     command_append_quoted(r->out, text);
     buffer_append_char(r->out, '\n');
@@ -463,8 +609,11 @@ static void drop_editor_marks(const char *text, struct buffer *out)
 
 void probe_write(const struct probe_subject *subject, struct buffer *out)
 {
-    struct reading r = {
-        .subject = subject, .out = out, .stops_at_error = subject->is_strict, .is_blind = subject->files_may_appear};
+    struct reading r = {.subject = subject,
+                        .out = out,
+                        .stops_at_error = subject->is_strict,
+                        .has_pipefail = subject->is_strict,
+                        .is_blind = subject->files_may_appear};
     buffer_append_string(out, functions);
     buffer_append_string(out, subject->wants_script_time ? stamp_function : "");
     if (subject->cwd != NULL)
@@ -484,6 +633,7 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
 
     if (command_is_among(base_name(shell), shells)) {
         r.is_bash = strcmp(base_name(shell), "bash") == 0;
+        r.is_own_shell = strcmp(shell, "/bin/sh") == 0 && !subject->is_strict;
         r.words =
             (struct command_words){.at = text, .end = text + strlen(text), .substitution = on_substitution, .arg = &r};
         look_at_syntax(&r, text, strcmp(shell, "/bin/sh") == 0);

@@ -7,6 +7,7 @@
 #include "state/jobs/selection.h"
 #include "state/results/report.h"
 #include "state/watched/kept_output.h"
+#include "state/level.h"
 
 enum {
     DECIDED_MAX = 4096, /* of one agent: running, or without an ACK */
@@ -166,6 +167,14 @@ void decided_take_report(struct agent_server *server, struct agent *agent, const
         agent_wake(server, agent); /* it may have been cancelled */
 }
 
+/* The log may hold only reasons that all nodes know. */
+static enum reason reason_of_range(const struct agent_server *server, const struct protocol_range *range)
+{
+    if (range->reason == REASON_DECLINED && cluster_feature_level(server->config.cluster) < LEVEL_EVERYDAY)
+        return REASON_SKIPS_REST;
+    return range->reason < REASON_COUNT ? (enum reason)range->reason : REASON_NONE;
+}
+
 void decided_take_range(struct agent_server *server, struct agent *agent, const struct protocol_range *range)
 {
     const struct protocol_attempt id = {range->job, range->number};
@@ -187,10 +196,8 @@ void decided_take_range(struct agent_server *server, struct agent *agent, const 
                                           .skipped = (int64_t)range->skipped,
                                           .is_backlog = range->has_more || range->count > 1,
                                           .has_more = range->has_more};
-    assigned->report =
-        (struct run_report){.outcome = (enum run_status)range->outcome,
-                            .reason = range->reason < REASON_COUNT ? (enum reason)range->reason : REASON_NONE,
-                            .exit_code = -1};
+    assigned->report = (struct run_report){
+        .outcome = (enum run_status)range->outcome, .reason = reason_of_range(server, range), .exit_code = -1};
     assigned->stage = ASSIGNED_REPORTING;
     assigned->is_stale = false;
     server->stats.reports++;

@@ -1,4 +1,5 @@
-/* How an agent says that it has seen a guard of a line keep its command from starting: by the cause of a success. */
+/* How an agent says that it has seen a guard of a line keep its command from starting: by the cause of a success.
+ * A range of results has no cause, so it has REASON_DECLINED. */
 #ifndef CHRONOS_STATE_WATCHED_DECLINE_H
 #define CHRONOS_STATE_WATCHED_DECLINE_H
 

@@ -256,6 +256,7 @@ static enum status launch(void *arg, struct supervisor_slot slot, const struct r
                             .kind = REPORT_STARTED,
                             .started_ms = machine.wall_ms,
                             .output_head = {"out", 3},
+                            .cause = machine.cause,
                             .outcome = machine.outcome_of != NULL ? machine.outcome_of(started) : RUN_SUCCESS};
     assert_true(slot_write_report(&run->files, &run->report, false));
     assert_int_equal(ftruncate(run->files.output, (off_t)machine.output_bytes), 0);

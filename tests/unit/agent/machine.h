@@ -55,6 +55,7 @@ extern struct simulated {
     int64_t duration_ms, crontab_changed_ms;
     int64_t start_boot_ms; /* of a container, at its next reboot */
     size_t output_bytes;
+    struct bytes cause;                                       /* of each report */
     enum run_status (*outcome_of)(const struct started *run); /* NULL: success */
     const char *zone;                                         /* whose rules each zone name has; NULL: its own */
     uint32_t kill_in; /* the keeper is killed at this sync or launch from now; 0: never */

@@ -66,6 +66,7 @@ static void a_guard_declines_or_its_command_decides(void **state)
     static const char *const lines[] = {
         "test -x $THERE && $WORK",
         "sleep 0 && test -x $GONE || ( cd / && $WORK --report /etc/cron.daily )",
+        "sleep $(( ( RANDOM % 1 ) + 0 ))m && test -x $GONE || ( cd / && $WORK --report /etc/cron.monthly )",
         "test -x $GONE || { cd / && $WORK; }",
         "[ -x $THERE ] && if [ ! -e $GONE ]; then $WORK; fi",
         "command -v $THERE >/dev/null && $WORK 1 1",

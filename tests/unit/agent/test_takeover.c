@@ -6,6 +6,7 @@
 #include "agent/takeover/service.h"
 #include "agent/takeover/survey.h"
 #include "machine.h"
+#include "state/watched/decline.h"
 
 static struct error err;
 
@@ -194,6 +195,24 @@ static void run_at(int64_t at_ms)
 {
     give_at(at_ms);
     turn();
+}
+
+static void a_range_of_declines_says_so(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "flock -n /lock tick");
+    (void)state;
+    machine.cause = (struct bytes){WATCHED_CAUSE_DECLINED, strlen(WATCHED_CAUSE_DECLINED)};
+    machine.forgets_disk = true;
+    read_files();
+    set_link(false);
+    for (int minute = 1; minute <= BACKLOG_RESULTS_MAX + 10; minute++)
+        run_at(START + minute * MINUTE);
+
+    restart(0);
+    set_link(true);
+    turn();
+    assert_true(heard_of(line, START + MINUTE)->count > 1);
+    assert_int_equal(heard_of(line, START + MINUTE)->reason, REASON_DECLINED);
 }
 
 static void only_given_minutes_run(void **state)
@@ -692,6 +711,7 @@ int main(void)
         cmocka_unit_test(a_silent_agent_has_until_second_55),
         cmocka_unit_test(a_yes_is_final_from_second_58),
         LINES_TEST(only_given_minutes_run),
+        LINES_TEST(a_range_of_declines_says_so),
         LINES_TEST(a_killed_agent_runs_its_minute_once_or_reports_it),
         LINES_TEST(a_reboot_makes_an_accepted_minute_missed),
         LINES_TEST(an_ordinary_reboot_misses_nothing),

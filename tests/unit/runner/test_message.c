@@ -43,6 +43,22 @@ static struct run_message make(const char *context)
 
 #define AT "\"at\":\"2026-12-24T02:03:11.000Z\",\"scheduled_time\":\"2026-12-24T02:00:00.000Z\""
 
+static void test_a_long_list_explains_its_failures(void **state)
+{
+    static const char other[] = ",{\"event\":\"failed\",\"job\":\"b\"}";
+    char context[1024];
+    (void)state;
+    (void)snprintf(context, sizeof context,
+                   "{\"total\":4,\"counts\":{\"failed\":4},\"events\":[{\"event\":\"failed\",\"job\":\"a\","
+                   "\"status\":\"timeout\",\"error\":\"%0300d sh > pg_dump\",\"changes\":\"one\\ntwo\"}%s%s%s]}",
+                   0, other, other, other);
+
+    struct run_message message = make(context);
+    assert_non_null(
+        strstr(get(&message, "text"), "sh > pg_dump\n  Since the last success: one\n  Since the last success: two\n"));
+    run_message_deinit(&message);
+}
+
 static void test_single(void **state)
 {
     struct run_message message =
@@ -185,13 +201,10 @@ static void test_remedy_for_the_sandbox_is_whole(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_single),
-        cmocka_unit_test(test_sentences),
-        cmocka_unit_test(test_many),
-        cmocka_unit_test(test_invalid),
-        cmocka_unit_test(test_hosts_beside_a_job),
-        cmocka_unit_test(test_other_runs),
-        cmocka_unit_test(test_remedy_for_the_sandbox_is_whole),
+        cmocka_unit_test(test_single),     cmocka_unit_test(test_a_long_list_explains_its_failures),
+        cmocka_unit_test(test_sentences),  cmocka_unit_test(test_many),
+        cmocka_unit_test(test_invalid),    cmocka_unit_test(test_hosts_beside_a_job),
+        cmocka_unit_test(test_other_runs), cmocka_unit_test(test_remedy_for_the_sandbox_is_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -402,20 +402,50 @@ static bool may_name_job(const char *operand)
            strstr(operand, ".yml") == NULL && strstr(operand, ".json") == NULL && access(operand, F_OK) != 0;
 }
 
+static int read_saved_job(struct invocation *invocation, const char *name, struct manifest *manifest)
+{
+    auto_buffer struct buffer path = {.size = 0};
+    struct response response;
+    api_path(&path, "jobs", name, NULL);
+    const int code = rest_call(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &response);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    struct error err;
+    const enum status status = manifest_add(manifest, response.body.data, response.body.size, name, &err);
+    response_deinit(&response);
+    return status == STATUS_OK ? EXIT_CODE_OK : complain_input(&err);
+}
+
+/* The operands are all files, or all saved jobs. */
+static int read_jobs(struct invocation *invocation, struct manifest *ret)
+{
+    struct arguments *arguments = &invocation->arguments;
+    if (arguments->operand_count == 0 && !arguments_has(arguments, "file"))
+        return complain_usage("job check needs -f FILE (-f - for standard input), or the name of a job");
+    if (arguments_has(arguments, "file") || !may_name_job(arguments->operands[0])) {
+        arguments_take_operands(arguments, "file");
+        return read_manifest(invocation, KIND_JOB, true, ret);
+    }
+
+    struct manifest saved = {.plain = KIND_JOB};
+    for (size_t i = 0; i < arguments->operand_count; i++) {
+        const int code = read_saved_job(invocation, arguments->operands[i], &saved);
+        if (code != EXIT_CODE_OK) {
+            manifest_deinit(&saved);
+            return code;
+        }
+    }
+
+    struct error err;
+    const enum status status = manifest_read_as(arguments, saved, true, ret, &err);
+    return status == STATUS_OK ? EXIT_CODE_OK : complain_input(&err);
+}
+
 static int run_job_check(struct invocation *invocation)
 {
     struct checking checking = {.invocation = invocation};
-    for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
-        const char *operand = invocation->arguments.operands[i];
-        if (may_name_job(operand))
-            return complain_usage(
-                "%s is not a file; to check a stored job, run: chronosctl job get %s -o json | chronosctl job check -f -",
-                operand, operand);
-    }
-    arguments_take_operands(&invocation->arguments, "file");
-    if (!arguments_has(&invocation->arguments, "file"))
-        return complain_usage("job check needs -f FILE (-f - for standard input)");
-    int code = read_manifest(invocation, KIND_JOB, true, &checking.manifest);
+    int code = read_jobs(invocation, &checking.manifest);
     if (code != EXIT_CODE_OK)
         return code;
     code = ask_server(&checking);
@@ -437,14 +467,14 @@ static const struct flag job_check_flags[] = {JOB_FILES_FLAG, END_OF_FLAGS};
 const struct command command_job_check = {
     .group = "job",
     .name = "check",
-    .operands = "-f FILE...",
+    .operands = "JOB... | -f FILE...",
     .operands_max = ARGUMENTS_MAX,
     .flags = job_check_flags,
     .run = run_job_check,
-    .summary = "Check that the jobs of files can start; store and run none",
-    .examples = "chronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",
+    .summary = "Check that jobs can start; store and run none",
+    .examples = "chronosctl job check backup\nchronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",
     .details =
-        "The same as validate --can-start. Checks each job as job apply does. Then each node or host that may get\n"
+        "With files, the same as validate --can-start. Checks each job as job apply does. Then each node or host that may get\n"
         "the job checks its account, directory, programs, variables and files, as the job's user. For a webhook it\n"
         "connects, and sends no request. For a pod, the node asks the Kubernetes API server with a dry run. The\n"
         "exit code is 1 if a job cannot start; -o name lists these jobs. If the result is unknown, the exit code is\n"

@@ -41,7 +41,7 @@ int send_job(struct invocation *invocation, const char *prefix, const struct req
 }
 
 /* Reports an error in the command line or in a file. */
-static int complain_input(const struct error *err)
+int complain_input(const struct error *err)
 {
     complain(NULL, "%s", err->message);
     return err->code == STATUS_NO_MEMORY ? EXIT_CODE_REFUSED : EXIT_CODE_USAGE;

@@ -20,6 +20,7 @@ void show_warnings(const char *prefix, const cJSON *warnings);
 
 /* Reads the files of -f, as manifest_read does; returns an exit code. */
 int read_manifest(struct invocation *invocation, enum kind plain, bool names, struct manifest *ret);
+int complain_input(const struct error *err); /* an error of a manifest; returns an exit code */
 /* Sends `job` as the body of a request like `like`; returns the answer's JSON and its ETag (NULL: not wanted). The
  * answer to a dry run has the job's ETag if nothing would change, secrets included. */
 int send_job(struct invocation *invocation, const char *prefix, const struct request *like, const cJSON *job,

@@ -88,7 +88,8 @@ static enum status read_host(struct state_view *view, const struct job_spec *spe
     memcpy(place->name, host.name, sizeof place->name);
     if (host.is_up && !host.is_away)
         memcpy(place->node, host.node, sizeof place->node);
-    if (host.is_draining || !job_runs_on_hosts(&spec->rules))
+    const bool is_drained = host.is_draining && spec->rules.watched == 0; /* no drain stops a watched line */
+    if (is_drained || !job_runs_on_hosts(&spec->rules))
         return STATUS_OK;
     if (!follows_line(spec)) {
         place->may_get_job = host_matches(&host, spec);

@@ -434,6 +434,10 @@ static enum status report_one(struct reporting *p)
     p->is_new = p->is_taken = p->is_live = p->is_late = p->is_declined = false;
     const bool is_of_line = item->report.reason == REASON_WITH_CRON || item->report.reason == REASON_LINE_IGNORED;
     p->of_line = item->report.outcome == RUN_SKIPPED && is_of_line ? item->report.reason : REASON_NONE;
+    const bool are_declines =
+        item->kind == DUE_RANGE && item->report.outcome == RUN_SUCCESS && item->report.reason == REASON_DECLINED;
+    if (are_declines && has_rule(p->a, RULE_OBSERVED_LINES))
+        p->of_line = REASON_DECLINED;
     const bool knows_clocks = has_rule(p->a, RULE_WRONG_CLOCKS);
     const bool is_early = item->last_ms > p->a->wall_ms + (knows_clocks ? HOST_SKEW_MAX_MS : REPORT_AHEAD_MAX_MS);
     enum status status = is_early || !is_of_open_round(p) ? close_round(p) : STATUS_OK;
