@@ -108,6 +108,24 @@ class PlacementAll(TestCase):
                 answers = list(pool.map(lambda node: node.post("/api/v1/jobs/own/retry", {"include_lost": True}), cluster.nodes))
             self.assertEqual(sorted(answer.status for answer in answers), [200, 409, 409])
 
+    def test_a_success_without_a_node_does_not_cover_its_failure(self):
+        with self.cluster() as cluster:
+            self.all_have(cluster)
+            leader, down = cluster.leader(), cluster.followers()[0]
+            jobs = {"early": ("false", "failed"), "late": ("sleep 300", "running")}  # "late" fails after the newer run
+            for job, (command, status) in jobs.items():
+                write(leader, name=job, schedule="@manually", command=f"test $CHRONOS_NODE_ID != {down.name} || {command}", placement="all", on_node_loss="fail")
+                first = leader.trigger(job)
+                wait_for(lambda: sorted(run["status"] for run in self.runs(leader, first).values()) == [status, "success", "success"], "the first runs")
+            self.assertEqual(leader.patch(f"/api/v1/cluster/nodes/{down.name}", {"drained": True}).status, 204)
+            for job in jobs:
+                self.assertEqual([leader.ended(one)["status"] for one in leader.trigger(job)["executions"]], ["success"] * 2)
+            down.kill9()
+            for _ in range(12):
+                cluster.step(12)
+            self.assertEqual(leader.ended(self.runs(leader, first)[down.name]["id"])["status"], "lost")
+            self.assertCountEqual([one["job_name"] for one in leader.get("/api/v1/problems").json["problems"] if one["kind"] == "work"], jobs)
+
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:
             self.all_have(cluster)

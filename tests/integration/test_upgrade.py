@@ -174,10 +174,10 @@ class WithAlerts(FromRelease):
         self.assertEqual(node.delete(f"/api/v1/jobs/{marker}").status, 204)
         self.await_events((marker, "deleted"))
 
-    def recovers(self, job, change, *jobs_below):
+    def recovers(self, job, action, change, *jobs_below):
         node = self.cluster.leader()
         self.assertEqual(node.patch(f"/api/v1/jobs/{job}", change).status, 200)
-        node.trigger(job)
+        self.assertEqual(node.post(f"/api/v1/jobs/{job}/{action}").status // 100, 2)
         self.await_events(*((name, "recovered") for name in (job, *jobs_below)))
 
     def refuses_new_features(self, node):
@@ -217,8 +217,8 @@ class WithAlerts(FromRelease):
 
             self.assertEqual(self.dismiss("hopeless").status, 200)
             self.await_events(("hopeless", "recovered"))
-            self.recovers("missed", {"approval": None})
-            self.recovers("failing", {"command": "true"}, "blocked")
+            self.recovers("missed", "trigger", {"approval": None})
+            self.recovers("failing", "retry", {"command": "true"}, "blocked")
             self.assertEqual((self.problems(), self.inbox.open_alerts("chat")), ({}, []))
             self.states_agree("after the recoveries")
 

@@ -95,6 +95,73 @@ class Repair(RetryCase):
         self.node.patch("/api/v1/jobs/job", {"schedule": "0 2 * * *"})
         self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", RANGE).status, 409)
 
+    def test_a_backfill_of_other_values_is_not_refused(self):
+        self.node.create(name="job", schedule="0 2 * * *", params=REGION, command="true")
+        for region, status in ("us", 202), ("asia", 202), ("eu", 202), ("asia", 409):
+            self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", {**RANGE, "params": {"region": region}}).status, status)
+            self.node.clock.step(20)
+
+    def test_a_backfill_fills_a_gap_between_deleted_successes(self):
+        self.node.create(name="job", schedule=EACH_MINUTE, end_at=rfc3339(START + 400), command=self.command("x"))
+        self.until(70)
+        self.fail_for("x")
+        self.until(130)
+        self.fail_for()
+        self.until(400)
+        for days, minutes, code in (0, ["37"], "work_left_out"), (8, ["36", "37", "38", "39"], "may_repeat_work"):
+            self.node.clock.set(START + 400 + days * 86400)
+            plan = self.node.post("/api/v1/jobs/job/backfill?dry_run=true", {"from": rfc3339(START + 60), "to": rfc3339(START + 400)}).json
+            self.assertEqual([time[14:16] for time in plan["slots"]], minutes)
+            self.assertEqual([one["code"] for one in plan["warning_details"]], [code])
+
+    def test_a_value_that_the_job_now_refuses_needs_a_correction(self):
+        self.node.create(name="job", schedule="@manually", params=REGION, command=self.command("$CHRONOS_PARAM_REGION"))
+        self.fail_for("us")
+        self.trigger("job", params={"region": "us"})
+        self.node.patch("/api/v1/jobs/job", {"params": {"region": {"choices": ["eu", "usa"]}}})
+        self.assertIn("must be one of eu, usa", self.problems()[0]["retry_refusal"])
+        self.say("retry", "job", code=1)
+        self.retry("job", "-p", "region=usa", "--comment", "renamed")
+        self.assertEqual((self.did(), self.problems()), (["us", "usa"], []))
+
+    def test_a_new_schedule_keeps_the_times_of_a_stopped_job(self):
+        jobs = {"both": {"enabled": True}, "apart": {}, "plain": {"enabled": True}}
+        self.fail_for(*jobs)
+        for name in jobs:
+            self.node.create(name=name, schedule=EACH_MINUTE, every_run_counts=name != "plain", disable_on_failure=1, command=self.command(name))
+        self.until(241)
+        self.fail_for()
+        self.did()
+        for name, fields in jobs.items():
+            self.assertEqual(self.node.patch(f"/api/v1/jobs/{name}", {"schedule": "@daily", **fields}).status, 200)
+        self.node.post("/api/v1/jobs/apart/enable")
+        self.follow_advice()
+        self.assertEqual((self.did(), self.problems()), (["apart"] * 4 + ["both"] * 4 + ["plain"], []))
+
+    def test_a_new_schedule_after_a_long_stop(self):
+        self.node.create(name="job", schedule=EACH_MINUTE, every_run_counts=True, disable_on_failure=1, command="false")
+        self.until(61)
+        self.node.clock.set(START + 30 * 86400)
+        self.assertEqual(self.node.patch("/api/v1/jobs/job", {"schedule": "@daily", "enabled": True}).status, 200)
+        self.assertGreater(self.problems()[0]["due_times"][1]["count"], 10000)
+
+    def test_a_step_below_a_stopped_job_misses_each_deadline(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/pager", inbox.notifier("pager", on=["deadline_missed"], repeat=True))
+        self.node.create(name="dump", schedule=EACH_MINUTE, disable_on_failure=1, command="false")
+        self.node.create(name="report", depends_on=["dump"], deadline="10s", command="true")
+        self.until(200)
+        self.assertEqual(inbox.events("pager"), [("report", "deadline_missed")] * 3)
+
+    def test_a_cancel_and_a_deletion_list_their_work(self):
+        self.node.create(name="job", schedule="0 2 * * *", concurrency="queue_all", command="sleep 20")
+        self.node.create(name="load", depends_on=["job"], command="true")
+        _, waiting, last = (self.node.trigger("job")["id"] for _ in range(3))
+        self.node.post("/api/v1/jobs/job/backfill", RANGE)
+        self.assertRegex(self.say("round", "cancel", last), r"job +cancelled.*\n.*load ")
+        self.assertRegex(self.say("job", "delete", "load", "job"), rf"{waiting}, due .* is cancelled\n.*backfill_\w+: the last 4 of its 4 runs")
+        self.assertEqual(self.node.execution(waiting)["status"], "cancelled")
+
     def test_one_due_time_is_dismissed_alone(self):
         self.node.create(name="job", schedule=EACH_MINUTE, every_run_counts=True, disable_on_failure=1, command=self.command("x"))
         self.fail_for("x")

@@ -1,4 +1,6 @@
 /* job backfill: runs a job for past due times, and shows or cancels active backfills. */
+#include "ctl/commands/backfill.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -269,6 +271,32 @@ static int show_backfills(struct invocation *invocation, const char *reference)
     return code;
 }
 
+static void tell_of_rest(const cJSON *row)
+{
+    const int64_t total = json_get_int(row, "total", 0);
+    const int64_t left = total - json_get_int(row, "ended", 0) - json_get_int(row, "active", 0);
+    if (left > 0)
+        complain(json_get_string(row, "id"), "the last %" PRId64 " of its %" PRId64 " runs, up to %s, will not start",
+                 left, total, json_get_text(row, "to"));
+}
+
+cJSON *backfills_read(struct invocation *invocation, const char *reference)
+{
+    cJSON *list = NULL;
+    struct buffer path;
+    api_path(&path, "jobs", reference, "/backfills");
+    const bool is_read = get_quietly(invocation, path.data, &list);
+    buffer_deinit(&path);
+    return is_read ? list : NULL;
+}
+
+void backfills_tell_of_deletion(const cJSON *list)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, json_get(list, "backfills"))
+        tell_of_rest(row);
+}
+
 static int end_one(struct invocation *invocation, const char *reference, const char *id)
 {
     struct buffer path;
@@ -298,11 +326,8 @@ static int end_backfills(struct invocation *invocation, const char *reference)
     cJSON_ArrayForEach(row, rows) {
         const char *id = json_get_string(row, "id");
         int one = id != NULL ? end_one(invocation, reference, id) : EXIT_CODE_OK;
-        const int64_t total = json_get_int(row, "total", 0);
-        const int64_t left = total - json_get_int(row, "ended", 0) - json_get_int(row, "active", 0);
-        if (one == EXIT_CODE_OK && left > 0)
-            complain(NULL, "the last %" PRId64 " of its %" PRId64 " runs, up to %s, will not start", left, total,
-                     json_get_text(row, "to"));
+        if (one == EXIT_CODE_OK)
+            tell_of_rest(row);
         code = code == EXIT_CODE_OK ? one : code;
     }
     cJSON_Delete(answer);

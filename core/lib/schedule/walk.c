@@ -239,6 +239,17 @@ bool due_time_walk_on(struct due_time_walk *walk, uint32_t *budget)
     return true;
 }
 
+void due_time_walk_drop_rest(struct due_time_walk *walk)
+{
+    int64_t next_ms = 0;
+    if (!walk->rules.next(walk->rules.arg, walk->at_ms, &next_ms) || next_ms > walk->now_ms)
+        return;
+
+    range_add(&walk->dropped, next_ms, walk->now_ms, 1, walk->rules.dropped_reason);
+    walk->dropped.at_least = true;
+    walk->at_ms = walk->now_ms;
+}
+
 /* --- the end --- */
 
 /* Counts the due times after the walk that are due and not missed. */

@@ -57,6 +57,8 @@ must_use bool due_time_walk_begin(struct due_time_walk *walk, const struct due_t
                                   int64_t now_ms);
 /* Continues up to the first due time that is not missed. False: the budget, in due times, is used up; call it again. */
 bool due_time_walk_on(struct due_time_walk *walk, uint32_t *budget);
+/* Completes a walk that keeps no due time and has used up its budget. The dropped range then counts "at least". */
+void due_time_walk_drop_rest(struct due_time_walk *walk);
 
 struct due_time_sink {
     void (*run)(void *arg, int64_t due_time_ms, bool is_missed);

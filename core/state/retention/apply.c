@@ -284,7 +284,7 @@ static enum status sweep_previous(struct apply *a, const struct sweep *sweep, st
     if (!is_too_much && (marks->executions - elders.spared <= young || !is_old))
         return STATUS_OK;
     const bool is_floor = elders.spared == 0 && !run_status_is_failure(run.status);
-    status = history_note_deletion(a, &run, &marks->newest, is_floor ? &id : NULL);
+    status = history_note_deletion(a, &id, &run, &marks->newest, is_floor ? &id : NULL);
     if (!status)
         status = relink_run(a, &next, &run.previous);
     return status ? status : delete_execution(a, &id, &run, size, marks);
@@ -339,7 +339,7 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, c
     if (!status)
         status = must_leave(a, sweep, &id, &execution, of_job, frees_bytes, &leaves, &has_older);
     if (!status && leaves)
-        status = history_note_deletion(a, &execution, has_older && of_job ? &marks.newest : NULL, NULL);
+        status = history_note_deletion(a, &id, &execution, has_older && of_job ? &marks.newest : NULL, NULL);
     if (status || leaves)
         return status ? status : delete_execution(a, &id, &execution, size, of_job);
     return has_rule(a, RULE_KEPT_RUNS) && of_job && !marks.deleted

@@ -12,8 +12,8 @@ must_use enum status history_count_run(struct apply *a, const struct open_run *r
                                        int change);
 /* Before retention deletes a run. `newest`: of its job's chain, if the run leaves a gap in it; otherwise NULL. `floor`:
  * see struct history_row; NULL: unchanged. */
-must_use enum status history_note_deletion(struct apply *a, const struct execution_row *run, const struct id *newest,
-                                           const struct id *floor);
+must_use enum status history_note_deletion(struct apply *a, const struct id *id, const struct execution_row *run,
+                                           const struct id *newest, const struct id *floor);
 must_use enum status history_forget_job(struct apply *a, uint64_t serial);
 
 /* --- for the entry SWEEP --- */

@@ -1,6 +1,7 @@
 /* Counts the failures and skipped runs of a job, and notes what retention has deleted. */
 #include "state/retention/apply_internal.h"
 #include "state/retention/history.h"
+#include "state/rounds/values.h"
 
 /* A job that has no row may have failures from level 3, in its chain from `at` on. NOT_FOUND: the job is deleted. */
 static enum status load_or_count(struct apply *a, uint64_t serial, struct id at, struct history_row *ret)
@@ -43,8 +44,8 @@ static bool note_time(struct history_row *row, int64_t due_ms, bool is_failure)
     return is_newest || is_newest_failure;
 }
 
-enum status history_note_deletion(struct apply *a, const struct execution_row *run, const struct id *newest,
-                                  const struct id *floor)
+enum status history_note_deletion(struct apply *a, const struct id *id, const struct execution_row *run,
+                                  const struct id *newest, const struct id *floor)
 {
     const bool is_failure = run_status_is_failure(run->status);
     const int64_t due_ms = run->scheduled_ms < a->wall_ms ? run->scheduled_ms : a->wall_ms; /* a clock was ahead */
@@ -73,6 +74,11 @@ enum status history_note_deletion(struct apply *a, const struct execution_row *r
         row.filled_from_ms = due_ms;
     if (is_filled && due_ms > row.filled_to_ms)
         row.filled_to_ms = due_ms;
+    if (is_filled) {
+        struct execution_row fresh; /* other reads have ended the life of the texts of `run` */
+        TRY(apply_need(a, KEY(&executions_table, id), &fresh));
+        history_add_filled(&row, values_key(fresh.params));
+    }
     row.failures -= is_failure && row.failures > 0;
     row.skips -= run->is_counted_skip && row.skips > 0;
     if (floor != NULL && run->is_counted_skip)

@@ -5,6 +5,7 @@
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
+#include "state/policy/old_rules.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
@@ -414,4 +415,30 @@ enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_
     if (!*ret_any)
         ret->to_mark_ms = ret->from_mark_ms;
     return STATUS_OK;
+}
+
+enum status scheduler_stopped_times(struct scheduler *s, uint64_t serial, int64_t now_ms, struct decision *ret)
+{
+    struct job *job = scheduler_job(s, serial);
+    if (job == NULL || job->schedule == NULL || !level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
+        return STATUS_NOT_FOUND;
+    const bool has_fixed_times = !is_autonomous(job) && !job->awaits_handover && !job_counts_from_end(job);
+    if (job->enabled || !has_fixed_times)
+        return STATUS_NOT_FOUND;
+
+    struct walk walk = {.job = NULL};
+    if (!walk_begin(s, &walk, job, now_ms))
+        return STATUS_NO_MEMORY;
+    walk.due_times.rules.keep = 0;
+    walk.due_times.rules.misfire_threshold_ms = -1; /* even the due time `now_ms` is missed */
+    walk.due_times.rules.dropped_reason = REASON_MISSED;
+
+    uint32_t budget = WALK_BUDGET;
+    if (!due_time_walk_on(&walk.due_times, &budget))
+        due_time_walk_drop_rest(&walk.due_times);
+    decide(s, &walk, ret);
+    due_time_walk_deinit(&walk.due_times);
+
+    ret->disable_after = false;
+    return ret->range_count > 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }

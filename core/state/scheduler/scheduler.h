@@ -137,6 +137,9 @@ uint32_t scheduler_watch_leases(struct scheduler *scheduler, int64_t now_ms, con
  * change. */
 must_use enum status scheduler_due(struct scheduler *scheduler, uint64_t serial, int64_t now_ms,
                                    struct decision *ret_decision, bool *ret);
+/* The same for an edit of a job that has disabled itself: ranges without runs. NOT_FOUND: there are none. */
+must_use enum status scheduler_stopped_times(struct scheduler *scheduler, uint64_t serial, int64_t now_ms,
+                                             struct decision *ret);
 /* What a new run of this job would wait for: NONE, CAPACITY, TEAM_LIMIT, TEAM_NODES, or NO_NODE: no node has its
  * executor and fits its placement. */
 enum reason scheduler_waits_for(struct scheduler *scheduler, uint64_t serial);

@@ -4,6 +4,7 @@
 
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
+#include "ctl/commands/backfill.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
@@ -40,7 +41,8 @@ static int delete_job(struct invocation *invocation, const char *text)
     const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
-    cJSON *job = copies_peek_at_job(invocation, reference), *runs = cancels ? NULL : open_runs_read(invocation, job);
+    cJSON *job = copies_peek_at_job(invocation, reference), *runs = open_runs_read(invocation, job);
+    cJSON *backfills = json_get(job, "health") != NULL ? backfills_read(invocation, reference) : NULL;
     cJSON *problems = problems_read_of_job(invocation, job);
     const cJSON *calls = json_get(job, "call_counts");
     const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
@@ -51,10 +53,12 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (code == EXIT_CODE_OK && waiting + failed > 0)
         complain(NULL, "the calls of job \"%s\" are deleted with it: %" PRId64 " waiting, %" PRId64 " failed",
                  reference, waiting, failed);
-    if (code == EXIT_CODE_OK)
-        open_runs_tell_of_deletion(invocation, job, runs);
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK) {
+        open_runs_tell_of_deletion(invocation, job, runs, cancels);
+        backfills_tell_of_deletion(backfills);
         problems_tell_of_deletion(problems);
+    }
+    cJSON_Delete(backfills);
     cJSON_Delete(problems);
     cJSON_Delete(runs);
     cJSON_Delete(job);

@@ -6,10 +6,10 @@
 
 /* `job`: the answer to an edit or to a disable. */
 void open_runs_tell_of_change(struct invocation *invocation, const cJSON *job);
-/* For a deletion that cancels no run. No list has the job afterwards, so read its runs before; `job` may be NULL. Free
+/* For a deletion. No list has the job afterwards, so read its runs before; `job` may be NULL. Free
  * them with cJSON_Delete. */
 cJSON *open_runs_read(struct invocation *invocation, const cJSON *job);
-void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs);
+void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs, bool cancels);
 /* `pause`: the answer that created it. Says nothing if it has not begun. */
 void open_runs_tell_of_pause(struct invocation *invocation, const cJSON *pause);
 

@@ -174,8 +174,7 @@ static int run_round_cancel(struct invocation *invocation)
         return code;
     if (invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "round %s %s\n", id, is_terminal(round) ? "cancelled" : "is being cancelled");
-    else
-        code = round_show(invocation, round, false);
+    code = round_show(invocation, round, false);
     show_warnings(NULL, json_get(round, "warnings"));
     cJSON_Delete(round);
     return code;

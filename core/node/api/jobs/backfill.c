@@ -38,12 +38,18 @@ enum {
 
 static const char no_backfill[] = "the job has no such backfill; a backfill is deleted when its last run has ended";
 
+struct done_due_times {
+    int64_t *times; /* ascending */
+    uint32_t count, capacity;
+};
+
 /* The client's request, and the result of the search. */
 struct filling {
     struct change change;
     struct zone_loader zones;
     int64_t from_ms, to_ms, parallel, most_active;
     bool with_done, no_dependents, is_on_hosts;
+    int64_t recorded_since_ms; /* retention has deleted nothing newer for its age */
     cJSON *body;
     /* written on the thread pool: */
     bool has_looked;
@@ -59,7 +65,8 @@ struct filling {
     uint32_t failed_count;
     int64_t planned_reads; /* due times and sets of active backfills; beyond COUNTED_MAX none is left out */
     bool has_planned;
-    struct forgotten_times forgotten; /* zeros with `with_done` */
+    struct forgotten_times forgotten;   /* zeros with `with_done` */
+    struct done_due_times unsuccessful; /* times whose scheduled run has not succeeded */
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -72,6 +79,7 @@ static void filling_deinit(struct change *change)
 {
     struct filling *filling = (struct filling *)change;
     cJSON_Delete(filling->body);
+    free(filling->unsuccessful.times);
     given_deinit(&filling->given);
     backfill_sets_deinit(&filling->sets);
     buffer_deinit(&filling->defaults);
@@ -128,6 +136,7 @@ static enum status read_range(struct change *change, const struct http_request *
     if (fields.errors->count > 0)
         return STATUS_INVALID;
     const int64_t now_ms = cluster_wall_ms(change->api->config.cluster);
+    filling->recorded_since_ms = now_ms - change->api->config.config->storage.execution_retention_ms;
     if (filling->to_ms > now_ms && filling->to_ms <= now_ms + CLIENT_AHEAD_MAX_MS)
         filling->to_ms = now_ms;
     if (filling->to_ms > now_ms)
@@ -138,11 +147,6 @@ static enum status read_range(struct change *change, const struct http_request *
 }
 
 /* --- on the thread pool: the due times --- */
-
-struct done_due_times {
-    int64_t *times; /* ascending */
-    uint32_t count, capacity;
-};
 
 static int compare_times(const void *a, const void *b)
 {
@@ -286,6 +290,9 @@ static enum status add_ended(struct filling *filling, const struct timetable *ti
     const uint32_t count = done->count;
     if (!has_wanted(filling, ended->params))
         return STATUS_OK;
+    const bool was_due = ended->trigger == TRIGGER_SCHEDULE || ended->trigger == TRIGGER_CATCHUP;
+    if (was_due && !is_success)
+        TRY(add_done(&filling->unsuccessful, ended->scheduled_ms, err));
     const enum status status = is_success ? add_success(filling, timetable->view, run, done, err)
                                           : add_if_reopened(timetable->view, timetable->spec.serial, run, done, err);
     return status || !(is_success || done->count > count) ? status : add_done_set(filling, set, err);
@@ -403,7 +410,8 @@ static enum status set_too_many_due_times(const struct filling *filling, struct 
 }
 
 /* The due time is about to get runs. `done_from`: the first of `sets.done` that can have this time. */
-static enum status check_forgotten(const struct filling *filling, int64_t due_ms, uint32_t done_from, struct error *err)
+static enum status check_forgotten(struct filling *filling, int64_t due_ms, uint32_t done_from, bool *ret_is_settled,
+                                   struct error *err)
 {
     const struct backfill_sets *sets = &filling->sets;
     if (filling->with_done)
@@ -411,8 +419,9 @@ static enum status check_forgotten(const struct filling *filling, int64_t due_ms
 
     struct work_key work = {filling->forgotten.timetable->spec.serial, values_key(buffer_bytes(&filling->given.params)),
                             due_ms};
+    const bool has_run = sets->count <= 1 && done_due_times_have(&filling->unsuccessful, due_ms);
     if (sets->count == 0)
-        return forgotten_times_check(&filling->forgotten, &work, err);
+        return forgotten_times_judge(&filling->forgotten, &work, has_run, ret_is_settled, err);
 
     for (uint32_t i = 0; i < sets->count; i++) {
         bool is_done = false;
@@ -420,7 +429,7 @@ static enum status check_forgotten(const struct filling *filling, int64_t due_ms
         for (uint32_t k = done_from; k < sets->done_taken && !is_done; k++)
             is_done = sets->done[k].due_ms == due_ms && sets->done[k].key == work.values;
         if (!is_done)
-            TRY(forgotten_times_check(&filling->forgotten, &work, err));
+            TRY(forgotten_times_judge(&filling->forgotten, &work, has_run, ret_is_settled, err));
     }
     return STATUS_OK;
 }
@@ -438,13 +447,15 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         const uint32_t done_from = filling->sets.done_taken;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
-        if (era_calendars_refuse(calendars, at_ms) != NULL ||
-            (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
-                                     : !filling->with_done && done_due_times_have(done, at_ms))) {
+        bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL ||
+                           (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
+                                                    : !filling->with_done && done_due_times_have(done, at_ms));
+        if (!is_left_out)
+            TRY(check_forgotten(filling, at_ms, done_from, &is_left_out, err));
+        if (is_left_out) {
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
         }
-        TRY(check_forgotten(filling, at_ms, done_from, err));
         filling->left++;
         if (list != NULL)
             json_time(list, at_ms);
@@ -475,11 +486,14 @@ static enum status find_own_times(struct filling *filling, struct timetable *tim
     if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
         status = find_reported(filling, timetable, era, &done, err);
     if (status == STATUS_OK && !filling->with_done)
-        status = forgotten_times_init(&filling->forgotten, timetable,
-                                      !filling->has_other_params || filling->sets.count > 0, err);
+        status =
+            forgotten_times_init(&filling->forgotten, timetable, !filling->has_other_params || filling->sets.count > 0,
+                                 filling->recorded_since_ms, err);
     sort_done(&done);
+    sort_done(&filling->unsuccessful);
     if (status == STATUS_OK)
         status = walk_due_times(filling, era, calendars, &done, list, err);
+    forgotten_times_warn(&filling->forgotten, &filling->warnings);
     free(done.times);
     return status;
 }

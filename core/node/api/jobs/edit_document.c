@@ -338,6 +338,20 @@ static bool moves_due_times(const struct job_spec *before, const struct job_spec
            has_new_schedule(before, after);
 }
 
+/* The new schedule cannot tell which due times the job has missed since it disabled itself. */
+static enum status find_stopped_times(const struct edit *edit, const struct job_row *row, struct decision *decision,
+                                      const struct decision **ret_due, struct error *err)
+{
+    if (row->disabled_reason != DISABLED_FAILURES && row->disabled_reason != DISABLED_QUARANTINED)
+        return STATUS_OK;
+
+    const enum status status =
+        scheduler_stopped_times(edit->change.api->config.scheduler, row->serial, edit->change.now_ms, decision);
+    if (status == STATUS_OK)
+        *ret_due = decision;
+    return status == STATUS_NO_MEMORY ? error_no_memory(err) : STATUS_OK;
+}
+
 static void encode_put(struct edit *edit, struct job_put *put, const struct job_current *present)
 {
     struct change *change = &edit->change;
@@ -417,6 +431,8 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
         const bool retires = caller_is_jobs_file(edit->change.caller) && jobs_file_has_retired(put.document);
         if (present->row.enabled && !retires && (put.resets_mark || !job->spec.enabled))
             status = edit_find_due(edit, present->row.serial, &decision, &put.due, err);
+        else if (put.resets_mark)
+            status = find_stopped_times(edit, &present->row, &decision, &put.due, err);
     }
     if (status)
         return status;

@@ -43,6 +43,9 @@ struct missing_work {
 must_use enum status plan_work(struct retry_planner *p, const struct missing_work *work);
 must_use enum status plan_round(struct retry_planner *p, struct round_reader *r);
 
+/* CONFLICT: the job as it is now would refuse one of these values, which may borrow from the view. */
+must_use enum status check_old_values(struct retry_planner *p, uint64_t serial, struct bytes values);
+
 /* Marks a step as done, and repeats none below it. */
 must_use enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial);
 /* CONFLICT: only drained hosts lack the work. Warns if others do, too. `awaits_drained`: the work is missing

@@ -142,6 +142,16 @@ static enum status leave_out_covered(struct survey *s, struct resume_request *re
 
 /* --- checks --- */
 
+static enum status check_step_values(struct survey *s, const struct resume_step *step)
+{
+    if (step->action != RESUME_RUN || s->p->request->params != NULL)
+        return STATUS_OK;
+
+    struct bytes params;
+    TRY(state_get_step_params(s->r->view, &s->r->round, step->serial, &params, s->r->err));
+    return check_old_values(s->p, step->serial, params);
+}
+
 static enum status check_running_step(struct survey *s, uint64_t serial)
 {
     const uint64_t first = (uint64_t)s->r->round.row.first;
@@ -188,6 +198,7 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
     uint32_t starts = 0;
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++) {
         starts += step->action == RESUME_RUN || step->action == RESUME_MARK_DONE;
+        TRY(or_absent(check_step_values(s, step)));
         if (may_run(step))
             TRY(or_absent(check_other_rounds(s, step->serial)));
         if (step->action == RESUME_RUN)

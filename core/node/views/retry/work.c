@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "lib/base/array.h"
+#include "lib/base/cleanup.h"
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
@@ -11,6 +12,7 @@
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
+#include "state/values/params.h"
 
 struct retry_action *plan_add_action(struct retry_plan *plan)
 {
@@ -54,6 +56,38 @@ static enum status check_params(const struct job_spec *spec, struct bytes params
                              "the job %s has a new parameter %s without a default; give it one, or trigger the job",
                              spec->name, name);
     return STATUS_OK;
+}
+
+enum status check_old_values(struct retry_planner *p, uint64_t serial, struct bytes values)
+{
+    if (values.size == 0)
+        return STATUS_OK;
+    auto_buffer struct buffer copy = {.limit = ENTRY_SIZE_MAX};
+    buffer_append(&copy, values.data, values.size);
+    if (copy.failed)
+        return error_no_memory(p->err);
+
+    struct job_spec spec;
+    TRY(state_get_spec(p->view, serial, &spec, p->err));
+    if (spec.rules.param_names.size == 0)
+        return STATUS_OK;
+    struct job_row job;
+    TRY(state_get_job(p->view, &spec.id, &job, p->err));
+    struct params *params = NULL;
+    TRY(params_of_document(job.document, &params, p->err));
+
+    enum status status = STATUS_OK;
+    for (struct value value = {.name = NULL}; !status && values_next(buffer_bytes(&copy), &value);)
+        status = or_absent(params_check(params, &value, p->err));
+    params_free(params);
+    if (status != STATUS_INVALID)
+        return status;
+
+    const struct error cause = *p->err;
+    plan_suggest(p, "job get %s", spec.name);
+    return error_set(p->err, STATUS_CONFLICT,
+                     "the job %s refuses a value of this work; allow it again, or correct it (retry -p): %s", spec.name,
+                     cause.message);
 }
 
 static enum status check_step_params(struct round_reader *r, uint64_t serial)
@@ -544,6 +578,7 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
                          "a retry cannot correct this work, because %s; trigger or backfill the job with the right "
                          "values, and dismiss the problem",
                          e->overrides.size > 0 ? "its trigger had a config of its own" : "it has no run to resume");
+    TRY(check_old_values(p, work->serial, buffer_bytes(&e->params)));
     status = plan_run(p, work, e);
     return status || !e->has_step ? status : plan_words_add_joins(&p->plan->words, &e->reader);
 }

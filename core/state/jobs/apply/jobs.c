@@ -128,6 +128,17 @@ static bool due_fits(const struct decision *due, const struct job *job)
     return !due || decision_fits(due, &job->spec, &job->marks);
 }
 
+/* An edit can also bring the due times that a disabled job has missed (scheduler_stopped_times). */
+static bool due_fits_edit(const struct apply *a, const struct decision *due, const struct job *job)
+{
+    if (due == NULL)
+        return true;
+
+    struct job_spec spec = job->spec;
+    spec.enabled |= due->due_time_count == 0 && has_rule(a, RULE_DROPPED_WORK);
+    return decision_fits(due, &spec, &job->marks);
+}
+
 static enum status run_due(struct apply *a, const struct decision *due, struct decision_reader *due_times,
                            struct job *job)
 {
@@ -408,7 +419,12 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
 {
     /* Due times while the job was disabled are not missed, whatever the proposer says. */
     bool resets_mark = put->resets_mark || (put->spec.enabled && !job->spec.enabled);
-    enum status status = put->spec.enabled ? run_due(a, put->due, due, job) : run_due_and_stop(a, put->due, due, job);
+    bool owes_times = false;
+    TRY(owes_stopped_times(a, job, &owes_times));
+    const bool keeps_mark = owes_times && has_same_due_times(&job->spec, &put->spec);
+    const bool takes_due = job->spec.enabled || (owes_times && !keeps_mark);
+    const struct decision *taken = takes_due ? put->due : NULL;
+    enum status status = put->spec.enabled ? run_due(a, taken, due, job) : run_due_and_stop(a, taken, due, job);
     if (!status)
         status = keep_version(a, job);
     if (status)
@@ -416,9 +432,6 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     put->spec.serial = job->row.serial;
     put->spec.version = job->row.version + 1;
     put->spec.anchor_ms = job->spec.anchor_ms;
-    bool keeps_mark = false;
-    if (has_same_due_times(&job->spec, &put->spec))
-        TRY(owes_stopped_times(a, job, &keeps_mark));
     if (resets_mark && !keeps_mark)
         reset_mark(a, &job->marks, &put->spec, put->mark_ms);
     settle_ping(a, &job->spec, &put->spec, &job->marks);
@@ -487,7 +500,7 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
         return status;
     if (taken)
         return apply_refuse(a, STATUS_NAME_TAKEN);
-    if (!due_fits(put->due, &job))
+    if (!due_fits_edit(a, put->due, &job))
         return apply_refuse(a, STATUS_STALE);
     status = calls_judge_edit(a, &job.spec, &put->spec);
     if (!status && !a->result->status)

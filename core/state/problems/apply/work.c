@@ -2,8 +2,11 @@
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/owing_nodes.h"
 #include "state/rounds/correction.h"
 #include "state/runs/ended.h"
+
+#include <stdio.h>
 
 enum { RUNS_READ_MAX = 200 }; /* beyond them, work counts as unfinished */
 
@@ -134,6 +137,20 @@ static enum status has_whole_work(struct apply *a, const struct work *work, cons
     return STATUS_OK;
 }
 
+/* A node that was down had no run in the later round, so each of the `lacking` nodes needs a success of its own. */
+static bool covers_last_node(const struct execution_row *run, char lacking[NODE_LIST_SIZE])
+{
+    if (lacking[0] == '\0')
+        return true;
+
+    const struct bytes place = ended_place(run);
+    char node[NODE_TEXT_SIZE] = "";
+    if (place.size > 0)
+        (void)snprintf(node, sizeof node, "%.*s", (int)place.size, (const char *)place.data);
+    node_list_remove(lacking, node);
+    return lacking[0] == '\0';
+}
+
 enum status work_is_covered(struct apply *a, const struct work *work, const struct job_marks *marks,
                             const struct job_result *result, bool *ret)
 {
@@ -142,6 +159,10 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
     *ret = false;
     if (marks->last_run_ms > a->wall_ms) /* a clock was ahead */
         return STATUS_OK;
+
+    char lacking[NODE_LIST_SIZE] = "";
+    if (work->is_on_all_nodes && has_rule(a, RULE_ONLY_WORK_CLOSES))
+        (void)snprintf(lacking, sizeof lacking, "%s", result->nodes);
     for (uint32_t i = 0; i < RUNS_READ_MAX && !status && !*ret && id_time_ms(&at) >= result->scheduled_ms; i++) {
         const struct id id = at;
         struct execution_row run;
@@ -149,7 +170,8 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
         status = read_and_go_back(a, &at, &run, &has_ended);
         if (status || !has_ended || !covers(work, result, &id, &run))
             continue;
-        if (ended_reason(&run) != REASON_SKIPS_REST || !has_rule(a, RULE_ONLY_WORK_CLOSES))
+        const bool is_idle = ended_reason(&run) == REASON_SKIPS_REST && has_rule(a, RULE_ONLY_WORK_CLOSES);
+        if (!is_idle && covers_last_node(&run, lacking))
             status = has_whole_work(a, work, &id, &run, ret);
     }
     return or_absent(status);
