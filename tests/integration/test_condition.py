@@ -17,6 +17,18 @@ from members import QUIET, QuickCluster, free_port, write
 from test_tls import Authority
 
 LOOK_S = 5
+GATED_SYNC = """
+#include <sys/file.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int fd)
+{
+    int gate = open(GATE, O_RDONLY | O_CLOEXEC);
+    flock(gate, LOCK_SH);
+    close(gate);
+    return syscall(SYS_fdatasync, fd);
+}
+"""
 
 
 class Condition(TestCase):
@@ -87,7 +99,7 @@ class Condition(TestCase):
 
     def test_disk_clock_certificate_and_hosts(self):
         self.cluster.steady()
-        authority = Authority(self.first.work)
+        authority = Authority(self.first.work, 365)
         for serial, (node, days) in enumerate(zip(self.cluster.nodes, (365, 2, 365)), 1):
             node.config = node.config.replace("    heartbeat_timeout", authority.sign(node.name, serial, days) + "\n    heartbeat_timeout")
         self.first.config += f'agents: {{address: "{self.first.host}:{free_port(self.first.host)}"}}\n'
@@ -101,6 +113,42 @@ class Condition(TestCase):
                   "the cluster has no failover for its hosts"}
         self.step_until(lambda: wanted <= set(self.titles()) or self.third.clock.step(LOOK_S), "a message about each")
         self.assertEqual(set(self.titles()), wanted)
+
+        bundle = self.first.work / "bundle.tar.gz"
+        subprocess.run([CTL, "-s", self.first.address(), "debug", "bundle", "-f", bundle], check=True, capture_output=True)
+        self.assertIn("web-1", subprocess.check_output(["tar", "-xOf", bundle, "--wildcards", "*/hosts.json"], text=True))
+
+    def test_an_expiring_ca_and_then_a_full_disk(self):
+        self.cluster.nodes.pop().close()
+        self.cluster.nodes.pop().close()
+        node = self.first
+        node.config = node.config.replace("    heartbeat_timeout", Authority(node.work, 2).sign(node.name, 1, 365) + "\n    heartbeat_timeout")
+        self.cluster.clock.set(self.cluster.clock.now() + 36 * 3600)
+        self.start()
+        self.step_until(self.titles, "a message")
+        self.assertIn("the certificate of its CA", json.loads(self.receiver.received[0][3])["text"])
+
+        node.stop()
+        node.environment["CHRONOS_STORAGE_MIN_FREE"] = f"{8 * shutil.disk_usage(node.work).free >> 20}MiB"
+        node.begin()
+        self.cluster.clock.step_until(lambda: "node chronos-1 has a full disk" in self.titles(), "the node's own message", LOOK_S)
+
+    def test_leadership_does_not_move_to_a_drained_node(self):
+        self.cluster.steady()
+        self.start()
+        transfer = "/api/v1/cluster/transfer-leadership"
+        for node in (self.second, self.third):
+            self.assertEqual(self.first.patch(f"/api/v1/cluster/nodes/{node.name}", {"drained": True}).status, 204)
+        self.problem(self.first.post(transfer, {}), 409, "CONFLICT", "is drained")
+
+        self.first.patch("/api/v1/cluster/nodes/chronos-3", {"drained": False})
+        self.problem(self.first.post(transfer, {"node_id": "chronos-2"}), 409, "CONFLICT", "is drained")
+        self.assertEqual(self.first.post(transfer, {}).status, 200)
+        self.assertIs(self.cluster.settle(), self.third)
+
+        self.first.kill9()
+        wait_for(lambda: self.third.metric("chronos_raft_peers_reachable") == 2, "the link to end")
+        self.assertIn("no quorum", subprocess.check_output([CTL, "-s", self.third.address(), "node", "drain", "chronos-2"], stderr=subprocess.STDOUT, text=True))
 
     def test_a_rolling_restart_with_drain_starts_each_run_once(self):
         self.cluster.steady()
@@ -161,6 +209,34 @@ class Condition(TestCase):
             self.start()
             self.step_until(self.titles, "a message")
             self.assertEqual(set(self.titles()), {"the cluster has an unfinished upgrade"})
+
+        def test_an_upgrade_within_one_level(self):
+            self.cluster.steady()
+            version = subprocess.check_output([self.third.program, "--version"]).split()[1]
+            newer = self.third.work / "bin/chronos"
+            newer.parent.mkdir()
+            (self.third.work / "lib").symlink_to(self.third.program.parents[1] / "lib")
+            newer.write_bytes(self.third.program.read_bytes().replace(version + b"\0", b"9" + version[1:] + b"\0"))
+            newer.chmod(0o700)
+            self.third.program = newer
+            self.start()
+            self.step_until(self.titles, "a message")
+            self.assertEqual(self.problems(), [("upgrade", "the cluster")])
+
+        def test_a_node_whose_disk_hangs(self):
+            self.cluster.steady()
+            library, gate = self.third.work / "sync.so", self.third.work / "gate"
+            gate.touch()
+            subprocess.run(["gcc", "-shared", "-fPIC", f'-DGATE="{gate}"', "-o", library, "-xc", "-"], input=GATED_SYNC, text=True, check=True)
+            self.third.environment |= {"LD_PRELOAD": str(library), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+            self.start()
+            with open(gate) as held:
+                fcntl.flock(held, fcntl.LOCK_EX)
+                write(self.first, name="often", schedule="@every 5s", command="true", concurrency="allow")
+                self.step_until(lambda: ("node_behind", "node chronos-3") in self.problems(), "the problem")
+                self.step_until(self.titles, "a message")
+            self.first.delete("/api/v1/jobs/often")
+            self.step_until(lambda: not self.problems(), "the node to catch up")
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness import DEADLINE_S, wait_for
 from joining import JoinCase
-from members import QuickCluster
+from members import QuickCluster, free_port
 from test_sign_in import hang_up, user_line
 from test_tls import Authority
 
@@ -42,9 +42,11 @@ class Join(JoinCase):
         first.write_tokens(admin=first.token)
         wait_for(lambda: not first.accepts(OPS) and not third.accepts(OPS), "the deleted line to count on all nodes")
         self.assertIn("is running", second.ctl("node", "token", "create", "--replace", "node-1", code=1))
+        self.assertIn("node token create", second.ctl("cluster", "join", "node-4", first.link, code=1))
 
         first.kill9()
         self.settle(second, third)
+        self.assertNotIn("no quorum", second.ctl("node", "drain", "node-1"))
         self.assertTrue(third.accepts(first.token))
         self.assertIn("token", third.post("/api/v1/session", ANA).json)
         third.ctl("job", "trigger", "dump", "--wait")
@@ -54,8 +56,10 @@ class Join(JoinCase):
         fourth = self.machine().start()
         self.assertIn('"node-1" joined', fourth.join(said.split("chronosctl node join ")[1].split()[0]))
         self.assertEqual(secrets_key(fourth), secrets_key(first))
+        self.assertNotIn("drained", fourth.ctl("node", "list"))
         first.spawn()
         wait_for(lambda: "unknown or revoked" in first.log(), "the old key to be refused")
+        wait_for(lambda: first.peek("cluster/status").get("removed"), "the old machine to learn of its removal")
 
         fourth.ctl("token", "delete", "admin", "admin@node-2")
         for machine in (second, third, fourth):
@@ -63,7 +67,9 @@ class Join(JoinCase):
         self.assertTrue(fourth.accepts(fourth.token))
 
     def test_a_refusal_changes_nothing(self):
-        first, other = self.machine("scheduler: {timezone: Europe/Berlin}\n").start(), self.machine().start()
+        first, other = self.machine("scheduler: {timezone: Europe/Berlin}\n").start(), self.machine()
+        other.environment["CHRONOS_CLUSTER_RAFT_ADDRESS"] = other.link
+        other.start()
         deleted, expired, once = first.invite(), first.invite("--expires-in", "1s"), first.invite("--uses", "1")
         first.ctl("node", "token", "delete", first.ctl("node", "token", "list", "-o", "name").split()[0])
         wait_for(lambda: "expired" in first.ctl("node", "token", "list"), "the token to expire")
@@ -85,6 +91,8 @@ class Join(JoinCase):
         self.assertIn("as plain HTTP", exposed.log())
 
         other.delete("/api/v1/jobs/mine")
+        wrong = f"127.0.0.1:{free_port('127.0.0.1')}"
+        self.assertIn(f"must reach it at {wrong}", other.ctl("node", "join", once, "--address", wrong, "--wait-timeout", "1s", code=1))
         self.assertIn("scheduler.timezone", other.join(once))
         self.assertIn("already a member", other.join(once))
         late = self.machine().start()
@@ -96,6 +104,9 @@ class Join(JoinCase):
         shutil.rmtree(first.data_dir)
         first.start().invite()
         self.assertIn("another key than the token names", late.join(valid, code=1))
+        other.spawn()
+        wait_for(lambda: 'reason="refused: the key' in other.log(), "the stranger to refuse the old member")
+        self.assertFalse(wait_for(lambda: other.peek("cluster/status"), "its status")["removed"])
 
     def test_a_container_joins_at_its_start_and_follows_the_users(self):
         ana = "  users:\n" + user_line(*ANA.values(), "viewer")
@@ -175,6 +186,7 @@ class Join(JoinCase):
         shutil.copytree(key_file.parent, plain.data_dir / "keys")
         hang_up(plain)
         plain.ctl("job", "trigger", "dump", "--wait")
+        self.assertIn("the keys of a node", plain.ctl("job", "trigger", "reads", "--wait", code=4))
 
         node.stop()
         subprocess.run([node.program, "store", "repair", "--to", node.work / "repaired", node.data_dir], env=node.full_environment(), check=True, capture_output=True)

@@ -17,11 +17,11 @@ from members import QUIET, Member, write
 class Authority:
     """Signs for nodes, as the openssl command does."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, days=2):
         self.folder = folder
         self.key, self.certificate = f"{folder}/ca.key", f"{folder}/ca.crt"
         self.run("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key, "-out",
-                 self.certificate, "-days", "2", "-subj", "/CN=peers", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
+                 self.certificate, "-days", str(days), "-subj", "/CN=peers", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     @staticmethod
     def run(*arguments, days_ago=0, **more):

@@ -135,6 +135,10 @@ part_cluster_join() { # installed nodes join with a token and outlive the first 
     check "three installed nodes" full python3 -B tests/integration/three_nodes.py
 }
 
+part_cluster_condition() { # problems of the cluster that take long: unfinished upgrades, and a node that falls behind
+    check "the condition of a cluster" full python3 -B tests/integration/test_condition.py -k upgrade -k hangs
+}
+
 part_archives() { # the archives for amd64 on old systems; a second build gives the same bytes
     counted sh packaging/tests/release.sh amd64 again
 }

@@ -149,6 +149,15 @@ static bool is_full_member(struct invocation *invocation, const cJSON *joined, i
     return has_left && node_peek(invocation, "/ready", &ready) == 200;
 }
 
+/* Only the members notice that their calls fail, so the log of the new node does not show it. */
+static void explain_wait(const char *state, const cJSON *joined)
+{
+    complain(NULL, "%s; the other nodes must reach it at %s", state, json_get_text(joined, "address"));
+    complain(
+        NULL,
+        "if `chronosctl node list` on a member shows it as unreachable, open that port, or repeat the join with --address; otherwise see its log");
+}
+
 static int await_member(struct invocation *invocation, const cJSON *joined, int *ret_count)
 {
     const int64_t began_ms = clock_monotonic_ms();
@@ -157,12 +166,11 @@ static int await_member(struct invocation *invocation, const cJSON *joined, int 
     while (!is_full_member(invocation, joined, ret_count)) {
         const int64_t waited_ms = clock_monotonic_ms() - began_ms;
         if (waited_ms >= limit_ms) {
-            complain(NULL, "the node is not a full member yet, and keeps trying; its log says why");
+            explain_wait("the node is not a full member yet, and keeps trying", joined);
             return EXIT_CODE_REFUSED;
         }
         if (waited_ms >= HINT_AFTER_MS && !has_hinted)
-            complain(NULL, "still waiting for the cluster's data; the other nodes must reach %s",
-                     json_get_text(joined, "address"));
+            explain_wait("still waiting for the cluster's data", joined);
         has_hinted = waited_ms >= HINT_AFTER_MS;
         (void)clock_poll(NULL, 0, LOOK_MS);
     }

@@ -198,7 +198,9 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
     buffer_init(&text, LINE_MAX);
     cJSON_ArrayForEach(node, nodes)
         reachable += json_has_true(node, "reachable");
-    if (leader != NULL)
+    if (json_has_true(cluster, "removed"))
+        buffer_append_string(&text, "this node was removed, so its data is outdated; ask a member");
+    else if (leader != NULL)
         buffer_appendf(&text, "%s leads", leader);
     else
         buffer_append_string(&text, "no leader: no job is started, and nothing can be changed");

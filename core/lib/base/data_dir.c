@@ -158,6 +158,19 @@ enum status data_dir_read_backend(const char *path, char out[DATA_DIR_BACKEND_SI
     return look_at_marker(path, out, &format, err);
 }
 
+bool data_dir_has_marker(const char *path)
+{
+    char marker[DATA_DIR_PATH_SIZE];
+    struct error ignored; /* no data directory has such a long path */
+    if (path_join(marker, sizeof marker, path, marker_name, &ignored) != STATUS_OK)
+        return false;
+
+    struct stat facts;
+    if (stat(marker, &facts) != 0)
+        return false;
+    return S_ISREG(facts.st_mode);
+}
+
 unsigned data_dir_format(const char *path)
 {
     char backend[DATA_DIR_BACKEND_SIZE];

@@ -2,11 +2,13 @@
 #ifndef CHRONOS_LIB_BASE_DATA_DIR_H
 #define CHRONOS_LIB_BASE_DATA_DIR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/error.h"
 
 enum { DATA_DIR_PATH_SIZE = 4096 };
+#define KEYS_DIRECTORY "keys"
 
 struct data_dir {
     char path[DATA_DIR_PATH_SIZE];
@@ -22,6 +24,7 @@ must_use enum status data_dir_open(const char *path, const char *backend, struct
  * marker, so it is not a data directory. */
 enum { DATA_DIR_BACKEND_SIZE = 64 };
 must_use enum status data_dir_read_backend(const char *path, char out[DATA_DIR_BACKEND_SIZE], struct error *err);
+bool data_dir_has_marker(const char *path); /* opens nothing, so `path` may come from a job */
 unsigned data_dir_format(const char *path); /* as in struct data_dir; 0: there is no marker, or it cannot be read */
 /* The version that created the directory. security.strict lets the shell executor run without tokens on a directory of
  * 0.1.0. */

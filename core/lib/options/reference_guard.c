@@ -10,6 +10,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "lib/base/data_dir.h"
 #include "lib/base/secret_reference.h"
 
 enum { LIST_MAX = 1 << 20 };
@@ -132,6 +133,20 @@ static bool seems_allowed(const struct reference_guard *guard, const char *path)
     return !is_limited(guard);
 }
 
+/* Several nodes of one user can read each other's data directories, and all have the same key for secrets. */
+static bool is_key_of_any_node(const char *real)
+{
+    char directory[PATH_MAX];
+    (void)snprintf(directory, sizeof directory, "%s", real); /* fits */
+    for (char *slash = strrchr(directory, '/'); slash != NULL; slash = strrchr(directory, '/')) {
+        const bool is_keys = strcmp(slash + 1, KEYS_DIRECTORY) == 0;
+        *slash = '\0';
+        if (is_keys && data_dir_has_marker(directory))
+            return true;
+    }
+    return false;
+}
+
 static enum status check_open(const struct reference_guard *guard, int fd, bool is_secret, struct error *err)
 {
     char link[32], real[PATH_MAX];
@@ -145,6 +160,8 @@ static enum status check_open(const struct reference_guard *guard, int fd, bool 
     /* /proc has the node's environment and memory. */
     if (system.f_type == PROC_SUPER_MAGIC || covers(&guard->own_paths, &file, real))
         return refuse_own(err);
+    if (is_key_of_any_node(real))
+        return error_set(err, STATUS_FORBIDDEN, "it has the keys of a node, so no job may refer to it");
     bool is_allowed = !is_secret || !is_limited(guard) || covers(&guard->allowed_paths, &file, real);
     return is_allowed ? STATUS_OK : refuse_unlisted(err);
 }

@@ -26,7 +26,8 @@ enum {
 struct tls_context {
     SSL_CTX *ssl;
     bool is_pinned;
-    int64_t crl_expires_s; /* INT64_MAX: no list has a next update */
+    int64_t crl_expires_s;      /* INT64_MAX: no list has a next update */
+    struct certificate_life ca; /* zero: unknown */
 };
 
 struct tls_session {
@@ -335,6 +336,38 @@ static int no_passphrase(char *out, int size, int is_writing, void *arg)
     return -1;
 }
 
+/* 0: it cannot be read. */
+static int64_t unix_time_of(const ASN1_TIME *time)
+{
+    struct tm at;
+    return ASN1_TIME_to_tm(time, &at) == 1 ? (int64_t)timegm(&at) : 0;
+}
+
+/* Follows the chain of the node's own certificate, because ca_file may also have CAs that are not in use. */
+static struct certificate_life find_ca_life(SSL_CTX *ssl)
+{
+    struct certificate_life first = {.expires_s = INT64_MAX};
+    X509_STORE_CTX *store = X509_STORE_CTX_new();
+    if (store == NULL)
+        return first;
+
+    STACK_OF(X509) *intermediates = NULL;
+    (void)SSL_CTX_get0_chain_certs(ssl, &intermediates); /* always 1 */
+    if (X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(ssl), SSL_CTX_get0_certificate(ssl), intermediates) == 1)
+        (void)X509_verify_cert(store); /* it also builds a chain that has expired */
+
+    const STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(store);
+    for (int i = 1; i < sk_X509_num(chain); i++) {
+        const X509 *ca = sk_X509_value(chain, i);
+        const int64_t expires_s = unix_time_of(X509_get0_notAfter(ca));
+        if (expires_s < first.expires_s)
+            first = (struct certificate_life){unix_time_of(X509_get0_notBefore(ca)), expires_s};
+    }
+    X509_STORE_CTX_free(store);
+    ERR_clear_error();
+    return first;
+}
+
 enum status tls_context_new(const struct tls_files *files, struct tls_context **ret, struct error *err)
 {
     struct tls_context *context = calloc(1, sizeof *context);
@@ -353,6 +386,8 @@ enum status tls_context_new(const struct tls_files *files, struct tls_context **
             status = files->use == TLS_HTTP ? check_purpose(ssl, files, err) : check_purposes(ssl, files, err);
         if (status == STATUS_OK && files->crl_file != NULL)
             status = load_lists(context, files, err);
+        if (status == STATUS_OK && files->use == TLS_NODE_LINKS)
+            context->ca = find_ca_life(ssl);
     }
     if (status != STATUS_OK) {
         ERR_clear_error();
@@ -446,16 +481,20 @@ int64_t tls_context_expires_s(const struct tls_context *context)
 {
     if (context->is_pinned)
         return INT64_MAX;
-    struct tm at;
-    const X509 *own = SSL_CTX_get0_certificate(context->ssl);
-    return ASN1_TIME_to_tm(X509_get0_notAfter(own), &at) == 1 ? (int64_t)timegm(&at) : 0;
+    return unix_time_of(X509_get0_notAfter(SSL_CTX_get0_certificate(context->ssl)));
 }
 
 int64_t tls_context_begins_s(const struct tls_context *context)
 {
-    struct tm at;
-    const X509 *own = SSL_CTX_get0_certificate(context->ssl);
-    return own != NULL && ASN1_TIME_to_tm(X509_get0_notBefore(own), &at) == 1 ? (int64_t)timegm(&at) : 0;
+    const X509 *own = context != NULL ? SSL_CTX_get0_certificate(context->ssl) : NULL;
+    return own != NULL ? unix_time_of(X509_get0_notBefore(own)) : 0;
+}
+
+struct certificate_life tls_context_ca_life(const struct tls_context *context)
+{
+    if (context == NULL || context->ca.expires_s == 0)
+        return (struct certificate_life){.expires_s = INT64_MAX};
+    return context->ca;
 }
 
 int64_t tls_context_crl_expires_s(const struct tls_context *context)

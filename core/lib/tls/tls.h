@@ -29,7 +29,13 @@ void tls_context_free(struct tls_context *context); /* accepts NULL */
 void tls_thread_deinit(void);
 /* Expiry of this node's certificate, Unix time; 0: it cannot be read. */
 int64_t tls_context_expires_s(const struct tls_context *context);
-int64_t tls_context_begins_s(const struct tls_context *context); /* likewise for its start */
+int64_t tls_context_begins_s(const struct tls_context *context); /* likewise for its start; accepts NULL */
+
+struct certificate_life {
+    int64_t begins_s, expires_s; /* Unix time; expires_s INT64_MAX: there is no certificate */
+};
+/* Of the CAs above this node's certificate for links, the one that expires first. Accepts NULL. */
+struct certificate_life tls_context_ca_life(const struct tls_context *context);
 
 /* The earliest next update of the revocation lists, Unix time; INT64_MAX: none. An expired list stays in use. */
 int64_t tls_context_crl_expires_s(const struct tls_context *context);

@@ -392,7 +392,7 @@ static void take_hello(struct link *link, const struct frame *frame)
     if (status == STATUS_OK)
         status = check_hello(link, &remote, &err);
     if (status != STATUS_OK) {
-        send_refusal(link, REFUSAL_OTHER, &err);
+        send_refusal(link, status == STATUS_UNAUTHENTICATED ? REFUSAL_IDENTITY : REFUSAL_OTHER, &err);
         return;
     }
     link->remote = remote;
@@ -425,6 +425,10 @@ static void take_refusal(struct link *link, struct bytes payload)
         link->dial->peer->is_self = true;
     if (is_self && ops->reached_self != NULL)
         ops->reached_self(ops->arg, link->dial->peer->address);
+    const bool is_about_key = size > 0 && text[0] == REFUSAL_IDENTITY && tls_context_is_pinned(link->transport->tls);
+    const bool is_secure_call = link->dial != NULL && link->tls != NULL;
+    if (is_about_key && is_secure_call)
+        link->dial->peer->has_refused_key = tls_session_peer_key(link->tls, link->dial->peer->refuser);
     link_close(link, is_one_of_many ? NULL : why);
 }
 

@@ -175,9 +175,9 @@ int64_t transport_tls_expires_s(const struct transport *transport)
     return transport->tls != NULL ? tls_context_expires_s(transport->tls) : INT64_MAX;
 }
 
-int64_t transport_tls_begins_s(const struct transport *transport)
+const struct tls_context *transport_tls(const struct transport *transport)
 {
-    return transport->tls != NULL ? tls_context_begins_s(transport->tls) : 0;
+    return transport->tls;
 }
 
 int64_t transport_crl_expires_s(const struct transport *transport)
@@ -321,6 +321,15 @@ bool transport_is_up(const struct transport *transport, uint64_t peer, enum tran
 {
     const struct link *link = link_to(transport, peer, channel);
     return link != NULL && link->state == LINK_OPEN;
+}
+
+bool transport_is_key_refused(struct transport *transport, uint64_t peer, const char *name)
+{
+    const struct transport_ops *ops = &transport->config.ops;
+    const struct peer *found = transport_find_peer(transport, peer);
+    if (found == NULL || !found->has_refused_key)
+        return false;
+    return ops->trusts(ops->arg, name, found->refuser);
 }
 
 const char *transport_refusal_name(enum transport_refusal refusal)

@@ -80,8 +80,8 @@ void transport_set_tls(struct transport *transport, struct tls_context *tls);
 void transport_check_pins(struct transport *transport);
 /* Expiry of this node's certificate, Unix time; INT64_MAX: no TLS. */
 int64_t transport_tls_expires_s(const struct transport *transport);
-int64_t transport_tls_begins_s(const struct transport *transport);  /* 0: no TLS */
-int64_t transport_crl_expires_s(const struct transport *transport); /* see tls_context_crl_expires_s */
+const struct tls_context *transport_tls(const struct transport *transport); /* NULL: no TLS */
+int64_t transport_crl_expires_s(const struct transport *transport);         /* see tls_context_crl_expires_s */
 
 struct transport_peer {
     uint64_t id;         /* 0: any node that answers at the address */
@@ -103,6 +103,8 @@ bool transport_answer(struct transport *transport, struct transport_link link, u
 void transport_flush(struct transport *transport);
 /* Whether the link that this node opened is up. */
 bool transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel);
+/* Whether the peer refuses this node's pinned key. A stranger at the address of the node `name` does not count. */
+bool transport_is_key_refused(struct transport *transport, uint64_t peer, const char *name);
 
 /* Reasons for refusing a connection; the names are the values of a metric's label. */
 #define TRANSPORT_REFUSALS(X)                                                                                          \

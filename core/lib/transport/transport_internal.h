@@ -15,7 +15,11 @@
 /* Other nodes read these numbers: never renumber. RENEW asks the node that opened the link to replace it. */
 enum frame_type { FRAME_HELLO = 1, FRAME_REFUSED = 2, FRAME_RENEW = 3, FRAME_VISIT = 4 };
 /* The first byte of REFUSED; a text follows. Other nodes read these numbers: never renumber. */
-enum refusal { REFUSAL_OTHER = 0, REFUSAL_SELF = 1 /* the node has connected to itself */ };
+enum refusal {
+    REFUSAL_OTHER = 0,
+    REFUSAL_SELF = 1,     /* the node has connected to itself */
+    REFUSAL_IDENTITY = 2, /* the key or the certificate does not prove the node's name */
+};
 
 enum {
     READ_SIZE = 64 * 1024,
@@ -110,6 +114,8 @@ struct peer {
     bool is_self;   /* the address (not a host name) is this node's own: do not connect again */
     bool is_warned; /* logged that the peer cannot be reached */
     struct dial dials[CHANNEL_COUNT];
+    bool has_refused_key; /* the owner of `refuser` has refused this node's pinned key, and no link has opened since */
+    uint8_t refuser[TLS_KEY_SIZE];
 };
 
 struct transport {

@@ -4,9 +4,9 @@
 #define CHRONOS_NODE_CONFIG_MEMBER_H
 
 #include "lib/base/buffer.h"
+#include "lib/base/data_dir.h"
 #include "node/config/config.h"
 
-#define KEYS_DIRECTORY "keys"
 #define MEMBER_FILE KEYS_DIRECTORY "/member.json"
 enum { SIGN_IN_SIZE_MAX = 1 << 20, MEMBER_FILE_MAX = 4 << 20 };
 

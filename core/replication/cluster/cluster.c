@@ -470,9 +470,9 @@ bool cluster_crl_is_old(const struct cluster *cluster)
     return cluster->transport != NULL && transport_crl_expires_s(cluster->transport) <= cluster_wall_ms(cluster) / 1000;
 }
 
-int64_t cluster_tls_begins_s(const struct cluster *cluster)
+const struct tls_context *cluster_tls(const struct cluster *cluster)
 {
-    return cluster->transport != NULL ? transport_tls_begins_s(cluster->transport) : 0;
+    return cluster->transport != NULL ? transport_tls(cluster->transport) : NULL;
 }
 
 int64_t cluster_tls_expires_s(const struct cluster *cluster)

@@ -71,6 +71,24 @@ static void describe_members(const struct cluster *cluster, const struct raft_st
     }
 }
 
+/* A node that was down during its removal has no link on which Raft could tell it. A majority stores each pin, so fewer
+ * than half of the voters can refuse a valid key. */
+static bool is_key_revoked(const struct cluster *cluster, const struct consensus_status *status)
+{
+    if (status->is_led || cluster->transport == NULL)
+        return false;
+
+    uint32_t voters = 0, refusals = 0;
+    for (uint8_t i = 0; i < status->core.conf->count; i++) {
+        const struct raft_member *member = &status->core.conf->members[i];
+        if ((member->role & RAFT_VOTER) == 0)
+            continue;
+        voters++;
+        refusals += transport_is_key_refused(cluster->transport, member->id, member->name);
+    }
+    return refusals > 0 && 2 * refusals >= voters;
+}
+
 void cluster_status_get(const struct cluster *cluster, struct cluster_status *ret)
 {
     const struct consensus_status status = *consensus_status(cluster->consensus);
@@ -84,7 +102,7 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
         .is_leader = status.is_leader,
         .is_ready = status.is_led && !status.is_cut_off && !cluster->stopping,
         .is_behind = !applier_is_started(cluster->stores.applier) || lease_is_behind(cluster->lease),
-        .is_removed = status.is_removed,
+        .is_removed = status.is_removed || is_key_revoked(cluster, &status),
         .is_held = membership_is_held(cluster->membership),
         .even_voters = membership_even_voters(cluster->membership),
         .leader_contact_ms = consensus_contact_ms(cluster->consensus),

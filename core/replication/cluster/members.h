@@ -68,7 +68,8 @@ uint32_t cluster_list_snapshots(const struct cluster *cluster, struct cluster_sn
 
 /* Expiry of this node's certificate for links, Unix time; INT64_MAX: it has none. */
 int64_t cluster_tls_expires_s(const struct cluster *cluster);
-int64_t cluster_tls_begins_s(const struct cluster *cluster); /* likewise for its start; 0: it has none */
+/* Of the links, until the next turn of the loop; NULL: they have no TLS. */
+const struct tls_context *cluster_tls(const struct cluster *cluster);
 /* The revocation list for links is past its next update. It stays in use, but newer revocations may be missing. */
 bool cluster_crl_is_old(const struct cluster *cluster);
 /* Refused connections of other nodes since the start, by reason. Returns the number of reasons, at most

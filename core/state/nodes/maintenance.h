@@ -13,5 +13,7 @@ void node_maintenance_encode(const char *node, bool is_drained, struct buffer *o
 struct apply;
 /* For NODE_UP: copies the mark of the stored row to the announced one. */
 must_use enum status node_keep_drain(struct apply *a, struct node_row *announced);
+/* For a removal: the node's row stays, and a new member of that name must not inherit the drain. */
+must_use enum status node_end_drain(struct apply *a, const char *name);
 
 #endif

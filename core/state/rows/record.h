@@ -49,7 +49,7 @@ enum {
     X(CAPACITY, "capacity",                                                                                            \
       "No node has a free slot for this job: all slots are in use (executors.max_concurrent), or the last quarter "    \
       "is reserved for jobs and teams that use fewer.")                                                                \
-    X(NO_NODE, "no_node", "No running node has the executor and the tags that the job asks for.")                      \
+    X(NO_NODE, "no_node", "Each node is down or drained, or lacks the executor, a tag or a key that the job needs.")   \
     X(RETRY, "retry", "The last attempt failed, and the next one waits.")                                              \
     X(NODE_LOSS, "node_loss", "The node of the run did not answer for too long.")                                      \
     X(NODE_RESTART, "node_restart", "The node of the run crashed and restarted.")                                      \

@@ -121,7 +121,7 @@ static void test_sentences(void **state)
         if (strstr(context, "no_node") != NULL)
             assert_string_equal(
                 get(&message, "summary"),
-                "a missed 7 runs: No running node has the executor and the tags that the job asks for.");
+                "a missed 7 runs: Each node is down or drained, or lacks the executor, a tag or a key that the job needs.");
         run_message_deinit(&message);
     }
 }

@@ -63,6 +63,20 @@ static bool has_successor(const cJSON *page)
     return false;
 }
 
+/* A lone node has its own warning. */
+static bool is_needed_for_quorum(const cJSON *page, const cJSON *drained)
+{
+    int voters = 0, others_up = 0;
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(page, "nodes")) {
+        if (!json_has_true(node, "voter"))
+            continue;
+        voters++;
+        others_up += node != drained && json_has_true(node, "reachable");
+    }
+    return voters > 1 && 2 * others_up <= voters;
+}
+
 static int show_runs(struct invocation *invocation, const char *name, int64_t count)
 {
     auto_buffer struct buffer path = {.size = 0};
@@ -158,6 +172,11 @@ static int show_result(struct invocation *invocation, const char *name)
     else if (is_drained && strands_jobs_file(page, node))
         complain(NULL,
                  "warning: no other node with --jobs takes runs, so the file's jobs wait until node drain --undo");
+    if (is_drained && is_needed_for_quorum(page, node))
+        complain(
+            NULL,
+            "warning: if you stop node \"%s\" now, the cluster has no quorum and starts no runs; see chronosctl node list",
+            name);
 
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", name);

@@ -1,23 +1,65 @@
 /* PATCH /cluster/nodes/{node}: begins or ends the drain of a node (state/nodes/maintenance.h). */
+#include "node/api/cluster/drain.h"
+
+#include <stdio.h>
+
 #include "lib/base/json_get.h"
 #include "lib/base/messages/cause.h"
 #include "node/api/cluster/warnings.h"
 #include "node/api/request/change.h"
 #include "node/api/request/route.h"
+#include "replication/cluster/members.h"
 #include "state/level.h"
 #include "state/nodes/maintenance.h"
+
+static bool is_drained(struct state_view *view, const char *name)
+{
+    struct node_row node;
+    struct error ignored; /* a member that has never started has no row */
+    const enum status found = state_get_node(view, name, &node, &ignored);
+    return found == STATUS_OK && node.drained_ms != 0;
+}
 
 void warn_of_drained_nodes(const struct cluster_status *status, struct state_view *view, struct warnings *w)
 {
     for (uint32_t i = 0; i < status->member_count; i++) {
-        struct node_row node;
-        struct error ignored; /* a member that has never started has no row */
-        const enum status found = state_get_node(view, status->members[i].name, &node, &ignored);
-        if (found == STATUS_OK && node.drained_ms != 0)
-            warnings_add_about(w, "node_drained", "", SUBJECT("node", node.name),
+        const char *name = status->members[i].name;
+        if (is_drained(view, name))
+            warnings_add_about(w, "node_drained", "", SUBJECT("node", name),
                                "node %s is drained and gets no runs; end that with chronosctl node drain %s --undo",
-                               node.name, node.name);
+                               name, name);
     }
+}
+
+enum status drain_choose_leader(const struct cluster *cluster, char name[NODE_NAME_MAX + 1], struct error *err)
+{
+    struct cluster_status status;
+    struct state_view view;
+    cluster_status_get(cluster, &status);
+    TRY(state_view_begin(cluster_state(cluster), &view, err));
+
+    const struct cluster_member *best = NULL, *drained = NULL;
+    for (uint32_t i = 0; i < status.member_count; i++) {
+        const struct cluster_member *member = &status.members[i];
+        const bool is_wanted = name[0] == '\0' || strcmp(name, member->name) == 0;
+        const bool may_lead = member->is_voter && member->is_reachable && !member->is_leader;
+        if (!is_wanted || !may_lead)
+            continue;
+        if (is_drained(&view, member->name))
+            drained = member;
+        else if (best == NULL || member->match_index > best->match_index)
+            best = member;
+    }
+    state_view_end(&view);
+
+    if (drained == NULL)
+        return STATUS_OK;
+    if (best == NULL)
+        return error_set(err, STATUS_CONFLICT,
+                         "node %s is drained, so it cannot take over; end that with chronosctl node drain %s --undo",
+                         drained->name, drained->name);
+    (void)snprintf(name, NODE_NAME_MAX + 1, "%s", best->name);
+    return STATUS_OK;
 }
 
 static enum status build_drain(struct change *change, struct state_view *view, struct error *err)
@@ -31,7 +73,7 @@ static enum status build_drain(struct change *change, struct state_view *view, s
     const struct bytes name = change->match.params[0];
     struct node_row node;
     enum status status = STATUS_NOT_FOUND;
-    if (name.size <= NODE_NAME_MAX)
+    if (cluster_has_member(change->api->config.cluster, name.data)) /* a removed node keeps its row */
         status = state_get_node(view, name.data, &node, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "%s", change->type->refusal);

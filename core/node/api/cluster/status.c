@@ -5,6 +5,7 @@
 
 #include "lib/base/address.h"
 #include "lib/base/limits.h"
+#include "node/api/cluster/drain.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/cluster/warnings.h"
 #include "node/api/hosts/copies.h"
@@ -15,6 +16,7 @@
 #include "node/api/request/pause_reach.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/trust/trust.h"
 #include "lib/base/messages/field_errors.h"
 #include "model/read_member.h"
 
@@ -404,20 +406,36 @@ static void remove_node(struct operation *operation, const struct outcome *outco
         fail_removal(operation, &err);
 }
 
+static enum status check_has_pin(const struct api *api, const char *node, struct error *err)
+{
+    const struct roster *roster = trust_roster(api->config.trust);
+    if (roster == NULL || roster_find(roster, node) != NULL)
+        return STATUS_OK;
+    return error_set(err, STATUS_CONFLICT,
+                     "the cluster has no key of node \"%s\"; its nodes join with `chronosctl node token create`", node);
+}
+
 static void perform_join(struct change *change)
 {
     const struct member_change *member = (struct member_change *)change;
     const struct waiter waiter = change_waiter(change, on_changed);
     struct error err;
-    if (cluster_invite(change->api->config.cluster, member->node, member->address, waiter, &err) != STATUS_OK)
+    enum status status = check_has_pin(change->api, member->node, &err);
+    if (status == STATUS_OK)
+        status = cluster_invite(change->api->config.cluster, member->node, member->address, waiter, &err);
+    if (status != STATUS_OK)
         operation_refuse(change->operation, &err);
 }
 
 static void perform_transfer(struct change *change)
 {
+    struct member_change *member = (struct member_change *)change;
     const struct waiter waiter = change_waiter(change, on_changed);
     struct error err;
-    if (cluster_transfer(change->api->config.cluster, node_of(change->operation), waiter, &err) != STATUS_OK)
+    enum status status = drain_choose_leader(change->api->config.cluster, member->node, &err);
+    if (status == STATUS_OK)
+        status = cluster_transfer(change->api->config.cluster, member->node, waiter, &err);
+    if (status != STATUS_OK)
         operation_refuse(change->operation, &err);
 }
 

@@ -63,21 +63,29 @@ static bool needs_renewal(struct certificate_life life, int64_t now_ms)
 
 static void check_certificates(const struct condition_facts *facts, struct findings *findings)
 {
-    const bool is_of_links = needs_renewal(facts->link_certificate, facts->now_ms);
-    const bool is_of_http = needs_renewal(facts->http_certificate, facts->now_ms);
-    if (!is_of_links && !is_of_http)
+    const struct {
+        struct certificate_life life;
+        const char *name;
+    } all[] = {{facts->link_certificate, "the certificate in cluster.raft.tls.cert_file"},
+               {facts->link_ca, "the certificate of its CA in cluster.raft.tls"},
+               {facts->http_certificate, "the certificate in server.http.tls.cert_file"}};
+    const char *first = NULL;
+    int64_t expires_s = INT64_MAX;
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        if (!needs_renewal(all[i].life, facts->now_ms) || all[i].life.expires_s >= expires_s)
+            continue;
+        first = all[i].name;
+        expires_s = all[i].life.expires_s;
+    }
+    if (first == NULL)
         return;
 
-    const bool links_end_first = facts->link_certificate.expires_s <= facts->http_certificate.expires_s;
-    const bool names_links = is_of_links && (!is_of_http || links_end_first);
     char time[TIME_TEXT_SIZE];
-    time_format(1000 * (names_links ? facts->link_certificate : facts->http_certificate).expires_s, time);
-
+    time_format(1000 * expires_s, time);
     struct finding *finding = add(findings, SYSTEM_CERTIFICATE, facts->node);
     finding->patience = LOOKS_BRIEFLY;
-    say(finding,
-        "the certificate in %s.tls.cert_file is valid only until %.10s %.5s UTC; replace the file, which needs no restart",
-        names_links ? "cluster.raft" : "server.http", time, time + strlen("2000-01-01T"));
+    say(finding, "%s is valid only until %.10s %.5s UTC; replace the file, which needs no restart", first, time,
+        time + strlen("2000-01-01T"));
 }
 
 /* --- members --- */

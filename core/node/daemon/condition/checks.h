@@ -2,6 +2,7 @@
 #ifndef CHRONOS_NODE_DAEMON_CONDITION_CHECKS_H
 #define CHRONOS_NODE_DAEMON_CONDITION_CHECKS_H
 
+#include "lib/tls/tls.h"
 #include "replication/cluster/cluster.h"
 #include "state/problems/system.h"
 #include "state/scheduler/scheduler.h"
@@ -34,17 +35,13 @@ struct findings {
     uint32_t count;
 };
 
-struct certificate_life {
-    int64_t begins_s, expires_s; /* Unix time; expires_s INT64_MAX: there is no certificate */
-};
-
 struct condition_facts {
     const char *node; /* this one */
     const struct cluster_status *cluster;
     struct state_view *view;
     struct scheduler *scheduler;
     int64_t now_ms, clock_tolerance_ms;
-    struct certificate_life link_certificate, http_certificate;
+    struct certificate_life link_certificate, link_ca, http_certificate;
 };
 
 /* Each node judges its own certificates and the versions. Only the leader judges the rest. */

@@ -188,7 +188,8 @@ static enum status gather_and_look(struct condition_watch *watch, struct error *
         .scheduler = node->scheduler,
         .now_ms = cluster_wall_ms(node->cluster),
         .clock_tolerance_ms = node->config->scheduler.clock_tolerance_ms,
-        .link_certificate = {cluster_tls_begins_s(node->cluster), cluster_tls_expires_s(node->cluster)},
+        .link_certificate = {tls_context_begins_s(cluster_tls(node->cluster)), cluster_tls_expires_s(node->cluster)},
+        .link_ca = tls_context_ca_life(cluster_tls(node->cluster)),
         .http_certificate = {http.certificate_begins_s, http.certificate_expires_s},
     };
     const enum status status = look_at(watch, &facts, err);

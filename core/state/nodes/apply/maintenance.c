@@ -23,6 +23,28 @@ enum status node_keep_drain(struct apply *a, struct node_row *announced)
     return STATUS_OK;
 }
 
+static enum status set_drained(struct apply *a, struct node_row *node, bool is_drained)
+{
+    if (is_drained == (node->drained_ms != 0))
+        return STATUS_OK;
+
+    node->drained_ms = is_drained ? a->wall_ms : 0;
+    TRY(apply_put(a, KEY(&nodes_table, node->name), node));
+
+    const struct state_change *change = apply_add_change(a, CHANGE_NODE, 0, apply_written(a));
+    return change != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+}
+
+enum status node_end_drain(struct apply *a, const char *name)
+{
+    if (!has_rule(a, RULE_NODE_DRAIN))
+        return STATUS_OK;
+
+    struct node_row node;
+    TRY(apply_get_or_zeros(a, KEY(&nodes_table, name), &node));
+    return set_drained(a, &node, false);
+}
+
 enum status apply_node_maintenance(struct apply *a)
 {
     char name[NODE_TEXT_SIZE];
@@ -36,12 +58,5 @@ enum status apply_node_maintenance(struct apply *a)
     if (status == STATUS_NOT_FOUND)
         return apply_refuse(a, status);
     TRY(status);
-    if (is_drained == (node.drained_ms != 0))
-        return STATUS_OK;
-
-    node.drained_ms = is_drained ? a->wall_ms : 0;
-    TRY(apply_put(a, KEY(&nodes_table, name), &node));
-
-    const struct state_change *change = apply_add_change(a, CHANGE_NODE, 0, apply_written(a));
-    return change != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+    return set_drained(a, &node, is_drained);
 }

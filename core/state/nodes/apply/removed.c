@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/nodes/maintenance.h"
 
 /* Deletes the oldest name if there are REMOVED_NODES_MAX. */
 static enum status make_space(struct apply *a)
@@ -31,6 +32,7 @@ enum status note_removed(struct apply *a, const char *name, bool is_removed)
     uint8_t row[META_REMOVED_SIZE];
     if (!is_removed)
         return apply_drop(a, &key);
+    TRY(node_end_drain(a, name));
     enum status status = apply_find(a, &key);
     if (status == STATUS_NOT_FOUND)
         status = make_space(a);
