@@ -169,7 +169,7 @@ func (e *entry) report(diags *diag.Diagnostics) {
 	for _, change := range e.Changes {
 		field := strings.TrimPrefix(change.Field, "/")
 		switch {
-		case e.Action != "update" && e.Kind != "job": // Terraform shows the new document, or it is a secret
+		case e.Action != "update" && (e.Kind != "job" || !hidesJobs()): // Terraform shows the new document, or it is a secret
 		case e.Action != "update" && hidesValues(field):
 			lines = append(lines, "+ "+field)
 		case e.Action != "update":

@@ -43,9 +43,12 @@ func (r *documentResource) Configure(_ context.Context, req resource.ConfigureRe
 	r.cluster, _ = req.ProviderData.(*cluster)
 }
 
+// hidesJobs keeps the documents of jobs out of TF_LOG. After drift, Terraform logs the former document with its sensitive
+// parts, unless the schema hides all of it. Terraform reads the schema before the settings of the provider.
+func hidesJobs() bool { return os.Getenv("TF_CHRONOS_HIDE_JOBS") == "1" }
+
 func (r *documentResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
-	// After drift, Terraform logs the former document with its sensitive parts, unless the schema hides all of it.
-	isSensitive := r.kind == "variable" || r.kind == "notifier" || (r.kind == "job" && os.Getenv("TF_CHRONOS_SHOW_JOBS") != "1")
+	isSensitive := r.kind == "variable" || r.kind == "notifier" || (r.kind == "job" && hidesJobs())
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"name": schema.StringAttribute{Required: true, Description: "A job keeps its history under a new name; other kinds are replaced."},
 		"document": schema.StringAttribute{Required: true, Sensitive: isSensitive,

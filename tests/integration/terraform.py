@@ -102,6 +102,8 @@ class Provider(TestCase):
         node.patch("/api/v1/jobs/kept", {"timeout": "7m"})
         node.patch("/api/v1/jobs/undone", {"command": f"echo {PASSWORDS[0]} by hand"})
         self.write(HEAD + text.replace('name = "kept"', 'name = "renamed"'))
+        self.assertIn("(sensitive value)", self.plan(DIFFERENT, TF_LOG="error"))
+        self.environment["TF_CHRONOS_HIDE_JOBS"] = "1"  # for the other levels of the log
         self.assertIn("0 added, 2 changed", self.apply())
         self.assertEqual((self.stored("KEY", "variable")["version"], self.stored("renamed")["timeout"]), (2, "7m"))
         self.assertEqual(node.ended(node.trigger("renamed")["id"])["status"], "success")
@@ -156,7 +158,8 @@ class Provider(TestCase):
 
     def test_a_state_of_0_4_0(self):
         node = self.start()
-        self.write(HEAD + job("a") + job("b") + resource("variable", "V", 'value = "placeholder", secret = true'))
+        output = 'output "a" { value = chronos_job.a.document }\n'
+        self.write(HEAD + output + job("a") + job("b") + resource("variable", "V", 'value = "placeholder", secret = true'))
         released = node.work / "released"
         released.mkdir()
         script = f"git -C {ROOT} archive 9f311b7 sdk/terraform | tar x\n" + BUILD_IT.replace("~", str(released)).replace("0.5.0", "0.4.0")
@@ -191,7 +194,7 @@ class Provider(TestCase):
 
         node.patch("/api/v1/jobs/backup", {"timeout": "1m", "command": "echo hand"})
         said = self.apply()
-        for text in '~ timeout: "1m" -> "1h30m"', "~ config/command", "undoes an edit":
+        for text in '~ timeout: "1m" -> "1h30m"', "~ config/command", "pg_dump", "undoes an edit":
             self.assertIn(text, said)
         for timeout in "1m", "90m":  # undone by hand, but still drift
             node.patch("/api/v1/jobs/backup", {"timeout": timeout})
@@ -234,7 +237,7 @@ class Provider(TestCase):
 
     def test_all_kinds_in_one_apply(self):
         node = self.start()
-        self.environment |= {"CHRONOS_TOKEN": node.tokens["administrator"], "TF_CHRONOS_SHOW_JOBS": "1"}
+        self.environment["CHRONOS_TOKEN"] = node.tokens["administrator"]
         receiver = self.enterContext(Receiver())
         others = (resource("team", "db", "max_jobs = 5") + resource("lock", "disk", "capacity = 2")
                   + resource("calendar", "holidays", 'days = ["12-25"]')
