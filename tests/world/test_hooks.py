@@ -269,6 +269,16 @@ class Senders(Case):
         self.assertEqual(self.send(url, {"type": "url_verification", "challenge": 'a"b'}, slack, 200).json["challenge"], 'a"b')
         self.assertEqual(self.runs(), [])
 
+    def test_unsigned_connection_tests_neither_open_nor_close_a_problem(self):
+        self.secret()
+        url = self.hooked(SIGNED)
+        for count in 0, 1:
+            self.send(url, {"test": True}, {"X-Event-Key": "diagnostics:ping"}, 200)
+            self.send(url, "token=x&ssl_check=1", FORM, 200)
+            self.assertEqual((len(self.problems(10)), self.runs()), (count, []))
+            self.send(url, headers={"X-Event-Key": "diagnostics:ping", "X-Hub-Signature": "sha256=00"}, status=401)
+        self.send(url, {"link": "?a&ssl_check=1&b"}, status=401)
+
     def test_random_forms_and_damaged_fields_that_the_hook_does_not_read(self):
         url, numbers = self.hooked({"params": {"p": "/p", "whole": "body"}, "key": "X-Key"}, params=["p", "whole"], enabled=False), random.Random(1)
         for number in range(20):

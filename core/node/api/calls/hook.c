@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/secrets/variable.h"
+#include "node/api/calls/hook_senders.h"
 #include "node/api/calls/hook_signature.h"
 #include "model/hook/fields.h"
 #include "state/jobs/selection.h"
@@ -143,6 +144,10 @@ static enum status judge(const struct api *api, const struct http_request *reque
     }
     if (!has_body)
         return judge_unverified(hook, request, false, &ret->call, err);
+
+    ret->is_unwanted = hook_is_connection_test(request);
+    if (ret->is_unwanted)
+        return error_set(err, STATUS_CANCELLED, "this request only tests the connection, and has no signature");
 
     if (hook->has_secret)
         TRY(hook_signature_check(request, buffer_bytes(&hook->secret), cluster_wall_ms(api->config.cluster), err));

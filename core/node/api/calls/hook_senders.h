@@ -33,6 +33,9 @@ struct hook_sender {
 extern const struct hook_sender *const hook_sender_bearer;
 const struct hook_sender *hook_sender_of(const struct http_request *request);
 
+/* True for the tests that come without a signature, even if the sender has the secret. */
+bool hook_is_connection_test(const struct http_request *request);
+
 /* The headers in which any sender may give a delivery id. NULL ends the list. */
 extern const char *const hook_common_ids[];
 
