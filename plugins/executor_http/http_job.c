@@ -264,6 +264,11 @@ static int32_t fill_in(struct http_job *job, const struct job_view *view, struct
     if (status == CHRONOS_OK) {
         status = url_encode_query(&job->url, err);
     }
+    if (status == CHRONOS_OK && view->form == FORM_DISCORD) {
+        if (!form_complete_discord_url(&job->url)) {
+            return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
+        }
+    }
     if (status == CHRONOS_OK) {
         status = url_origin(job->url, job->origin, sizeof(job->origin), err);
     }

@@ -1,5 +1,6 @@
 #include "short_forms.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <chronos/plugin_context.h>
@@ -81,6 +82,24 @@ void form_write_discord(FILE *out, const struct notification *notification)
     form_put_text(out, link, strlen(link));
     (void)fputs("\"}", out);
     (void)fputc('\0', out);
+}
+
+/* Without `wait`, Discord reports a success even for a message that it does not save. */
+bool form_complete_discord_url(char **url)
+{
+    if (strstr(*url, "?wait=") != NULL || strstr(*url, "&wait=") != NULL) {
+        return true;
+    }
+
+    const size_t size = strcspn(*url, "#");
+    char *longer = realloc(*url, size + sizeof("?wait=true"));
+    if (longer == NULL) {
+        return false;
+    }
+    const bool has_query = memchr(longer, '?', size) != NULL;
+    (void)stpcpy(longer + size, has_query ? "&wait=true" : "?wait=true");
+    *url = longer;
+    return true;
 }
 
 /* ---- Telegram: sendMessage of the Bot API ---- */

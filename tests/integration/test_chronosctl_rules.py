@@ -106,6 +106,7 @@ class Resources(ResourcesCase):
         self.assertRegex(self.out("notifier", "list"), r"(?m)^ops +failed, missed +team=be +http +- +ok$")
         self.out("notifier", "set", "ops", "--command", "echo \"$CHRONOS_EVENT\"")
         self.assertIn("ended: success", self.out("notifier", "test", "ops", "--wait"))
+        self.assertIn(b"the test notification was sent", self.on_a_terminal("notifier", "test", "ops"))
         self.assertRegex(self.out("notifier", "get", "ops"), r"messages:\n(?s:.*)success")
         self.assertIn("exclude each other", self.err("notifier", "set", "x", "--slack", "a", "--teams", "b", code=USAGE))
         self.assertIn("--on", self.err("notifier", "set", "ops", "--on", "faild", code=REFUSED))

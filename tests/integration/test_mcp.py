@@ -75,6 +75,7 @@ class Tools(TestCase):
         url = node.create(name="hooked", command="true", hook={"key": "waits"}, enabled=False)["hook_url"]
         node.post(url)
         self.assertIn("waits", viewer.call("calls", job="hooked"))
+        self.assertIn("Leader", viewer.call("get", kind="node", name="any"))
         tools = viewer.ask("tools/list")["result"]["tools"]
         for kind in tools[1]["inputSchema"]["properties"]["kind"]["enum"]:
             with self.subTest(kind):

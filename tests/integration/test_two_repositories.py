@@ -55,7 +55,7 @@ class Histories(TestCase):
         for change in plan["changes"]:
             for identity in [key for key, kept in self.kept.items() if change["action"] == "delete" and kept["id"] == change["id"]]:
                 self.assertFalse(all(identity in commit for commit in commits), change)
-                self.assertLessEqual({"deletes_calls", "deletes_history"}, {one["code"] for one in change["warning_details"]})
+                self.assertLessEqual({"deletes_calls", "deletes_history", "deletes_hook_url"}, {one["code"] for one in change["warning_details"]})
                 del self.kept[identity]
 
     def give_belongings(self, job):

@@ -99,6 +99,7 @@ class Mutes(Case):
         for words in (("job", "get", "renamed"), ("status",), ("mute", "list")):
             self.assertRegex(self.out(*words), "job renamed.*the vendor is down")
         self.assertEqual((self.told(), len(self.problems("mute"))), ([], 1))
+        self.assertIn("(muted) failed", self.out("problem", "list"))
         self.minutes(3)
         self.assertEqual((self.told(), self.out("mute", "list", "-o", "name")), (["failed"], ""))
         newer = self.mute(job="renamed")
@@ -133,6 +134,11 @@ class Mutes(Case):
         self.assertEqual({event["job"] for event in self.events()}, {"all", "one", "hosts"})
         self.dismiss(next(problem for problem in self.problems() if problem["kind"] == "hosts_lost"))
         self.assertRegex(self.events()[-1]["summary"], "closed: 1 of them is still lost; a user has dismissed the problem: known")
+
+    def test_a_mistyped_tag(self):
+        self.job("sync", tags={"team": "web"})
+        said = [self.ctl("mute", "create", "--tag", tag, "--for", "1h", "-m", "known")[1] for tag in ("team=web", "team=wbe")]
+        self.assertEqual(said, ["", "chronosctl: no job has these tags\n"])
 
     def test_refusals_and_the_limit(self):
         self.job("sync")
@@ -218,12 +224,30 @@ class Messages(Case):
         self.assertEqual((len(self.messages("daily")), self.told()), (3, ["failed", "recovered"]))
         self.assertIn("unchanged", self.out("job", "apply", "-f", self.file("all.yaml", self.out("job", "export"))))
 
+    def test_a_report_has_the_conflicts_of_its_team(self):
+        for team in "ab":
+            self.notifier(team, on=["report"], report_at="00:37", tags={"team": team})
+            self.api("POST", "/plans:apply", {"source": team, "jobs": [{"name": "j", "schedule": "@daily", "command": "true", "tags": {"team": "a"}}]})
+        self.minutes(3)
+        self.assertEqual([self.messages(team)[0]["subject"] for team in "ab"], ["Daily report: 1 open problem", "Daily report: all is well"])
+
+    def test_a_success_has_the_output_that_all_nodes_keep(self):
+        self.node.config = f"{self.node.config or ''}\noutput: {{replicated_bytes: 64KiB}}\n"
+        self.restart()
+        self.notifier("chat", on=["success"])
+        for lines in 1000, 5000:
+            self.job(f"j{lines}", f"seq {lines};")
+            self.trigger(f"j{lines}")
+        whole, cut = (event["output"] for event in self.events())
+        self.assertEqual((len(whole.split()), len(cut), cut.split()[-1]), (1000, 12 << 10, "5000"))
+
     def test_chats_get_no_markup_and_no_mention(self):
         self.broken(*(f"job-{i}" for i in range(9)), before=f"echo '```@everyone </pre> & {'€' * 200}';")
         for form in ("discord", "telegram", "ntfy"):
             self.out("notifier", "set", form, f"--{form}", f"{self.hook.url}/{form}?chat_id=-5", "--last-lines")
         self.minutes()
         bodies = {path[1:].partition("?")[0]: body.decode() for _, path, _, body in self.hook.received}
+        self.assertIn("/discord?chat_id=-5&wait=true", [path for _, path, _, _ in self.hook.received])
         discord, telegram = json.loads(bodies["discord"]), json.loads(bodies["telegram"])
         self.assertEqual((discord["allowed_mentions"], discord["content"].count("```"), telegram["chat_id"]), ({"parse": []}, 2, "-5"))
         self.assertRegex(telegram["text"], r"\A<pre>([^<>&]|&lt;|&gt;|&amp;)*</pre>\n\Z")

@@ -49,6 +49,7 @@ class Secrets(SourceCase):
         declared = [{"name": "PW", "secret": True}]
         self.assertEqual(codes(self.deploy(self.READER, variables=declared), "PW"), ["secret_not_set"])
         self.assertEqual(actions(self.review(self.READER, variables=declared)), {})
+        self.assertIn("(not set)", self.out("variable", "list"))
         self.assertIn("no value yet", self.run_reader()["error"])
         self.assertNotIn("warnings", self.call("PUT", "variables/PW", {"value": "correct-horse"}))
         self.assertEqual((self.drift(), actions(self.deploy(self.READER, variables=declared)), self.run_reader()["status"]), ([], {}, "success"))
@@ -217,7 +218,7 @@ class Review(SourceCase):
         slip = job("new", schedule="* 3 * * *")
         self.assertEqual([self.counted({**slip, **more}, prune=False) for more in ({}, {"ignore_advice": ["every_minute"]})], [1, 0])
         self.call("POST", "jobs/a/calls", {"key": "k", "delay": "24h"}, status=[201, 202])
-        self.assertEqual(codes(self.review(), "a"), ["deletes_calls"])
+        self.assertEqual(codes(self.review(), "a"), ["deletes_calls", "deletes_hook_url"])
 
     def test_a_calendar(self):
         def files(days):
@@ -238,6 +239,14 @@ class Review(SourceCase):
         self.ctl("job", "apply", "-f", self.file("a.yaml", text))
         for old, new, code in ("one", "two", 0), ("1m", "2m", 0), ("clean", "all", REFUSED):
             self.ctl("job", "diff", "-f", self.file("a.yaml", text.replace(old, new)), "--fail-on", "warning", code=code)
+
+    def test_pasted_json_gets_its_cause(self):
+        for first, cause in ("```json", "Markdown"), ("// jobs", "comment"):
+            self.assertIn(cause, self.err("job", "diff", "-f", self.file("a.json", f"{first}\n{json.dumps(job('a'))}\n"), code=USAGE))
+
+    def test_an_export_has_no_warning_about_its_defaults(self):
+        self.deploy(job("a", placement={"hosts": ["web-*"], "all": True}))
+        self.assertNotIn("warning:", "".join(self.ctl("validate", self.file("a.yaml", self.out("job", "export")))))
 
     def test_a_diff_has_exactly_the_changed_lines(self):
         numbers = random.Random(1)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -403,8 +404,9 @@ static int run_notifier_test(struct invocation *invocation)
     int code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true},
                          &answer, NULL);
     buffer_deinit(&path);
-    const bool waits =
-        arguments_has(&invocation->arguments, "test") || arguments_switch(&invocation->arguments, "wait", false);
+    const bool is_for_person = invocation->format == FORMAT_TABLE && isatty(STDOUT_FILENO) == 1;
+    const bool waits = arguments_has(&invocation->arguments, "test") ||
+                       arguments_switch(&invocation->arguments, "wait", is_for_person);
     if (code == EXIT_CODE_OK)
         code = waits ? follow_first_attempt(invocation, answer) : follow_runs(invocation, answer, "sent as a test");
     return code;
@@ -582,6 +584,7 @@ const struct command command_notifier_test = {
     .run = run_notifier_test,
     .summary = "Send a test notification",
     .examples = "chronosctl notifier test ops --wait\n",
+    .details = "On a terminal, it waits for the first attempt even without --wait.",
 };
 
 const struct command command_notifier_delete = {

@@ -126,9 +126,18 @@ static const struct column lock_columns[] = {
     {"TAGS", .member = "tags", .write = cell_joined, .if_empty = "shared", .shown = SHOWN_IF_WANTED},
     END_OF_COLUMNS,
 };
+
+static void cell_variable(struct cell *cell)
+{
+    if (json_has_true(cell->object, "unset"))
+        buffer_append_string(cell->text, "(not set)");
+    else
+        cell_string(cell);
+}
+
 static const struct column variable_columns[] = {
     {"NAME", .member = "name"},
-    {"VALUE", .member = "value"},
+    {"VALUE", .member = "value", .write = cell_variable},
     {"SECRET", .member = "secret", .write = cell_yes_no},
     {"CHANGED", .member = "updated_at", .write = cell_time},
     {"BY", .member = "updated_by"},

@@ -289,6 +289,8 @@ enum status mcp_command_make(const struct mcp_tool *tool, const cJSON *arguments
     if (operand == NULL && tool->parameters[0].use == USE_OPERAND)
         return error_set(err, STATUS_INVALID, "the argument %s or %s is required", tool->parameters[0].name,
                          tool->parameters[1].name);
+    if (group != NULL && strcmp(group, "node") == 0)
+        operand = NULL; /* There is no `node get`, and the list is short. */
     bool done = add_word(ret, "chronosctl");
     if (group != NULL)
         done = done && add_word(ret, "%s", group) &&

@@ -181,6 +181,16 @@ static int read_answer(struct plan *plan, struct response *response)
     return EXIT_CODE_REFUSED;
 }
 
+/* A deployment may wait for the lease of a dead node, which is 1 ms longer for each document. */
+static int64_t lease_wait_ms(const struct plan *plan, bool applies)
+{
+    if (!applies || json_get(plan->request, "source") == NULL)
+        return 0;
+    if (plan->manifest == NULL)
+        return cJSON_GetArraySize(json_get(plan->request, "jobs"));
+    return (int64_t)plan->manifest->count;
+}
+
 /* `ret_is_interrupted`: the same request may get further. */
 static int send_once(struct plan *plan, bool applies, bool *ret_is_interrupted)
 {
@@ -192,7 +202,7 @@ static int send_once(struct plan *plan, bool applies, bool *ret_is_interrupted)
     const struct request request = {.method = "POST",
                                     .path = applies ? "/api/v1/plans:apply" : "/api/v1/plans",
                                     .body = body.data,
-                                    .more_ms = (int64_t)body.size / BYTES_PER_MS,
+                                    .more_ms = (int64_t)body.size / BYTES_PER_MS + lease_wait_ms(plan, applies),
                                     .repeatable = true};
     const enum status status =
         body.failed ? error_no_memory(&err) : client_call(plan->invocation->client, &request, &response, &err);

@@ -42,6 +42,13 @@ int problems_get(struct invocation *invocation, const char *job, int64_t limit, 
     return code;
 }
 
+static void cell_cause(struct cell *cell)
+{
+    if (json_get_string(cell->object, "mute") != NULL)
+        buffer_append_string(cell->text, "(muted) ");
+    cell_string(cell);
+}
+
 static int run_list(struct invocation *invocation)
 {
     static const struct column columns[] = {
@@ -51,7 +58,7 @@ static int run_list(struct invocation *invocation)
         {"COUNT", .member = "count", .write = cell_number, .shown = SHOWN_IF_WIDE},
         {"RUN", .member = "execution", .shown = SHOWN_IF_WIDE},
         {"SUBJECT", .member = "subject"},
-        {"CAUSE", .member = "cause"},
+        {"CAUSE", .member = "cause", .write = cell_cause},
         END_OF_COLUMNS,
     };
     const struct arguments *arguments = &invocation->arguments;

@@ -9,6 +9,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/problem/batch.h"
 #include "ctl/commands/time_flags.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -138,6 +139,13 @@ static int run_create(struct invocation *invocation)
         code = time_flags_put_end(arguments, invocation->now_ms, mute);
     if (code != EXIT_CODE_OK)
         return code;
+
+    /* This warns of a mistyped tag. The mute is still created, because its jobs may come later. */
+    code = problems_keep_tagged(invocation, NULL);
+    if (code != EXIT_CODE_OK && code != EXIT_CODE_NOT_FOUND)
+        return code;
+    code = EXIT_CODE_OK;
+
     if (arguments->operand_count == 0)
         return create_one(invocation, mute, NULL);
 

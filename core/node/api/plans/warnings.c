@@ -199,6 +199,14 @@ static void warn_of_calls(struct plan_item *item, struct bytes job)
                      count == 1 ? "call" : "calls");
 }
 
+static void warn_of_hook(struct plan_item *item, struct bytes job)
+{
+    auto_json cJSON *hook = document_member_parse(job, "hook");
+    if (cJSON_IsObject(hook) || cJSON_IsTrue(hook))
+        warnings_add(&item->warnings, "deletes_hook_url", "",
+                     "this deletes its hook URL, which a revert does not bring back");
+}
+
 /* A job that its file has disabled was retired on purpose. */
 static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, struct state_view *view, int64_t now_ms)
 {
@@ -228,6 +236,7 @@ void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, stru
     warn_of_cron_line(plan, item, shown);
     warn_of_runs(item, view, now_ms);
     warn_of_calls(item, shown);
+    warn_of_hook(item, shown);
     warn_of_lost_stop(plan, item, view, now_ms);
 }
 

@@ -12,10 +12,11 @@
 #include "node/views/messages/report.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
+#include "state/runs/ended.h"
 #include "state/tables.h"
 
 /* A command gets the message in its environment, where one value has at most 128 KiB. */
-enum { DETAILED_EVENTS_MAX = 20, DESCRIPTION_MAX = 500, TAGS_BYTES_MAX = 500 };
+enum { DETAILED_EVENTS_MAX = 20, DESCRIPTION_MAX = 500, TAGS_BYTES_MAX = 500, OUTPUTS_BYTES_MAX = 12 << 10 };
 
 static void add_text(cJSON *event, const char *name, const char *text)
 {
@@ -99,6 +100,26 @@ static enum status add_place(const struct message_reader *r, cJSON *event)
     return STATUS_OK;
 }
 
+/* The output is the point of a success, but the row of a message has room only for its end. */
+static enum status extend_output(const struct message_reader *r, cJSON *event, size_t size_max)
+{
+    struct id id;
+    if (!json_has_string(event, "event", "success") || !read_id(event, "execution", EXECUTION_ID_PREFIX, &id))
+        return STATUS_NOT_FOUND;
+
+    struct execution_row run;
+    auto_free char *output = NULL;
+    TRY(state_get_execution(r->view, &id, &run, r->err));
+    TRY(ended_text(&run, ENDED_OUTPUT, &output, r->err));
+    const bool is_cut = output != NULL && strlen(output) > MESSAGE_OUTPUT_MAX;
+    if (!is_cut || size_max <= MESSAGE_OUTPUT_MAX)
+        return STATUS_OK;
+
+    cJSON_DeleteItemFromObjectCaseSensitive(event, "output");
+    add_text(event, "output", utf8_last((struct bytes){output, strlen(output)}, size_max).data);
+    return STATUS_OK;
+}
+
 enum status message_read_problem(const struct message_reader *r, const struct problem *problem, cJSON **ret)
 {
     struct problem_owner owner;
@@ -142,6 +163,7 @@ static enum status complete_events(struct message_reader *r, cJSON *events)
             (void)add_place(r, event);
         }
         (void)add_command(r, event);
+        (void)extend_output(r, event, OUTPUTS_BYTES_MAX / (size_t)cJSON_GetArraySize(events));
     }
     return STATUS_OK;
 }

@@ -11,6 +11,7 @@
 #include "node/views/mutes.h"
 #include "state/hosts/read.h"
 #include "state/preflight/preflight.h"
+#include "state/sources/record.h"
 #include "state/tables.h"
 #include "state/trends/trends.h"
 #include "state/trials/trials.h"
@@ -85,6 +86,10 @@ static enum status find_covered(const struct report *report, uint64_t serial)
     const struct message_reader *r = report->r;
     if (!is_of_team(report))
         return STATUS_OK;
+    if (problem_serial_is_system(serial)) {
+        const bool has_all_tags = r->health.scope->tags_size == r->notifier.rules.tells_of.size;
+        return has_all_tags && scope_has_conflict(r->view, serial, r->health.scope) ? STATUS_OK : STATUS_NOT_FOUND;
+    }
     return notifier_find_job(r->view, r->notifier.name, r->notifier.rules.tells_of, serial, r->err);
 }
 
