@@ -213,21 +213,22 @@ static char *write_request(const struct chronos_run *run)
     return text;
 }
 
-/* See container_exec.c. The engine makes this shell the leader of a process group. A variable marks the processes that
- * leave that group, as those of setsid and timeout do. The shell may kill its watcher in the middle of kill_all, so the
+/* See container_exec.c. Not every runtime makes this shell the leader of a process group, and setsid leaves the group.
+ * So a variable also marks the command's processes. The shell may kill its watcher in the middle of kill_all, so the
  * watcher first tells it to do the same. */
 static const char supervisor[] =
     "exec 3<&0 </dev/null\n"
     "_mark=_CHRONOS_RUN=$CHRONOS_EXECUTION_ID-$$- _cancelled=\n"
-    "kill_all() {\n"
+    "signal_marked() {\n"
     "  for _file in $(grep -ls \"$_mark\" /proc/[0-9]*/environ); do\n"
     "    _file=${_file#/proc/}\n"
-    "    kill -9 \"${_file%/*}\"\n"
+    "    kill -$1 \"${_file%/*}\"\n"
     "  done\n"
-    "  kill -9 -$$\n"
     "}\n"
+    "stop_all() { kill -15 -$$ || { kill -15 $$; signal_marked 15; }; }\n"
+    "kill_all() { signal_marked 9; kill -9 -$$ || signal_marked 9; }\n"
     "trap _cancelled=1 TERM\n"
-    "(trap '' TERM; while read -r _line; do kill -15 -$$; done; kill -15 $$; kill_all) <&3 >/dev/null 2>&1 &\n"
+    "(trap '' TERM; while read -r _line; do stop_all; done; kill -15 $$; kill_all) <&3 >/dev/null 2>&1 &\n"
     "(export \"$_mark\"; exec \"$@\") 3<&-\n"
     "_code=$?\n"
     "exec 2>/dev/null\n"

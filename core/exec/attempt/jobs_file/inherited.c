@@ -1,7 +1,6 @@
 #include "exec/attempt/jobs_file/inherited.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "exec/attempt/env_secrets.h"
 #include "lib/sandbox/command_uses.h"
@@ -28,7 +27,7 @@ enum status inherited_record(const char *const *environment, const struct refere
     size_t count = 0;
     while (environment[count] != NULL)
         count++;
-    process.directory = getcwd(NULL, 0);
+    process.directory = realpath(".", NULL);
     process.variables = calloc(count + 1, sizeof *process.variables);
     if (process.variables == NULL)
         return error_no_memory(err);
