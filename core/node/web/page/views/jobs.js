@@ -1,6 +1,6 @@
 // All jobs: find one, see how each goes, and change many at once.
-import {Fragment, h, useEffect, useRef, useState} from "../h.js";
-import {call, may, useApi} from "../api.js";
+import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
+import {call, may, server, useApi} from "../api.js";
 import {about, after, capital, coming, count, distance, hasSchedule, healthReason, number, result, when, zone, zoneName} from "../words.js";
 import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
@@ -171,9 +171,9 @@ const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
     ),
   );
 
-function Table({jobs, view, change, chosen, choose, now}) {
-  const outlook = useApi("attention", TOPICS).data || {};
-  const row = (job) => h(Row, {key: job.id, job, outlook, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+function Table({data, jobs, view, change, chosen, choose, now}) {
+  const outlook = useApi("attention", TOPICS).data;
+  const row = (job) => h(Row, {key: job.id, job, outlook: outlook || {}, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
   const column = ([name, title, sort, words]) => {
     const turn = [sort, `-${sort}`].indexOf(view.sort);
     const directions = ["last_run", "duration"].includes(sort) ? ["descending", "ascending"] : ["ascending", "descending"];
@@ -181,7 +181,7 @@ function Table({jobs, view, change, chosen, choose, now}) {
       h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: [sort, `-${sort}`, ""][turn + 1]})}, title),
     );
   };
-  return h("table", {className: "jobs"},
+  const draw = () => h("table", {className: "jobs"},
     h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown", isHead: true}), COLUMNS.map(column))),
     (gathersSteps(view) ? byPipeline(jobs) : grouped(jobs, view.group)).map((group, i) =>
       h("tbody", {key: group.name || `#${i}`, className: group.pipeline && "of-pipeline"},
@@ -190,6 +190,8 @@ function Table({jobs, view, change, chosen, choose, now}) {
       ),
     ),
   );
+  // Hundreds of rows are not drawn for each second, or for each key in the search.
+  return useMemo(draw, [data, outlook, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller]);
 }
 
 /** The rows of a view, and the numbers of its jobs by state: null if they are too many to count. */
@@ -224,7 +226,7 @@ export function Jobs({query, now}) {
     if (isReady && find) search.current?.focus();
   }, [isReady, find]);
   if (!data) return h(Waiting, {what: "the jobs", error});
-  const change = (values) => setView({...view, ...values});
+  const change = (values) => setView((old) => ({...old, ...values}));
   const choose = (some, isChosen) => {
     const next = new Set(chosen);
     some.forEach((job) => (isChosen ? next.add(job.id) : next.delete(job.id)));
@@ -254,7 +256,7 @@ export function Jobs({query, now}) {
       h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
     chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     jobs.length > 0
-      ? h(Table, {jobs, view, change, chosen, choose, now})
+      ? h(Table, {data, jobs, view, change, chosen, choose, now})
       : h("p", {className: "quiet"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? "There is no job yet. " : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
     isCut &&
       h("p", {className: "further"},
