@@ -66,6 +66,51 @@ class Loading(FileCase):
         node.start()
         self.assertEqual((node.job("echo")["enabled"], node.output("echo"), len(node.executions(job["id"]))), (True, "one\n", 2))
 
+    def test_lines_with_one_command_keep_their_jobs(self):
+        def load(*minutes):
+            node.reload("".join(f"{minute} 0 29 2 * date\n" for minute in minutes))
+            return {job["schedule"][0]: job["id"] for job in node.jobs() if job["enabled"]}
+
+        node = self.make("# none\n").start()
+        ids = load(1, 2, 3)
+        self.assertEqual(load(3, 1, 2), ids)
+        self.assertEqual(load(4, 3, 1), {"1": ids["1"], "3": ids["3"], "4": ids["2"]})
+        self.assertEqual(load(1, 2, 3), ids)
+        node.post(f"{JOBS}/{ids['1']}/disable")
+        self.assertEqual(load(2, 3), {"2": ids["2"], "3": ids["3"]})
+        self.assertEqual(load(3), {"3": ids["3"]})
+        self.assertEqual(node.delete(f"{JOBS}/{ids['1']}").status, 204)
+        later = load(2, 5, 6, 3)
+        self.assertEqual((len(later), later["2"], later["3"]), (4, ids["2"], ids["3"]))
+
+        lines = [f"{RARE} PASSWORD={secret} true\n" for secret in ("first-secret", "second-secret")]
+        node.reload("".join(lines))
+        node.reload(lines[1])
+        self.assertEqual([job["name"][-2:] for job in node.jobs() if job["enabled"]], ["-2"])
+
+    def test_each_kind_of_job_keeps_its_history(self):
+        text = f"""
+variables: [{{name: KEY, secret: true, value: a-long-secret-of-the-hook}}]
+notifiers: [{{name: ops, webhook: '${{env:FORGOTTEN}}'}}]
+jobs:
+- {{name: top, schedule: '{RARE}', params: [x], each: [{{x: a}}], outputs: [y], command: 'true'}}
+- {{name: below, depends_on: [top], env: {{Y: '${{output:top.y}}', X: '${{param:x}}'}}, command: 'true'}}
+- {{name: called, schedule: '@manually', params: [x], command: 'true'}}
+- {{name: hooked, params: [x], hook: {{secret: '${{var:KEY}}', params: {{x: /x}}}}, command: 'true'}}
+- {{name: pinged, ping: {{every: 1d}}}}
+"""
+        node = self.make(text, "jobs.yaml").start()
+        self.assertIn("variable=FORGOTTEN", node.log())
+        ids = {job["id"] for job in node.jobs()}
+        self.assertLess(node.post(f"{JOBS}/called/calls", {"delay": "1h", "params": {"x": "a"}}).status, 300)
+        for _ in range(2):
+            node.reload("jobs: []\n")
+            self.assertEqual({job["id"] for job in node.jobs() if not job["enabled"]}, ids)
+        node.reload(text)
+        self.assertEqual({job["id"] for job in node.jobs() if job["enabled"]}, ids)
+        self.assertEqual(len(node.get(f"{JOBS}/called/calls").json["calls"]), 1)
+        self.assertNotIn("goes back", node.log())
+
     def test_a_removed_line_does_not_catch_up_and_expires(self):
         clock = self.enterContext(Clock(instant("2031-01-01T03:00:00Z")))
         node = self.make("0 4 * * * echo old\n0 4 * * * date\n", clock=clock).start()
@@ -132,7 +177,7 @@ class Dialects(FileCase):
             "0 0 LW 5 *": "2031-05-30T00:00:00", "0 0 * * 5#2": "2031-02-14T00:00:00", "0 0 */2 * MON": "2031-02-01T00:00:00",
             "30 5 9 * * * *": "2031-01-31T09:05:30", "30 5 9 * * *": "2031-02-09T05:30:00", "0 0 * * * 2033": "2033-01-01T00:00:00",
             "0 0 1 1 * 2029-2032": "2032-01-01T00:00:00", "0 0 1 1 * 2031,2034": "2034-01-01T00:00:00", "7 0 0 1 1 * */5": "2035-01-01T00:00:07",
-            "0 0 1 1 * 2099": "2099-01-01T00:00:00", "* * * * * 1980": "", "@hourly": "2031-01-31T02:00:00", "@daily": "2031-02-01T00:00:00",
+            "0 0 1 1 * 2099": "2099-01-01T00:00:00", "* * * * * 1980": "", "0 0 31 2 *": "", "@hourly": "2031-01-31T02:00:00", "@daily": "2031-02-01T00:00:00",
             "@weekly": "2031-02-02T00:00:00", "@monthly": "2031-02-01T00:00:00", "@yearly": "2032-01-01T00:00:00", "@annually": "2032-01-01T00:00:00"}
         clock = self.enterContext(Clock(instant("2031-01-31T01:00:01Z")))
         node = self.make("".join(f"{times} true # {times}\n" for times in first_runs), arguments=SUPERCRONIC, clock=clock).start()
@@ -154,6 +199,10 @@ class Dialects(FileCase):
     def test_cron(self):
         node = self.make(f"A=1\n{RARE} echo $A '\\%'; cat%in%put\nA=2\n0 0 */2 * MON date\n", arguments=["--dialect", "cron"]).start()
         self.assertEqual((node.output("echo"), node.job("date")["day_match"]), ("1 %\nin\nput\n", "vixie"))
+
+        node.reload("TZ=Asia/Tokyo\n0 0 30 2 * date\n@daily echo\n")
+        self.assertEqual(sorted(job["schedule"] == "@manually" for job in node.jobs() if job["enabled"]), [False, True])
+        self.assertIn("set CRON_TZ", node.log())
 
     def test_two_readings_need_a_dialect(self):
         for text in ("* * * * * date +%F\n", "* * * * * date +\\%F\n", "0 0 */2 * MON date\n", "0 0 * * 5#2 date\n", "* * * * * date\nA=1\n"):
@@ -244,16 +293,33 @@ class Process(FileCase):
         self.assertEqual(node.wait_exit(), 0)
         self.assertIn("text=finished", node.log())
 
-    def test_a_small_volume_compacts_its_log_early(self):
+    def on_small_volume(self):
         node = self.make(f"{RARE} date\n", environment={"CHRONOS_STORAGE_MIN_FREE": None})
         node.data_dir.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "chronos-test", node.data_dir], check=True)
         self.addCleanup(subprocess.run, ["umount", "-l", node.data_dir], check=True)
-        node.start()
+        return node.start()
+
+    def test_a_small_volume_compacts_its_log_early(self):
+        node = self.on_small_volume()
         for i in range(100):  # much log, and little state
             self.assertLess(node.put("/api/v1/variables/large", {"value": random.Random(i).randbytes(30000).hex()}).status, 300)
         wait_for(lambda: node.metric("chronos_log_bytes") <= 4 << 20, "the node to cut its log")
         self.assertEqual((node.metric("chronos_disk_state"), (node.data_dir / "reserve").stat().st_size), (0, 2 << 20))
+
+    def test_a_small_volume_that_is_full(self):
+        node = self.on_small_volume()
+        node.output("date")
+        filler = node.data_dir / "filler"
+        self.assertRaises(OSError, filler.write_bytes, bytes(64 << 20))
+        self.assertEqual(node.stop(), 0)
+        node.write(f"{RARE} date\n{RARE} echo new\n")
+        node.spawn()
+        wait_for(lambda: "the present jobs stay" in node.log(), "the plan to find no space")
+        filler.unlink()
+        wait_for(lambda: "jobs file applied" in node.log(), "the next plan")
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual((node.start().output("echo"), len(node.executions(node.job("date")["id"]))), ("new\n", 1))
 
 
 class InCluster(FileCase):

@@ -59,6 +59,8 @@ static enum status set_variable(const struct reading *r, const char *name, const
         return STATUS_OK;
     if (strcmp(name, "MAILTO") == 0)
         r->jobs->warn(r->jobs, "MAILTO sends no mail; add a notifier");
+    if (strcmp(name, "TZ") == 0 && json_get(r->all, "CRON_TZ") == NULL && strcmp(value, r->jobs->zone) != 0)
+        r->jobs->warn(r->jobs, "TZ does not change the time zone of the schedules; set CRON_TZ");
     if (strcmp(name, "USER") == 0)
         r->jobs->warn(r->jobs, "USER does not change the user of the jobs");
     return STATUS_OK;
@@ -237,6 +239,12 @@ static enum status read_entry(const struct reading *r, const char *line)
     TRY(cron_timing_read(line, r->jobs->dialect, &timing, r->err));
     if (timing.field_count == 6 && !timing.has_years)
         r->jobs->warn(r->jobs, "six fields begin with the minute and end with the year; for seconds, write seven");
+
+    /* People switch a line off in this way. Without a dialect, the plan refuses it as a mistake. */
+    if (timing.is_never && r->jobs->dialect != CRON_DIALECT_UNNAMED) {
+        r->jobs->warn(r->jobs, "this date does not exist, so the job runs only when you trigger it");
+        memcpy(timing.schedule, "@manually", sizeof "@manually");
+    }
 
     auto_buffer struct buffer command = {.limit = CRON_ENTRY_SIZE_MAX};
     auto_buffer struct buffer input = {.limit = CRON_ENTRY_SIZE_MAX};

@@ -89,7 +89,7 @@ static void append_field(const char *at, struct buffer *out)
     }
 }
 
-static enum status check_schedule(const char *text, struct error *err)
+static enum status check_schedule(const char *text, bool *ret_is_never, struct error *err)
 {
     struct zone_table *zones = NULL;
     TRY(zone_table_new((struct zone_loader){.load = NULL}, &zones, err));
@@ -99,6 +99,9 @@ static enum status check_schedule(const char *text, struct error *err)
     enum status status = zone_table_get(zones, "UTC", &utc, err);
     if (status == STATUS_OK)
         status = schedule_parse(&text, 1, utc, (struct schedule_options){.job = NULL}, 0, &schedule, err);
+    int64_t next_ms;
+    if (status == STATUS_OK && strchr(text, '#') == NULL) /* a fifth Monday in February is only rare */
+        *ret_is_never = !schedule_next(schedule, 0, &next_ms);
     schedule_free(schedule);
     zone_table_free(zones);
     return status;
@@ -120,7 +123,7 @@ static enum status read_fields(const char *const *words, uint32_t count, struct 
     }
     if (text.failed)
         return error_set(err, STATUS_INVALID, "the schedule has more than %d bytes", JOB_SCHEDULE_TEXT_MAX);
-    TRY(check_schedule(cron_text_of(&text), err));
+    TRY(check_schedule(cron_text_of(&text), &timing.is_never, err));
 
     memcpy(timing.schedule, cron_text_of(&text), text.size);
     *ret = timing;
@@ -161,6 +164,7 @@ static enum status take_cron(const struct cron_fields *fields, const char *rest,
         return error_set(err, STATUS_INVALID, "the schedule has more than %d bytes", JOB_SCHEDULE_TEXT_MAX);
 
     *ret = (struct cron_timing){.field_count = 5, .needs_both_days = fields->vixie};
+    ret->is_never = !cron_reading_ever_starts(&fields->reading);
     ret->command = rest + strspn(rest, BLANKS);
     memcpy(ret->schedule, cron_text_of(&fields->schedule), fields->schedule.size);
     return STATUS_OK;

@@ -18,6 +18,7 @@ struct cron_timing {
     char schedule[JOB_SCHEDULE_TEXT_MAX + 1]; /* of a job */
     uint32_t field_count;                     /* 5 also for a form such as @daily */
     bool needs_both_days;
+    bool is_never;  /* such as 31 February */
     bool has_years; /* otherwise each year counts */
     bool years[CRON_YEAR_COUNT];
     const char *command; /* the rest of the line */

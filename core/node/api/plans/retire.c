@@ -8,14 +8,15 @@
 #define KEPT_MS (INT64_C(30) * 24 * 3600 * 1000)
 enum { RETIRED_MAX = 1000 };
 
-/* Calls and other jobs may rely on these fields, so an edit that removes them can be refused. */
-static bool has_interface(struct bytes document)
+/* Scopes rely on the tags, and waiting calls and the jobs below it on the rest. */
+static void append_kept(struct buffer *out, struct bytes stored)
 {
-    static const char *const fields[] = {"params", "outputs", "each", "hook", "ping"};
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-        if (document_member(document, fields[i]).size > 0)
-            return true;
-    return false;
+    static const char *const fields[] = {"tags", "params", "outputs"};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        const struct bytes value = document_member(stored, fields[i]);
+        if (value.size > 0)
+            buffer_appendf(out, ",\"%s\":%.*s", fields[i], (int)value.size, (const char *)value.data);
+    }
 }
 
 static enum status retire(struct plan_item *item, struct bytes stored, struct error *err)
@@ -24,11 +25,9 @@ static enum status retire(struct plan_item *item, struct bytes stored, struct er
         "\"description\":\"" JOBS_FILE_RETIRED "\",\"enabled\":false,\"schedule\":\"@manually\","
         "\"command\":\"echo 'The file no longer has this job; dismiss its problem, or delete it.'; exit 1\","
         "\"placement\":{\"tags\":{\"" JOBS_FILE_TAG_KEY "\":\"" JOBS_FILE_TAG_VALUE "\"}}";
-    const struct bytes tags = document_member(stored, "tags");
     auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
     buffer_appendf(&text, "{\"name\":\"%s\",%s", item->name, fields);
-    if (tags.size > 0)
-        buffer_appendf(&text, ",\"tags\":%.*s", (int)tags.size, (const char *)tags.data);
+    append_kept(&text, stored);
     buffer_append_char(&text, '}');
     if (text.failed)
         return error_no_memory(err);
@@ -63,8 +62,7 @@ enum status plan_retire_pruned(struct plan *plan, struct state_view *view, struc
         TRY(state_find_job(view, item->name, strlen(item->name), &id, err));
         TRY(state_get_job(view, &id, &row, err));
         const bool has_expired = jobs_file_has_retired(row.document) && plan->now_ms - row.updated_ms > KEPT_MS;
-        const bool is_deleted = has_expired || has_interface(row.document) || is_needed(plan, item);
-        if (is_deleted)
+        if (has_expired || is_needed(plan, item))
             continue;
         TRY(retire(item, row.document, err));
         count++;

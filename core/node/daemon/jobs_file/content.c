@@ -12,6 +12,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
+#include "lib/base/secret_reference.h"
 #include "model/files/command_file.h"
 #include "model/files/folder.h"
 #include "state/rows/members.h"
@@ -193,6 +194,29 @@ static void watch_script(const struct manifest_item *item, struct jobs_content *
         content->stamp = add_to_stamp(content->stamp, content->scripts.data + begin);
 }
 
+/* Otherwise, nobody would notice before the first alert fails. */
+static void warn_of_unset(const struct manifest_item *notifier)
+{
+    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
+    json_print(&text, notifier->json);
+    if (text.failed)
+        return;
+
+    const char *at = text.data;
+    for (struct secret_piece piece = secret_next(&at); piece.kind != SECRET_END; piece = secret_next(&at)) {
+        if (piece.kind != SECRET_REFERENCE || strcmp(piece.reference, "env") != 0)
+            continue;
+        auto_free char *name = strndup(piece.text, piece.size);
+        if (name == NULL)
+            return;
+
+        const char *value = getenv(name);
+        if (value == NULL || value[0] == '\0')
+            LOG_WARN("a notifier refers to an environment variable that has no value",
+                     LOG_STRING("notifier", json_get_text(notifier->json, "name")), LOG_STRING("variable", name));
+    }
+}
+
 static enum status complete_item(struct reading *r, const struct manifest_item *item, struct error *err)
 {
     if (item->kind != KIND_JOB && item->kind != KIND_NOTIFIER)
@@ -206,13 +230,32 @@ static enum status complete_item(struct reading *r, const struct manifest_item *
         return error_wrap(err, "command_file");
     if (item->kind == KIND_JOB)
         return jobs_file_place(item->json, err);
+    warn_of_unset(item);
     return STATUS_OK;
 }
 
 /* --- all files --- */
 
-static enum status write_request(struct jobs_content *content, struct error *err)
+static enum status write_item(struct json_writer *w, const struct manifest_item *item, const cJSON *renames,
+                              struct error *err)
 {
+    const char *name = json_get_text(renames, json_get_text(item->json, "name"));
+    if (item->kind != KIND_JOB || name[0] == '\0') {
+        json_tree(w, item->json);
+        return STATUS_OK;
+    }
+
+    auto_json cJSON *job = cJSON_Duplicate(item->json, true);
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "name");
+    if (cJSON_AddStringToObject(job, "name", name) == NULL)
+        return error_no_memory(err);
+    json_tree(w, job);
+    return STATUS_OK;
+}
+
+enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, struct error *err)
+{
+    buffer_clear(&content->request);
     struct json_writer w = json_writer_on(&content->request);
     json_object_begin(&w);
     for (enum kind kind = 0; kind < KIND_IN_FILES; kind++) {
@@ -220,12 +263,13 @@ static enum status write_request(struct jobs_content *content, struct error *err
         json_array_begin(&w);
         for (size_t i = 0; i < content->manifest.count; i++)
             if (content->manifest.items[i].kind == kind)
-                json_tree(&w, content->manifest.items[i].json);
+                TRY(write_item(&w, &content->manifest.items[i], renames, err));
         json_array_end(&w);
     }
 
-    (void)snprintf(content->digest, sizeof content->digest, "%016llx",
-                   (unsigned long long)hash64(0, content->request.data, content->request.size));
+    if (content->digest[0] == '\0')
+        (void)snprintf(content->digest, sizeof content->digest, "%016llx",
+                       (unsigned long long)hash64(0, content->request.data, content->request.size));
     json_member_string(&w, "source", JOBS_FILE_SOURCE);
     json_member_string(&w, "revision", content->digest);
     json_member_bool(&w, "prune", true);
@@ -258,7 +302,7 @@ static enum status read_all(const struct jobs_settings *settings, bool is_reload
     for (size_t i = 0; i < manifest->count; i++)
         if (complete_item(&r, &manifest->items[i], err) != STATUS_OK)
             return error_wrap(err, "%s", manifest->items[i].label);
-    return write_request(content, err);
+    return jobs_content_write_request(content, NULL, err);
 }
 
 void jobs_content_read(const struct jobs_settings *settings, bool is_reload, struct jobs_content *ret)

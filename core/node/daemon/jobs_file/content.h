@@ -28,6 +28,8 @@ struct jobs_content {
 /* Logs the warnings. Deinit *ret in any case. */
 void jobs_content_read(const struct jobs_settings *settings, bool is_reload, struct jobs_content *ret);
 void jobs_content_deinit(struct jobs_content *content); /* accepts a zeroed one */
+/* Writes `request` again, with the `renames` of line_names.h. The digest stays, because the nodes compare it. */
+must_use enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, struct error *err);
 /* Equals the stamp of the content until a file changes, appears or disappears. Reads no file. */
 uint64_t jobs_content_stamp(const struct jobs_settings *settings, const struct jobs_content *content);
 /* Gives file, line and cause for an element of a plan's `refused`. False: no file has that document. */

@@ -15,6 +15,7 @@
 #include "lib/crontab/masks.h"
 #include "node/api/plans/of_file.h"
 #include "node/daemon/jobs_file/agreement.h"
+#include "node/daemon/jobs_file/line_names.h"
 #include "node/daemon/node_internal.h"
 #include "replication/cluster/members.h"
 #include "state/level.h"
@@ -112,10 +113,11 @@ static void begin_look(struct jobs_watch *watch)
 
 /* --- the plan --- */
 
-/* Advice may quote a command. At the first start, the plan can come before this node has announced its tag. */
+/* Advice may quote a command. At the first start, the plan can come before this node has announced its tag.
+ * A file has no revisions for its user, who often undoes an edit. */
 static void log_warning(const char *name, const cJSON *warning)
 {
-    if (json_has_string(warning, "code", "no_node_matches"))
+    if (json_has_string(warning, "code", "no_node_matches") || json_has_string(warning, "code", "older_revision"))
         return;
 
     auto_buffer struct buffer masked = {.limit = JOB_DOCUMENT_MAX};
@@ -186,8 +188,26 @@ static void on_planned(void *arg, const struct http_response *response)
     set_loading(watch, false);
 }
 
+static enum status name_lines(struct jobs_watch *watch, struct error *err)
+{
+    auto_json cJSON *renames = cJSON_CreateObject();
+    if (renames == NULL)
+        return error_no_memory(err);
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(cluster_state(watch->node->cluster), &view, err));
+    TRY(line_names_find(&view, &watch->content.manifest, renames, err));
+    return jobs_content_write_request(&watch->content, renames, err);
+}
+
 static void begin_plan(struct jobs_watch *watch, bool applies)
 {
+    struct error failure;
+    if (name_lines(watch, &failure) != STATUS_OK) {
+        take_failure(watch, &failure);
+        return;
+    }
+
     struct node *node = watch->node;
     api_offer_first_sign_in(node->api, node->page_url); /* before the file adds variables */
     watch->applies = applies;
