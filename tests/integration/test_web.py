@@ -228,7 +228,7 @@ class Page(PageCase):
             self.assertEqual(node.get("/api/v1/jobs/report").json["config"]["command"], "exit 1")
             page.press("More")
             page.press("Delete")
-            page.sees("The job and its versions cannot be brought back")
+            page.sees("Its versions cannot be brought back")
             self.assertEqual(page.focused(), "Go back")
             page.keys("Escape")
             page.press("More")

@@ -68,6 +68,34 @@ class Everyday(PageCase):
             page.sees("History")
             self.assertEqual(node.get("/api/v1/jobs/backup").json["config"]["command"], 'cd /srv\n  docker exec -i db dump "$PGPASSWORD"')
 
+    def test_a_job_is_cancelled_deleted_and_created_again(self):
+        with Node() as node:
+            node.create(name="sync", schedule="@manually", command="sleep 600", tags={"team": "data"})
+            before = node.get("/api/v1/jobs/sync").json
+            page = self.show(node, "jobs/sync")
+            page.press_moving("Run now")
+            page.sees("Running for")
+            page.press_moving("Cancel run")
+            page.press("Cancel the run")
+            page.sees("cancelled by")
+            page.press("Jobs", "nav a")
+            page.sees(r"team=data\s+cancelled")
+
+            page.press("sync")
+            page.press_moving("More")
+            page.press("Delete")
+            page.press("Delete sync")
+            page.press("Create it again")
+            page.write("Timeout", "10 minutes")
+            page.sees(r'Timeout\s+"10 minutes" is not a duration')
+            page.write("Timeout", "1h")
+            page.press_moving("Save")
+            page.sees("sync is saved")
+
+            after = node.get("/api/v1/jobs/sync").json
+            for name in "schedule", "config", "tags":
+                self.assertEqual(after[name], before[name])
+
     def test_a_post_with_a_header(self):
         with Node() as node, Receiver() as shop:
             node.put("/api/v1/variables/SHOP_TOKEN", {"value": "abc123", "secret": True})

@@ -7,6 +7,9 @@ import {act, Check, Confirm, say} from "./parts.js";
 
 const AT_ONCE = 6; // requests
 
+/** The jobs that were deleted one by one since the page was loaded, by id. The job form can create them again. */
+export const deletedJobs = new Map();
+
 /** What `deletion` says of the jobs, and their children by name; null until that is known. */
 function usePlan(jobs) {
   const [children, setChildren] = useState(null);
@@ -59,10 +62,12 @@ export function DeleteJob({job, onClose}) {
   const [isEnding, setEnding] = useState(false);
   const [keepsLine, setKeepsLine] = useState(false);
   const running = job.open_runs?.running ?? job.running;
+  const canReturn = !job.cron_entry && !job.watched; // a new job would run in addition to the crontab line
   const remove = () =>
     act("DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`, undefined, () => {
       location.hash = "#/jobs";
-      say(`${name} is deleted.`);
+      if (canReturn) deletedJobs.set(job.id, job);
+      say(`${name} is deleted.`, canReturn && {href: `#/new?from=${job.id}`, text: "Create it again"}, {stays: canReturn});
     });
   if (!plan) return null;
   if (plan.kept.length > 0) return h(Confirm, {title: `Delete ${name}?`, action: null, otherwise: "Close", onConfirm: null, onClose}, h(Kept, {plan}));
@@ -72,7 +77,7 @@ export function DeleteJob({job, onClose}) {
       h("li", null, "It runs at no further time. Runs that wait are cancelled."),
       job.autonomous && h("li", null, "A host that is away keeps running it until it is back."),
       job.cron_entry && !job.watched && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),
-      h("li", null, "The job and its versions cannot be brought back. Its past runs stay in the history for a while."),
+      h("li", null, "Its versions cannot be brought back. Its past runs stay in the history for a while."),
     ),
     job.cron_entry && !job.watched && h(Check, {text: "Leave the line a comment, so that nothing runs", checked: keepsLine, onChange: setKeepsLine}),
     job.running > 0 && h(Check, {text: "Also cancel active runs", checked: isEnding, onChange: setEnding}),

@@ -63,7 +63,12 @@ export function MuteDialog({targets = null, onDone = () => {}, onClose}) {
       }),
     !targets && h(Field, {label, placeholder, ...typed("name")}),
     h(Field, {label: "Until", help: `Such as in 3 days or monday 9:00 (${zoneName()}).`, ...typed("until")}),
-    h(Field, {label: "Comment", maxLength: 400, ...typed("comment")}),
+    h(Field, {
+      label: "Comment",
+      help: "Required. It tells others why the alerts are muted.",
+      maxLength: 400,
+      ...typed("comment"),
+    }),
   );
 }
 

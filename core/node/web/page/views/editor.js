@@ -4,6 +4,7 @@ import {call, manages, useAccess, useApi, useServer} from "../api.js";
 import {after, capital, exactly, field, hasSchedule, value, warningsWithout, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PipelineFields} from "../parts/declarations.js";
+import {deletedJobs} from "../parts/deletion.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, isAt, Names, Parsed} from "../parts/form.js";
 import {leavesOut, useAllPauses} from "../parts/pauses.js";
@@ -336,6 +337,9 @@ async function store(name, base, job) {
 /** The form has a place for the warnings about these fields, and about each option of the executor. The preview has the others. */
 const NOTED = ["schedule", "timeout", "concurrency", ...RETRIES, ...ALERTS];
 
+/** These fields show their errors before "Save". They are optional, so an unfinished form has no errors there. */
+const CHECKED_EARLY = ["timeout", ...RETRIES];
+
 /** The refusal of a variable in a command, as a warning with its correction. */
 function variableAdvice(job, plan) {
   const better = plan?.refused.length > 0 && job.executor === "shell" && withVariablesInEnv(job);
@@ -363,14 +367,17 @@ export function Editor(props) {
 function JobForm({name, query, described, canBeStrict, now}) {
   const defaults = defaultsOf(described);
   const original = name ? "" : query.get("from");
-  const {data: stored, error: missing} = useApi(name || original ? `jobs/${encodeURIComponent(name || original)}` : null, {topics: []});
+  const deleted = deletedJobs.get(original);
+  const source = !deleted && (name || original);
+  const {data: loaded, error: missing} = useApi(source ? `jobs/${encodeURIComponent(source)}` : null, {topics: []});
+  const stored = deleted ?? loaded;
   const place = name ? `jobs/${name}` : `new?${query}`;
   const [edit, setEdit, isOld] = useDraft(place); // {base, job, written}: what was read when the first key was pressed, what it has become, and the text as YAML
   const {caller} = useServer();
   const [problem, setProblem] = useState(null);
   const [conflict, setConflict] = useState(null);
   const [isAdding, setAdding] = useState(false); // a notifier
-  const base = edit?.base || (name ? stored : original ? stored && cloned(stored, described) : fresh(query, canBeStrict, caller));
+  const base = edit?.base || (name ? stored : original ? stored && {...cloned(stored, described), ...(deleted && {name: deleted.name})} : fresh(query, canBeStrict, caller));
   const read = useQuestion(edit?.written?.text || "", readJob);
   const job = read.isCurrent && read.data ? fromFile(read.data.job, edit.job) : edit?.job || base;
   const meaning = useMeaning(job, name);
@@ -389,7 +396,8 @@ function JobForm({name, query, described, canBeStrict, now}) {
     const follows = job.executor === "shell" && option === "command" && isStrictPreset && wasSuggested;
     change({job: {...job, config: follows ? {...config, strict: suitsStrict(config.command) || undefined} : config}, ...(option === "strict" && {hasChosenStrict: true})});
   };
-  const errorOf = (...paths) => paths.map((path) => errorAt(problem, path)).filter(Boolean).join("; ") || undefined;
+  const earlyError = (path) => CHECKED_EARLY.includes(path) && errorAt(review.plan?.refused[0]?.problem, path);
+  const errorOf = (...paths) => paths.map((path) => errorAt(problem, path) || earlyError(path)).filter(Boolean).join("; ") || undefined;
   const warnings = [...variableAdvice(job, review.plan), ...review.warnings];
   const advice = (some) => some.length > 0 && h(Advice, {warnings: some, job, setJob, isCurrent: formatted.isCurrent && review.isCurrent});
   const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
@@ -430,7 +438,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
-    h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : original ? `Clone ${original}` : "New job"),
+    h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : deleted ? `Create ${deleted.name} again` : original ? `Clone ${original}` : "New job"),
     isAdding && h(NewNotifier, {onMade: addNotifier, onClose: () => setAdding(false)}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
     conflict && h(Conflict, {conflict, mine: mergePatch(base, job), onBoth: saveBoth, onTheirs: showTheirs}),
@@ -466,7 +474,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
         h("div", {className: "actions save"},
           problem && h("p", {className: "problem", role: "alert"}, `Not saved. ${problem.errors.length > 0 ? explain(problem) : problem.message}`),
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),
-          h("a", {className: "button", href: name || original ? `#/jobs/${name || original}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
+          h("a", {className: "button", href: source ? `#/jobs/${source}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
         ),
       ),
       h(Preview, {job, formatted, outcome: review.plan && (edit || otherNotes) && h(BeforeSave, {name, plan: review.plan, fileWarnings, notes: otherNotes}), written: edit?.written && {...edit.written, ...read}, setJob, meaning, now}),

@@ -191,7 +191,7 @@ function Calendar({data, days, buckets, ...rest}) {
     h("p", {className: "quiet caption legend"},
       h("span", null, "Bars: the work in each hour. Choose an hour or a day for its runs."),
       scale.steady > 0 && h("span", null, "Striped band: jobs that run more than twice an hour."),
-      h("span", null, h("i", {className: "swatch bad"}), "deadline missed"),
+      h("span", null, h("i", {className: "swatch bad"}), "failed, or deadline missed"),
       h("span", null, h("i", {className: "swatch miss"}), "wait for a lock"),
       h("span", null, h("i", {className: "swatch calm"}), "quietest hour"),
     ),

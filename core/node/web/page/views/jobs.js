@@ -89,6 +89,7 @@ function Standing({job, outlook: {deadlines = [], unusual = [], early_warnings: 
   if (odd) return badge("unusual", "unusual", odd.unusual);
   if (!run) return badge("open", "no runs", "");
   if (run.status === "running") return badge("run", "running", newest(job, now).replace(/^running:? /, ""));
+  if (run.status === "cancelled") return badge("off", "cancelled", newest(job, now).replace(/^cancelled:? /, ""));
   return badge("good", "ok", newest(job, now));
 }
 
