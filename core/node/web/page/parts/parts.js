@@ -108,7 +108,11 @@ const BRIEF_MS = 10000; // a confirmation leaves by itself; a refusal or a warni
 export const REFUSAL = {isRefusal: true, stays: true};
 let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] @param {{isRefusal?: boolean, stays?: boolean, warnings?: string[]}} [more] */
-export const say = (text, link, more) => setSaid({text, link, ...more, at: Date.now()});
+export function say(text, link, more) {
+  const said = {text, link, ...more, at: Date.now(), address: ""};
+  queueMicrotask(() => (said.address = location.href)); // after the caller has changed the view
+  setSaid(said);
+}
 
 /** Adds to the line that begins with `text` whether a rollout starts its further hosts, if `isMeant` accepts one. */
 async function addRollout(text, path, isMeant) {
@@ -152,7 +156,7 @@ export function Said() {
   const [said, set] = useState(null);
   setSaid = set;
   useEffect(() => {
-    const leave = () => set((old) => (old && (old.isRefusal || Date.now() - old.at > 1000) ? null : old)); // an action can say something and change the view
+    const leave = ({newURL}) => set((old) => (old && (old.isRefusal || (old.address !== newURL && Date.now() - old.at > 1000)) ? null : old)); // an action can say something and change the view
     addEventListener("hashchange", leave);
     return () => removeEventListener("hashchange", leave);
   }, []);
