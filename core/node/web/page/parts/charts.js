@@ -117,7 +117,7 @@ function Bars({data, range, now, chosen, onChoose}) {
   const width = buckets.length * STEP;
   const LINE = 92,
     TOP = 22;
-  const {base, steps} = fold(buckets, range.step);
+  const {steps} = fold(buckets, range.step);
   const most = Math.max(4, ...steps.map(totalOf));
   const size = (n) => (n ? Math.max(3, (n / most) * (LINE - BAND - TOP - 4)) : 0);
   const nowX = ((now - range.from) / range.step) * STEP;
