@@ -44,7 +44,7 @@ tidy)
     command -v clang-tidy-19 >/dev/null || skip "it needs clang-tidy-19"
     [ -n "$chosen" ] || chosen=$(new_files '*.[ch]')
     # Headers and fuzz targets are not in the build, so clang-tidy takes the flags of a similar file, which may lack include paths.
-    echo "$chosen" | xargs -r -n 1 clang-tidy-19 --quiet -p "${CHRONOS_BUILD:-build}" \
+    echo "$chosen" | xargs -r -n 1 -P "$(nproc)" clang-tidy-19 --quiet -p "${CHRONOS_BUILD:-build}" \
         --extra-arg=-w --extra-arg=-fno-caret-diagnostics --extra-arg=-U_FORTIFY_SOURCE \
         "--extra-arg=-I$PWD/core" "--extra-arg=-I$PWD/sdk/include" "--extra-arg=-I$PWD/plugins"
     ;;
