@@ -21,15 +21,18 @@ class Advice(TestCase):
     maxDiff = None
 
     def test_the_packages_allow_each_reference(self):
-        def warnings(reference):
+        def warnings(reference, page=None):
+            # `chronos --jobs` runs in the reader's own image, without the configuration of the packages.
+            node = unconfigured if page == Path("docs/guides/container-cron.md") else packaged
             answer = node.post("/api/v1/jobs?dry_run=true", {"name": "job", "schedule": "@manually", "command": "true", "env": {"VALUE": reference}})
             self.assertLess(answer.status, 300, answer)
             return answer.json.get("warnings")
-        node = self.enterContext(Node(REFERENCES))
+        packaged = self.enterContext(Node(REFERENCES))
+        unconfigured = self.enterContext(Node())
         self.assertTrue(warnings("${file:/etc/chronos/other}"))
         references = advice.references()
         self.assertGreater(len(references), 10)
-        self.assertEqual({reference: file for reference, file in references.items() if warnings(reference)}, {})
+        self.assertEqual({reference: file for reference, file in references.items() if warnings(reference, file)}, {})
 
     def test_each_setting_can_be_appended(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-")))

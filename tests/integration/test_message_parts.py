@@ -71,7 +71,7 @@ class MessagePartsTest(TestCase):
             self.fail_four_jobs(node, pager)
             run = ended_message(node, "pager")
             self.assertEqual((run["status"], len(run["attempts"])), ("failed", 2), run)
-            self.assertRegex(run["error"], r"^\[progress: delivered 1,3-4 of 4; refused 2\] POST .* answered 400; check form, and the address in url or routing_key$")
+            self.assertRegex(run["error"], r"^\[progress: delivered 1,3-4 of 4; refused 2\] POST .* answered 400$")
             sent = jobs_of(pager)
             self.assertEqual((len(sent), sent[3], set(sent)), (5, sent[4], set("abcd")))
 

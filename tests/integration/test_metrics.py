@@ -94,7 +94,8 @@ class MetricsTest(TestCase):
                 leader.ended(leader.trigger(job)["id"])
             names = ("failures", "last_success_time_seconds", "last_duration_seconds", "next_run_time_seconds")
             expected = [self.of_jobs(leader, name) for name in names]
-            self.assertEqual([len(values) for values in expected], [2, 1, 2, 2])
+            self.assertEqual([len(values) for values in expected], [2, 2, 2, 2])
+            self.assertEqual(expected[1]["bad"], 0)  # it has never succeeded
             follower = cluster.followers()[0]
             self.assertEqual(follower.stop(), 0)
             follower.start()  # one node knows the figures from changes, this one from its state
