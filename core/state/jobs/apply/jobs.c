@@ -401,16 +401,15 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
 
 /* No person has given up the due times at which a job had disabled itself. If they count, its mark stays when it is
  * enabled, so that the leader treats them as those of an outage. */
-static enum status owes_stopped_times(struct apply *a, const struct job *job, bool *ret)
+static enum status owes_stopped_times(struct apply *a, const struct job_row *row, const struct job_spec *spec,
+                                      bool *ret)
 {
-    const struct job_spec *spec = &job->spec;
-    const bool is_stopped =
-        job->row.disabled_reason == DISABLED_FAILURES || job->row.disabled_reason == DISABLED_QUARANTINED;
+    const bool is_stopped = row->disabled_reason == DISABLED_FAILURES || row->disabled_reason == DISABLED_QUARANTINED;
     const bool has_fixed_times =
         !spec->rules.is_autonomous && spec->rules.ping_grace_ms == 0 && !spec_counts_from_end(spec);
     struct counting_jobs jobs = {.has_counting = false};
     if (is_stopped && has_fixed_times && has_rule(a, RULE_DROPPED_WORK))
-        TRY(state_find_counting_jobs(&a->view, job->row.serial, &jobs, a->err));
+        TRY(state_find_counting_jobs(&a->view, row->serial, &jobs, a->err));
     *ret = jobs.has_counting;
     return STATUS_OK;
 }
@@ -420,7 +419,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     /* Due times while the job was disabled are not missed, whatever the proposer says. */
     bool resets_mark = put->resets_mark || (put->spec.enabled && !job->spec.enabled);
     bool owes_times = false;
-    TRY(owes_stopped_times(a, job, &owes_times));
+    TRY(owes_stopped_times(a, &job->row, &job->spec, &owes_times));
     const bool keeps_mark = owes_times && has_same_due_times(&job->spec, &put->spec);
     const bool takes_due = job->spec.enabled || (owes_times && !keeps_mark);
     const struct decision *taken = takes_due ? put->due : NULL;
@@ -758,7 +757,7 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     }
     bool keeps_mark = false;
     if (!status)
-        status = owes_stopped_times(a, job, &keeps_mark);
+        status = owes_stopped_times(a, &job->row, &spec, &keeps_mark);
     if (!status && command->enabled && !keeps_mark)
         reset_mark(a, &job->marks, &spec, command->mark_ms);
     if (!status)
