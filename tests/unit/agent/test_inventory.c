@@ -304,9 +304,11 @@ static void look(struct keeper *keeper)
 
 static void the_agent_reads_only_after_a_change(void **state)
 {
-    static struct keeper keeper = {.settings.has_inventory = true};
+    static struct paths paths;
+    static struct keeper keeper = {.paths = &paths, .settings.has_inventory = true};
     struct inventory *own = &keeper.inventory;
     (void)state;
+    strcpy(paths.data, root);
     strcpy(keeper.settings.cron_root, root);
     inventory_init(own);
     put("/etc/cron.d/a", 0644, "@daily root first\n");
