@@ -99,5 +99,5 @@ enum status line_group_merge(struct state_view *view, const struct scope *scope,
         return STATUS_OK;
 
     TRY(list_failed_hosts(view, problem->key.serial, &hosts, err));
-    return name_hosts(view, (uint32_t *)(void *)hosts.data, hosts.size / sizeof(uint32_t), problem, err);
+    return name_hosts(view, (void *)hosts.data, hosts.size / sizeof(uint32_t), problem, err);
 }

@@ -48,7 +48,10 @@ static struct ended run(const char *shell, const char *script, bool observes)
     (void)fclose(output);
     if (observes)
         guards_judge(&report);
-    ended.verdict = report.outcome == RUN_FAILED ? FAILS : cause_is_decline(report.cause) ? DECLINES : SUCCEEDS;
+    if (report.outcome == RUN_FAILED)
+        ended.verdict = FAILS;
+    else
+        ended.verdict = cause_is_decline(report.cause) ? DECLINES : SUCCEEDS;
     return ended;
 }
 

@@ -1,8 +1,9 @@
 /* What holds for any text as the crontab of --jobs: each document is JSON with a name of its own. If the text needs no
- * dialect, then each dialect that accepts it runs the same commands with the same variables. Define CHECK first. */
+ * dialect, then each dialect that accepts it runs the same commands with the same variables. */
 #ifndef CHRONOS_TESTS_DIALECT_LAWS_H
 #define CHRONOS_TESTS_DIALECT_LAWS_H
 
+#include "../../fuzz/check.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/standalone/jobs.h"

@@ -6,7 +6,6 @@
 
 #include <cmocka.h>
 
-#define CHECK assert_true
 #include "../seeds.h"
 #include "dialect_laws.h"
 

@@ -41,7 +41,12 @@ enum status jobs_process_leave_init(struct error *err)
     const pid_t node = fork();
     if (node < 0)
         return error_set_errno(err, STATUS_IO, errno, "fork");
-    while (node > 0) {
+    if (node == 0) {
+        (void)sigprocmask(SIG_SETMASK, &before, NULL);
+        return STATUS_OK;
+    }
+
+    for (;;) { /* reap ends this process when the node has ended */
         siginfo_t info;
         const int number = sigwaitinfo(&handled, &info);
         if (number == SIGCHLD)
@@ -49,8 +54,6 @@ enum status jobs_process_leave_init(struct error *err)
         else if (number > 0 && info.si_code != SI_KERNEL) /* a terminal signals both, and a second Ctrl-C kills jobs */
             (void)kill(node, number);
     }
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
-    return STATUS_OK;
 }
 
 /* --- the first reading --- */
