@@ -245,7 +245,7 @@ class Hosts(PageCase):
         self.inspect("cron-empty")
         self.apps = [Host(f"app-{i}", True, backup=BACKUP.replace("4", "5" if i == 3 else "4"), clean=CLEAN) for i in (1, 2, 3)]
         self.apps[2].write("old.bak", f"0 0 * * * {USER} echo '{MARKUP}'\n")
-        (self.apps[2].root / "etc/cron.d/link").symlink_to("clean")
+        (self.apps[2].root / "etc/cron.d/link").symlink_to("missing")
         word = token(self.node)
         for host in self.apps:
             self.agents.enter_context(host.join(word))

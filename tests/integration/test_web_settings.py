@@ -65,10 +65,6 @@ class Settings(PageCase):
             page.sees("No jobs yet")
             page.script("history.back()")
             page.sees("You left this form without saving")
-            page.press("Secret: stored encrypted, and never shown")
-            page.press("Save")
-            page.sees("Not saved.*secrets.key_file")
-            page.press("Secret: stored encrypted, and never shown")
             page.press("Save")
             page.sees("DB_HOST is saved")
             page.sees(re.escape(MARKUP))
@@ -81,6 +77,12 @@ class Settings(PageCase):
             page.press("Save")
             page.sees("DB_HOST is saved")
             self.assertEqual(node.get("/api/v1/variables/DB_HOST").json["value"], "db-1")
+            page.press("New variable")
+            page.write("Name", "DB_PASSWORD")
+            page.write("Value", "correct-horse")
+            page.press("Secret: stored encrypted, and never shown")
+            page.press("Save")
+            page.sees("DB_PASSWORD is saved.*has generated its key for secrets")
 
     def test_secrets_get_another_key(self):
         with Node() as node:
@@ -317,7 +319,7 @@ jobs:
             page = self.show(node, "jobs/report/edit")
             page.write("Schedule", "* 3 * * *")
             page.sees(r"If you save it\s+schedule\s+0 3 \* \* \*\s+\* 3 \* \* \*\s+60 runs a day, was 1")
-            page.sees('The source "infra" manages it')
+            page.sees('the source "infra" manages it')
             page.press("Save")
             page.sees("It differs from its source")
             page = self.show(node, "")
