@@ -11,7 +11,7 @@ import unittest
 
 from clock import Clock
 from file_node import FileNode, isolate
-from harness import BUILD, Node, Receiver, TestCase, instant, wait_for
+from harness import BUILD, DEADLINE_S, Node, Receiver, TestCase, instant, wait_for
 from members import free_port
 
 JOBS = "/api/v1/jobs"
@@ -228,6 +228,15 @@ class Process(FileCase):
         lines = [line for line in map(json.loads, node.log().splitlines()) if line["event"] == "output"]
         self.assertEqual("".join(line["text"] for line in lines if line["job"] == "own"), first + 3000 * "0")
         self.assertNotRegex(node.log(), "hunter2|other unset|does not inherit")
+
+    def test_the_local_administrator_sends_the_body_after_the_header(self):
+        node = self.make("# none\n").start()
+        connection = node.connect(DEADLINE_S)
+        self.addCleanup(connection.close)
+        job = {"name": "late", "schedule": "@manually", "command": "true"}
+        # A chunked body is always read after the header has been admitted.
+        connection.request("POST", JOBS, [json.dumps(job).encode()], {"Content-Type": "application/json"})
+        self.assertEqual(connection.getresponse().status, 201)
 
     def test_access(self):
         node = self.make(f"{RARE} echo one\n", config="executors: {container: {socket: no-engine}}\n").start()

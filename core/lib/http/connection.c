@@ -227,6 +227,14 @@ static void answer_asterisk(struct http_server *server, struct http_token token)
     http_respond(server, token, &response);
 }
 
+static void describe_peer(const struct connection *connection, struct http_request *request)
+{
+    request->is_loopback_peer = connection->is_loopback;
+    request->has_user = connection->has_user;
+    request->user = connection->user;
+    request->peer = connection->is_pipe ? NULL : connection->address;
+}
+
 static void dispatch(struct connection *connection, struct request_head *head, struct bytes body)
 {
     struct http_server *server = connection->server;
@@ -234,10 +242,7 @@ static void dispatch(struct connection *connection, struct request_head *head, s
     struct slot *slot = &server->slots[connection->slot];
     slot->generation++;
     request->token = (struct http_token){connection->slot, slot->generation};
-    request->is_loopback_peer = connection->is_loopback;
-    request->has_user = connection->has_user;
-    request->user = connection->user;
-    request->peer = connection->is_pipe ? NULL : connection->address;
+    describe_peer(connection, request);
     request->is_late = server_is_late(server);
     request->body = body;
     request->body_left_out = connection->body_left_out;
@@ -338,6 +343,7 @@ static bool take_head(struct connection *connection, struct bytes block, size_t 
         memcpy(connection->request_id, head->request.request_id, sizeof connection->request_id);
     else
         make_request_id(connection);
+    describe_peer(connection, &head->request); /* `admit` must see the same caller as the handler */
     bool has_body = head->is_chunked || head->content_length > 0;
     connection->body_part = has_body && server->config.kept_part != NULL ? server->config.kept_part(&head->request) : 0;
     connection->body_factor =
