@@ -231,6 +231,7 @@ class Process(FileCase):
 
     def test_the_local_administrator_sends_the_body_after_the_header(self):
         node = self.make("# none\n").start()
+        self.assertEqual(self.over_tcp(node, "GET", JOBS).status, 401)  # the request before is from another caller
         connection = node.connect(DEADLINE_S)
         self.addCleanup(connection.close)
         job = {"name": "late", "schedule": "@manually", "command": "true"}
