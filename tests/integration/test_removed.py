@@ -183,7 +183,7 @@ class Revoked(Secure):
         self.addCleanup(stranger.cleanup)
         for prepare, says in ((lambda: None, "holds no certificate revocation list (PEM) that can be used: no start line"),
                               (lambda: os.remove(self.crl(node)), "No such file or directory"),
-                              (lambda: Revoker(stranger.name).revoke(self.crl(node)), "no authority in ca_file signed it"),
+                              (lambda: Revoker(stranger.name).revoke(self.crl(node)), "no CA in ca_file signed it"),
                               (lambda: self.authority.revoke(self.crl(node), 100 + node.number), "the certificate is revoked by crl_file")):
             with self.subTest(says=says):
                 prepare()

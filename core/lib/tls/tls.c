@@ -244,7 +244,7 @@ static enum status add_list(struct tls_context *context, X509_CRL *list, const c
     const ASN1_TIME *next = X509_CRL_get0_nextUpdate(list);
     if (!is_of_known_authority(context->ssl, list))
         return error_set_field(err, STATUS_INVALID, crl_key,
-                               "%s: %s: no authority in ca_file signed it, or may sign revocation lists "
+                               "%s: %s: no CA in ca_file signed it, or may sign revocation lists "
                                "(keyUsage cRLSign)",
                                crl_key, path);
     if (X509_STORE_add_crl(SSL_CTX_get_cert_store(context->ssl), list) != 1)
