@@ -70,7 +70,16 @@ static uint32_t ranges_with(const struct model_job *job, int64_t due_time, uint6
 /* The clock was set back and forward again, past a due time that was already decided: the first decision counts. */
 static bool was_decided_before(const struct model *model, const struct model_job *job, int64_t due_time_ms)
 {
-    return due_time_ms <= job->passed_ms && model->behind_ms < job->behind_ms;
+    return due_time_ms <= job->passed_ms && (job->was_set_forward || model->behind_ms < job->behind_ms);
+}
+
+/* A decision can reach the log after a further change of the clock, so the entries before it count too. */
+static void follow_clock(struct model *model)
+{
+    for (uint32_t i = 0; i < model->job_count; i++) {
+        struct model_job *job = &model->jobs[i];
+        job->was_set_forward |= model->behind_ms < job->behind_ms && model->wall_ms >= job->passed_ms;
+    }
 }
 
 /* Each due time in (mark, to_ms] was decided exactly once, and no other due time was decided. */
@@ -129,6 +138,7 @@ static void mark_goes_back(struct sim *sim, struct model_job *job, int64_t mark_
     check_runs_beyond(sim, job, mark_ms, may_repeat);
     job->passed_ms = job->mark_ms;
     job->behind_ms = model->behind_ms;
+    job->was_set_forward = false;
     job->mark_ms = mark_ms;
 }
 
@@ -397,6 +407,8 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     sim->model->is_tagged = command_format_of(command) == COMMAND_FORMAT_TAGGED || sim->model->level >= LEVEL_ROUNDS;
     sim->model->type = command_type_of(command);
     sim->model->is_raised |= sim->model->is_tagged;
+    if (command_format_of(command) == COMMAND_FORMAT_TAGGED) /* other commands lack the wall clock */
+        follow_clock(sim->model);
     rules_entry(sim, command);
     for (uint32_t i = 0; i < node->stack->changes.count; i++)
         if (!hosts_take_change(sim, node, &node->stack->changes.items[i]))

@@ -94,6 +94,7 @@ struct model_job {
     uint32_t version;
     int64_t mark_ms;
     int64_t passed_ms, behind_ms;  /* the mark before it moved back, and how far the clock was behind the stamps then */
+    bool was_set_forward;          /* since then, the clock was set to a time after passed_ms */
     bool enabled, deleted, on_all; /* on_all: placement `all` */
     int64_t max_runs, counted, counted_due_time_ms, jitter_ms;
     bool forbids_overlap, needs_lock;
