@@ -133,7 +133,8 @@ class Ledger:
 
     # --- what the test's own operations explain ---
 
-    def is_unwanted(self, work):
+    def is_unwanted(self, work, step=None):
+        """`step`: the work below it on whose behalf this is asked."""
         if work.may_be_left_out:
             return MAYBE
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
@@ -142,7 +143,7 @@ class Ledger:
         may_be_unheard = any(self.reported_at(one) == math.inf or (work.withdrawn and self.met("absent", one.machine, work.open)) for one in self.attempts(work))
         if self.failures(work) >= work.job.attempts and not work.key and not may_be_unheard:
             return NO
-        overlap = NO if self.outlasts_overlap(work) else self.has_overlapped(work)
+        overlap = NO if self.outlasts_overlap(step or work) else self.has_overlapped(work)
         return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), overlap, self.follows_unwanted(work))
 
     def has_overlapped(self, work):
@@ -274,14 +275,15 @@ class Ledger:
         was_closed = any(other.dismissed for other in others) or self.is_backfilled(work, [other.time for other in others if other.origin == "schedule"])
         if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_closed):  # a repair that fails skips no step again
             return MAYBE
-        if any(self.outlasts_overlap(parent) and self.has_overlapped(parent) for parent in undone):  # the retry of the parent runs the step
+        counts = self.outlasts_overlap(work)
+        if not counts and any(self.outlasts_overlap(parent) and self.has_overlapped(parent) for parent in undone):  # the retry of the parent runs the step
             return MAYBE
         if any(map(self.ran_only_in_backfill, undone)):
             return MAYBE
-        if any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
+        if not counts and any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
             return MAYBE
         # A cancel ends the round, although an agent may still start its autonomous run.
-        answers = [max(self.is_unwanted(parent), min(max(parent.dismissed, parent.withdrawn), MAYBE)) for parent in undone]
+        answers = [max(self.is_unwanted(parent, work), min(max(parent.dismissed, parent.withdrawn), MAYBE)) for parent in undone]
         return YES if len(undone) == len(work.parents) and min(answers) == YES else min(max(answers), MAYBE)
 
     # --- the difference ---

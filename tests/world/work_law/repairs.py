@@ -16,6 +16,8 @@ SCRIPTS = (
     (COUNTS, COUNTS, [FAILS, operations.trigger]),
     ({"concurrency": "allow"}, None, [FAILS_LATE, FAILS]),
     (COUNTS, None, [SUCCEEDS_LATE, SUCCEEDS]),
+    ({}, COUNTS, [SUCCEEDS_LATE, SUCCEEDS]),
+    ({"concurrency": "replace"}, COUNTS, [SUCCEEDS_LATE, SUCCEEDS]),
 )
 
 

@@ -239,11 +239,29 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
     return count_gap(p, work, marks, result, &gap, ret_is_added);
 }
 
-/* The response to a trigger says that it was skipped. */
-static bool is_dropped_time(const struct apply *a, const struct work *work, const struct job_result *result)
+/* Whether `concurrency` has dropped the run, or the run of a step above it. */
+static bool is_dropped(const struct apply *a, const struct step_end *end)
 {
-    const bool counts = work->counts_each_time && work->trigger != TRIGGER_MANUAL;
-    return counts && reason_is_overlap((enum reason)result->end.reason) && has_rule(a, RULE_DROPPED_WORK);
+    const int64_t cause = end->reason == REASON_PARENT ? end->cause : end->reason;
+    return reason_is_overlap((enum reason)cause) && has_rule(a, RULE_DROPPED_WORK);
+}
+
+/* A dropped due time that counts is still missing. A dropped trigger is not, because its response says so. */
+static enum status judge_dropped(struct apply *a, const struct work *work, const struct step_end *dropped,
+                                 enum work_end *end)
+{
+    if (!work->counts_each_time || work->trigger == TRIGGER_MANUAL)
+        return STATUS_OK;
+    if (dropped->reason != REASON_PARENT) {
+        *end = WORK_MISSED;
+        return STATUS_OK;
+    }
+
+    struct round_row round;
+    TRY(or_absent(load_round(a, &work->round, &round)));
+    if (round.trigger != TRIGGER_MANUAL || round.first != dropped->culprit)
+        *end = WORK_BLOCKED;
+    return STATUS_OK;
 }
 
 /* A step gets no run if its job was disabled before its round began. So one that has a run was still wanted. */
@@ -257,8 +275,8 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
     work.backfill_total = result->backfill_total;
     if (end == WORK_NOT_WANTED && result->end.reason == REASON_DISABLED && work.trigger == TRIGGER_DEPENDENCY)
         end = WORK_MISSED;
-    if (end == WORK_NOT_WANTED && is_dropped_time(p->a, &work, result))
-        end = WORK_MISSED;
+    if (!status && end == WORK_NOT_WANTED && is_dropped(p->a, &result->end))
+        status = judge_dropped(p->a, &work, &result->end, &end);
     if (!status)
         status = count_work(p, &work, marks, result, end, ret_is_added);
     if (!status && work.has_hosts)
@@ -296,7 +314,7 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     bool looks =
         end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED || result->end.reason == REASON_DISABLED;
     bool is_added = false, has_healed = false;
-    looks |= reason_is_overlap((enum reason)result->end.reason) && has_rule(a, RULE_DROPPED_WORK);
+    looks |= is_dropped(a, &result->end);
     enum status status = looks ? STATUS_OK : job_has_problems(a, serial, &looks);
     if (!status && looks) {
         struct job_problems p;

@@ -239,6 +239,8 @@ struct left_out {
     struct apply *a;
     const struct id *success;
     bool counts_drained; /* the hosts that the earlier run has left out lack the time, too */
+    bool has_hosts;      /* the earlier run has reached a host */
+    int64_t due_ms;
     bool is_found;
     enum status status;
 };
@@ -252,10 +254,27 @@ static bool find_drained(void *arg, const struct host_run *earlier)
 {
     struct left_out *left = arg;
     struct host_run run;
-    if (!host_run_lacks_work(earlier) && !(left->counts_drained && was_drained(earlier)))
+    left->has_hosts = true;
+    const bool was_dropped = reason_is_overlap(earlier->reason) && has_rule(left->a, RULE_ONLY_WORK_CLOSES);
+    const bool lacks = host_run_lacks_work(earlier) || was_dropped || (left->counts_drained && was_drained(earlier));
+    if (!lacks)
         return true;
     const enum status status = state_get_host_run(&left->a->view, left->success, earlier->host, &run, left->a->err);
     left->is_found = !status && was_drained(&run);
+    left->status = or_absent(status);
+    return !left->is_found && !left->status;
+}
+
+/* A host that was already drained at the due time has never owed the work. */
+static bool find_drained_since(void *arg, const struct host_run *run)
+{
+    struct left_out *left = arg;
+    if (!was_drained(run))
+        return true;
+
+    struct host_row host;
+    const enum status status = state_get_host(&left->a->view, run->host, &host, left->a->err);
+    left->is_found = !status && !host.is_ephemeral && (!host.is_draining || host.drained_ms > left->due_ms);
     left->status = or_absent(status);
     return !left->is_found && !left->status;
 }
@@ -270,7 +289,7 @@ struct problem_part part_of_drained(const struct done *done)
                                  .error = "drained hosts still lack it"};
 }
 
-/* Each host lacks a time that had no run. */
+/* Each host lacks a time that had no run, or whose run was skipped as a whole. */
 enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done, bool *ret)
 {
     struct problem_time time;
@@ -281,13 +300,18 @@ enum status times_keep_for_drained(struct job_problems *p, struct problem *probl
     if (status)
         return or_absent(status);
     const bool had_run = !id_is_zero(&time.part.execution);
-    struct left_out left = {
-        .a = p->a, .success = &done->execution, .counts_drained = !had_run || time.part.reason == REASON_HOST_DRAINING};
-    status = state_walk_host_runs(&p->a->view, had_run ? &time.part.execution : &done->execution, 0, find_drained,
-                                  &left, p->a->err);
+    struct left_out left = {.a = p->a,
+                            .success = &done->execution,
+                            .counts_drained = !had_run || time.part.reason == REASON_HOST_DRAINING,
+                            .due_ms = done->due_ms};
+    const struct id *earlier = had_run ? &time.part.execution : &done->execution;
+    TRY(or_absent(state_walk_host_runs(&p->a->view, earlier, 0, find_drained, &left, p->a->err)));
+    if (!left.has_hosts && has_rule(p->a, RULE_ONLY_WORK_CLOSES))
+        TRY(or_absent(state_walk_host_runs(&p->a->view, &done->execution, 0, find_drained_since, &left, p->a->err)));
     *ret = left.is_found;
-    if (or_absent(status) || had_run || !left.is_found)
-        return or_absent(status) ? status : left.status;
+    if (!left.is_found || (had_run && left.has_hosts))
+        return left.status;
+
     struct gap gap = {.event = EVENT_MISSED, .first_ms = done->due_ms, .part = part_of_drained(done)};
     if (has_rule(p->a, RULE_WORK_IDENTITY))
         gap.part.round = p->round;

@@ -93,12 +93,16 @@ static enum status find_key(struct job_problems *p, const struct work *work, con
                             struct problem_key *ret)
 {
     bool is_timed = work->is_backfill || (work->counts_each_time && work->overrides == 0);
-    const enum status status = is_timed ? STATUS_OK : times_has(p, work->values, gap->part.due_ms, &is_timed);
+    if (!is_timed)
+        TRY(times_has(p, work->values, gap->part.due_ms, &is_timed));
+
     *ret = (struct problem_key){.serial = p->serial,
                                 .values = work->values,
                                 .kind = is_timed ? PROBLEM_TIMES : PROBLEM_WORK,
                                 .variant = is_timed ? 0 : work->overrides};
-    return status || is_timed ? status : defaults_find_key(p, work, ret);
+    if (is_timed)
+        return STATUS_OK;
+    return defaults_find_key(p, work, ret);
 }
 
 static enum status take_hosts(struct job_problems *p, struct problem *problem, struct owing_hosts *ret)

@@ -6,6 +6,7 @@
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/problems/apply/dropped.h"
 
@@ -256,7 +257,7 @@ static enum status arrive_at_any(struct apply *a, const struct step *arrived, st
 
 /* --- a result arrives --- */
 
-/* The result came too late for this dependent: it has missed that time, unless it has run for a later one. */
+/* The result came too late for this dependent: it has missed that time, unless a run for a later one covers it. */
 static enum status pass_by(struct apply *a, const struct step *arrived, const struct job_spec *spec)
 {
     const int64_t due_ms = arrived->row.scheduled_ms;
@@ -267,9 +268,17 @@ static enum status pass_by(struct apply *a, const struct step *arrived, const st
         status = need_parent_link(a, spec->serial, arrived->serial, &link);
     if (!status)
         status = health_unblock(a, spec->serial, due_ms);
-    if (status || !spec->enabled || marks.last_run_ms >= due_ms ||
-        step_verdict((enum link_on)link.on, &arrived->row.end) != VERDICT_RUNS)
+    if (status || !spec->enabled || step_verdict((enum link_on)link.on, &arrived->row.end) != VERDICT_RUNS)
         return status;
+
+    bool has_run = marks.last_run_ms >= due_ms;
+    if (spec->rules.every_run_counts && has_rule(a, RULE_ONLY_WORK_CLOSES)) {
+        struct step step;
+        TRY(or_absent(load_step(a, &arrived->round, spec->serial, &step)));
+        has_run = step.row.open > 0 || step_has_started(&step.row);
+    }
+    if (has_run)
+        return STATUS_OK;
     return health_miss(a, spec->serial, &(struct decided_range){due_ms, due_ms, 1, false, REASON_CATCHUP_WINDOW},
                        false);
 }
