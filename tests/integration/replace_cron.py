@@ -91,8 +91,8 @@ class Differential(BareGuestCase):
         self.is_cron_stopped, self.is_agent_down, self.names, self.compared = False, False, set(), 0
         for guest in self.both:
             guest.start()
-        self.await_boots()
-        self.on_both("hostname same")
+        self.with_time_held(self.await_boots)
+        self.with_time_held(lambda: self.on_both("hostname same"))
         self.addCleanup(self.show_log)
 
     def show_log(self):
@@ -370,6 +370,32 @@ class Differential(BareGuestCase):
         self.assertIn("output of of-ann", self.agent("run-line /etc/cron.d/ann:1"))
         self.assertEqual(self.ours.take_starts(), [start for start in self.starts if start[1] == "of-ann"])
 
+    def test_odd_lines_cost_no_history(self):
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        tables = {"many": "".join(f"V{number}={'v' * 70}\n" for number in range(300)) + f"MAILTO=bob\n{line('many')}",
+                  "cut": f"LONG={'v ' * 600}\n{line('cut')}", "quoted": f"LONG='{'v ' * 600}'\n{line('quoted')}",
+                  "option": "* * * * * root -n /srv/probe option $$; :\n* * * * * root -n /srv/probe mailed $$; false"}
+        expected = {"tick", "many", "cut"}
+        if IS_CRONIE:
+            zones = {"rule": ("JST-9", 17), "summer": ("EST5EDT,M3.2.0,M11.1.0", 4), "typo": ("Europe/Berln", 8), "colon": (":Asia/Tokyo", 17)}
+            tables |= {name: f"CRON_TZ={zone}\n* {hour} * * * root /srv/probe {name} $$; :" for name, (zone, hour) in zones.items()}
+            tables |= {name: f"* {hours} * * * root /srv/probe {name} $$; :" for name, hours in
+                       (("random", "10~10,~5"), ("backwards", "10,22-2"), ("empty", "9-2"), ("trailing", "10#"))}
+            tables |= {"delay": f"RANDOM_DELAY=30\n{line('delay')}", "long": f'MAILTO=""\n{line("long")} {"x " * 10000}'}
+            expected |= {*zones, "quoted", "option", "mailed", "random", "backwards", "delay", "long"}
+        for guest in self.both:
+            for name, text in tables.items():
+                write(guest.path(f"/etc/cron.d/{name}"), text + "\n")
+        self.minute("cron")
+        self.turn_on()
+        self.minute("agent")
+        self.assertEqual(self.names, expected)
+
+        def with_results():
+            self.clock.step(1 if self.clock.now() % 60 < 45 else 0)
+            return {entry["command"].split()[1] for entry in self.node.get("/api/v1/cron/entries").json["entries"] if "last_result" in json.dumps(entry)}
+        wait_for(lambda: with_results() >= expected - {"long"}, "the results in the list")
+
     def test_pam_cannot_be_loaded(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
         self.turn_on()
@@ -380,21 +406,69 @@ class Differential(BareGuestCase):
         self.minute("cron")
         self.await_problem("PAM")
 
-    def upgrade_system(self, words):
-        def upgrade():
-            self.on_both("(set +e; PATH=$PATH:/sbin:/bin DEBIAN_FRONTEND=noninteractive apt-get -y --no-download --no-install-recommends "
-                         f"-oDpkg::Options::=--force-confold {words}; echo $? >/srv/code; mv /srv/code /srv/upgraded) >/srv/apt.log 2>&1 &")
-            for guest in self.both:
-                wait_for(guest.path("/srv/upgraded").exists, "the upgrade", 900)
-                self.assertEqual(guest.path("/srv/upgraded").read_text(), "0\n", guest.path("/srv/apt.log").read_text()[-3000:])
-            self.real.await_boot()
+    def test_a_library_is_missing_at_the_start_of_an_accepted_minute(self):
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        self.turn_on()
+        self.minute("agent")
+        self.ask()
+        library, = self.ours.path("/usr/lib").glob("*/libcjson.so.1")
+        away = library.rename(library.with_name("away"))
+        minute = self.enter_minute()
+        wait_for(lambda: self.ours.status()["running"], "the start of the line")
+        self.assertEqual(self.ours.take_starts(), [])
+        away.rename(library)
+        self.compare(minute)
 
+    def next_upgrade_step(self):
+        """Lets apt go on until a call of dpkg has ended. False: the upgrade is over."""
+        for guest in self.both:
+            guest.path("/srv/paused").unlink(missing_ok=True)
+            os.write(guest.upgrade_gate, b"\n")
+        for guest in self.both:
+            wait_for(guest.path("/srv/paused").exists, "a step of the upgrade", 900)
+        self.is_cron_stopped = not self.real.inside(f"/run/systemd/units/invocation:{UNIT}").is_symlink()
+        if not self.is_cron_stopped:
+            self.real.await_boot()
+            wait_for(lambda: self.ours.has_stand_in() or self.ours.cron_wakes(), "cron or its stand-in")
+        return not self.ours.path("/srv/upgraded").exists()
+
+    def minute_of_upgrade(self):
+        """The real cron can lose it, because its old process cannot load the new modules of PAM."""
+        self.ask()
+        minute = self.enter_minute()
+        for guest in self.both:
+            wait_for(lambda: self.has_run(guest, minute) and guest.is_idle(), f"the commands of {guest.name}")  # noqa: B023
+            guest.take_mails()
+        real, ours = self.real.take_starts(), self.ours.take_starts()
+        step = self.ours.path("/srv/apt.log").read_text()[-1000:]
+        self.assertEqual([name for _, name, _ in ours], [] if self.is_cron_stopped else ["of-ann", "tick"], step)
+        self.assertEqual([start for start in real if start not in ours], [], step)
+        self.assertTrue(all(b"FROM_PAM=yes" in surroundings for _, _, surroundings in ours), step)
+
+    def upgrade_system(self, words):
+        """A minute passes after each call of dpkg, so also while libc, PAM or cron are unpacked and not configured."""
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False, system=DEBIAN_12)
         self.on_both(f"echo FROM_PAM=yes >>/etc/environment; echo 'ann soft nofile 777' >>/etc/security/limits.conf; chage -E 1 bob; "
                      f"echo '{line('of-ann', 'ann')}' >/etc/cron.d/ann; echo '{line('expired', 'bob')}' >/etc/cron.d/bob")
         self.turn_on()
         self.minute("agent")
-        self.with_time_held(upgrade)
+        for guest in self.both:
+            os.mkfifo(guest.path("/srv/gate"))
+            guest.upgrade_gate = os.open(guest.path("/srv/gate"), os.O_RDWR)
+            self.addCleanup(os.close, guest.upgrade_gate)
+        self.on_both("rm /etc/cron.d/night /etc/cron.d/twins; (set +e; read go </srv/gate; PATH=$PATH:/sbin:/bin DEBIAN_FRONTEND=noninteractive "
+                     "apt-get -y --no-download --no-install-recommends -oDpkg::Options::=--force-confold "
+                     f"'-oDpkg::Options::=--post-invoke=: >/srv/paused; read go </srv/gate' {words}; echo $? >/srv/upgraded; : >/srv/paused) >/srv/apt.log 2>&1 &")
+        runners = []
+        while self.with_time_held(self.next_upgrade_step):
+            self.minute_of_upgrade()
+            runners.append("agent" if self.ours.has_stand_in() else "cron")
+            if runners[-12:] == ["cron"] * 12:  # a library was missing, and the steps of the clock skip the seconds of a handover
+                self.await_takeover()
+        print("minutes during the upgrade:", dict(Counter(runners)))
+        self.assertGreater(runners.count("agent"), len(runners) / 2)
+        for guest in self.both:
+            self.assertEqual(guest.path("/srv/upgraded").read_text(), "0\n", guest.path("/srv/apt.log").read_text()[-3000:])
         self.assertNotIn("2.36", self.ours.shell("getconf GNU_LIBC_VERSION"))
         for _ in range(4):
             self.minute("agent")
@@ -416,7 +490,7 @@ class Differential(BareGuestCase):
             while not done.done():
                 self.clock.set(now)
                 time.sleep(0.2)
-            done.result()
+            return done.result()
 
     def test_cron_is_stopped_restarted_and_rebooted(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
@@ -460,7 +534,7 @@ class Differential(BareGuestCase):
     def test_the_clock_is_set_forward(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
         self.with_time_held(lambda: self.ours.shell(f"touch {DATA}/replace-cron; systemctl reload chronos-agent"))
-        self.ours.status()
+        self.with_time_held(self.ours.status)
         self.clock.set(self.clock.now() // 60 * 60 + 12)
         wait_for(lambda: self.clock.now() % 60 > 19, "the agent's next looks")
         for _ in range(6):

@@ -1,11 +1,11 @@
 # ctest: once
-"""What an agent in place of cron tells people. It reads a folder of its own, and no line is due; replace_cron.py has a real cron."""
+"""What an agent in place of cron tells people. It reads a folder of its own; replace_cron.py has a real cron."""
 import json
 import unittest
 
 from agents import LISTENS, USER, Agent, token
 from clock import Clock
-from harness import Node, TestCase, wait_for
+from harness import Node, Receiver, TestCase, wait_for
 
 LINES = f"0 0 1 6 * {USER} one\n0 0 1 6 * {USER} two\n"
 
@@ -52,6 +52,13 @@ class Words(TestCase):
         self.clock.step_until(warnings, "the early warning", 2)
         self.assertNotIn("hunter2", json.dumps(warnings()))
         self.assertFalse((self.host.work / "ran").exists())
+
+    def test_an_alert_names_the_command_of_a_line_for_bash(self):
+        hook = self.enterContext(Receiver())
+        self.assertLess(self.node.request("PUT", "/api/v1/notifiers/chat", {"webhook": {"url": hook.url}, "on": ["failed"], "group_wait": "0s"}).status, 300)
+        self.tab.write_text(f'SHELL=/bin/bash\nMAILTO=""\n* * * * * {USER} exit 3\n')
+        self.clock.step_until(lambda: hook.received, "the alert", 2)
+        self.assertEqual(json.loads(hook.received[0][-1])["events"][0]["line_command"], "exit 3")
 
     def test_a_file_that_cron_ignores_is_one_problem(self):
         for job in self.jobs():  # so a deleted line is a problem

@@ -5,7 +5,7 @@ import re
 from guests import AGENT, GuestCase, main
 from harness import wait_for
 
-HELD = "echo began; echo start >>/root/starts; until [ -e /root/go ]; do sleep 0.1; done; echo ended"
+HELD = "echo began; echo start >>/root/starts; until [ -e /root/gate-is-open ]; do sleep 0.1; done; echo ended"
 
 
 def oneshot(script, more=""):
@@ -157,7 +157,7 @@ class Units(GuestCase):
             self.assertIn(self.state(job), ("inactive", "failed"))
         self.job("limited", "waits", timeout="5s")
         self.gives("limited", "timeout", "")
-        self.guest.path("/root/go").touch()
+        self.guest.path("/root/gate-is-open").touch()
         wait_for(lambda: not self.guest.shell("systemctl list-jobs --no-legend 'held.*' 'waits.*'"), "the end of the dependency")
         self.assertFalse(self.guest.path("/root/ran").exists())
 
@@ -184,7 +184,7 @@ class Units(GuestCase):
         self.host(held=oneshot(HELD))
         run = self.begin("held")
         self.guest.shell(f"cp {AGENT} {AGENT}.new; mv {AGENT}.new {AGENT}; systemctl restart chronos-agent; systemctl daemon-reload; systemctl daemon-reexec")
-        self.guest.shell("systemctl stop chronos-agent; touch /root/go")
+        self.guest.shell("systemctl stop chronos-agent; touch /root/gate-is-open")
         wait_for(lambda: self.state("held") == "inactive", "the end of the unit")
         self.guest.shell("systemctl start chronos-agent")
         self.ends(run, "success", "began\nended\n")

@@ -306,9 +306,12 @@ class Problems(Lines):
 
     def test_one_command_is_one_alert_until_its_last_host_recovers(self):
         self.fail_in_spread_minutes()
+        self.assertIn("3 hosts failed, including web-1", self.problems()[0]["cause"])
         self.swarm.order("result 0;;/opt/sync", on="web-1")
         self.minutes(60)
         self.assertEqual((self.failing_hosts(), set(self.told())), ([["web-2", "web-3"]], {"failed"}))
+        self.assertRegex(self.events()[-1]["summary"], "[23] hosts failed, including web-")
+        self.assertNotIn("1 of 1", str(self.events()[-1]))
         self.swarm.order("result 0;;/opt/sync")
         self.minutes(60)
         self.assertEqual((self.problems(), self.told()[-2:], len({event["alert_key"] for event in self.events()})), ([], ["failed", "recovered"], 1))

@@ -35,13 +35,17 @@ struct cron_entry line_entry(const struct line *line)
     return entry;
 }
 
-/* Of a macro, only `by_interval`: it has at most one time in an hour. */
+/* Only the schedule has the times that were chosen at random, and only the written text has the stars that cron sees.
+ */
 static struct cron_reading reading_of(const struct cron_entry *entry)
 {
     struct cron_fields fields;
-    const bool has_fields = cron_fields_read(entry->written, &fields) != NULL && entry->written[0] != '@';
-    const struct cron_reading reading =
-        has_fields ? fields.reading : (struct cron_reading){.by_interval = strcmp(entry->written, "@hourly") == 0};
+    (void)cron_fields_read(entry->schedule_count > 0 ? entry->schedules[0] : "", &fields);
+    struct cron_reading reading = fields.reading;
+    cron_fields_deinit(&fields);
+
+    (void)cron_fields_choose(entry->written, &(struct cron_choices){.seed = 0}, &fields);
+    reading.by_interval = fields.reading.by_interval;
     cron_fields_deinit(&fields);
     return reading;
 }

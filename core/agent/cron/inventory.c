@@ -128,6 +128,7 @@ static bool look(const struct keeper *keeper, bool must_read)
     const struct settings *settings = &keeper->settings;
     struct cron_scan_options options = {.root = settings->cron_root,
                                         .allows_adoption = settings->allows_adopt,
+                                        .replaces_cron = keeper->takeover.is_wanted,
                                         .is_cron_stopped = settings->is_cron_stopped,
                                         .has_old_masks = adoptions_has_old_masks,
                                         .jobs = keeper->adoptions,

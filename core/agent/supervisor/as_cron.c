@@ -30,7 +30,7 @@ static struct {
     const cJSON *variables; /* NULL: the job is not adopted */
     struct bytes secrets;   /* the variables of the assignment, if it replaces cron */
     bool is_mailto_ignored; /* it is of the session */
-    bool replaces_cron, is_quiet;
+    bool replaces_cron, is_quiet, mails_only_failures;
 } mail;
 
 /* The first is_cronie reads it. */
@@ -230,6 +230,7 @@ bool as_cron_prepare(const struct supervisor_host *host, cJSON *config, const st
     if (host->replaces_cron)
         mail.secrets = assignment->variables;
     mail.is_quiet = host->is_quiet;
+    mail.mails_only_failures = host->mails_only_failures;
     if (mail.variables == NULL || !replace_closed_home(config, account) || !wrap_command(config))
         return false;
     log_command("CMD", 1);
@@ -409,11 +410,12 @@ static bool cron_logs_output(void)
            (cron_daemon_option(&cron.daemon, 's') != NULL || (mail_command() == NULL && !cron_sends_mail()));
 }
 
-void as_cron_end(struct bytes output)
+void as_cron_end(struct bytes output, bool has_exited_with_0)
 {
     if (mail.variables == NULL)
         return;
-    if (output.size > 0 && cron_sends_mail())
+    const bool has_mail = output.size > 0 && !(mail.mails_only_failures && has_exited_with_0);
+    if (has_mail && cron_sends_mail())
         mail_output(output);
     else if (mail.replaces_cron && cron_logs_output())
         cron_log_output(mail.account.name, output);

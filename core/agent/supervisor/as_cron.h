@@ -19,6 +19,6 @@ must_use bool as_cron_prepare(const struct supervisor_host *host, cJSON *config,
 /* Mails the output through the host's sendmail, as the job's user. No effect without as_cron_prepare, without output,
  * with MAILTO="", on a host without sendmail, and with cronie's -m off or -s. Waits for it, at most ten minutes.
  * With `replaces_cron` it also logs the end, and under cronie the output that gets no mail. */
-void as_cron_end(struct bytes output);
+void as_cron_end(struct bytes output, bool has_exited_with_0);
 
 #endif

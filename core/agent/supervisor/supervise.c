@@ -389,9 +389,10 @@ void supervise(const struct supervision *supervision)
         return;
     start(s);
     watch(s);
+    const bool has_exited_with_0 = s->attempt->report.outcome == RUN_SUCCESS; /* before the guards are judged */
     write_result(s);
     slot_close(&s->given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s->dispatcher);
-    as_cron_end(s->given.host->is_by_hand ? (struct bytes){"", 0} : s->output);
+    as_cron_end(s->given.host->is_by_hand ? (struct bytes){"", 0} : s->output, has_exited_with_0);
     session_close();
 }

@@ -71,6 +71,7 @@ struct supervisor_host {
      * of Chronos. */
     bool replaces_cron, is_quiet; /* `is_quiet`: no such entries */
     bool keeps_output;            /* only the mail has it; the report has its size */
+    bool mails_only_failures;     /* of such a line: cronie's "-n" */
     bool is_by_hand;              /* of such a line: a person reads the output, so it gets no mail */
     const char *failed_output;    /* of such a line: see failed_output.h. NULL: the host keeps none */
 };

@@ -61,8 +61,7 @@ static bool use_script(cJSON *config, const struct cron_entry *entry, const char
     cJSON *variables = json_get(config, "env");
     for (cJSON *one = variables->child, *next; one != NULL; one = next) {
         next = one->next;
-        const bool is_of_mail = strncmp(one->string, "MAIL", 4) == 0 || strncmp(one->string, "CONTENT_T", 9) == 0;
-        if (!is_of_mail)
+        if (!cron_variable_is_of_mail(one->string))
             cJSON_Delete(cJSON_DetachItemViaPointer(variables, one));
     }
     if (cJSON_AddStringToObject(variables, CRON_SCRIPT_VARIABLE, script) == NULL)
@@ -134,6 +133,7 @@ enum status line_launch(const struct keeper *keeper, struct bytes lines, struct 
         .is_system_line = line.is_system_line,
         .replaces_cron = true,
         .is_quiet = line.is_quiet,
+        .mails_only_failures = line.mails_only_failures,
         .is_by_hand = is_by_hand,
         .failed_output = is_by_hand || run->check != 0 ? NULL : keeper->paths->failed_output,
         .keeps_output = !shares_output && !is_by_hand && run->check == 0}; /* a result needs masks */

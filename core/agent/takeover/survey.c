@@ -57,6 +57,7 @@ bool survey_next(struct reader *lines, struct surveyed_line *ret)
     ret->file_stamp = take_u64(lines);
     ret->is_system_line = take_u8(lines) != 0;
     ret->is_quiet = take_u8(lines) != 0;
+    ret->mails_only_failures = take_u8(lines) != 0;
     ret->entry = take_blob(lines);
     ret->secrets = take_blob(lines);
     ret->script = take_blob(lines);
@@ -87,6 +88,7 @@ static void put_line(void *arg, const struct cron_timed_line *timed)
     put_u64(s->lines, timed->file_stamp);
     put_u8(s->lines, is_system_line);
     put_u8(s->lines, timed->is_quiet);
+    put_u8(s->lines, line->mails_only_failures);
     put_blob(s->lines, line->encoded.data, line->encoded.size);
     put_blob(s->lines, line->masks->values.data, line->masks->values.size);
     put_blob(s->lines, timed->script.data, timed->script.size);

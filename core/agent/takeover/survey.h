@@ -44,7 +44,7 @@ struct survey {
 struct surveyed_line {
     struct id id;
     uint64_t place, file, file_stamp;
-    bool is_system_line, is_quiet;
+    bool is_system_line, is_quiet, mails_only_failures;
     struct bytes entry, secrets; /* `secrets`: as the values of struct cron_masks */
     struct bytes script;         /* as in struct cron_timed_line */
 };

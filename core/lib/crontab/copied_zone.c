@@ -1,5 +1,5 @@
-/* Names the zone of a copied /etc/localtime. The copy may be older than the machine's time zone data, so a zone also
- * fits if it has the same local times from now on. */
+/* Names a zone of which only the rules are known: a copied /etc/localtime, or a value of TZ. The rules may be older
+ * than the machine's time zone data, so a zone also fits if it has the same local times from now on. */
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
@@ -74,4 +74,51 @@ void cron_find_copied_zone(const char *root, char name[CRON_ZONE_MAX + 1])
     if (status != STATUS_OK || search(copy, name) == FIT_NONE)
         name[0] = '\0';
     zone_free(copy);
+}
+
+/* The smallest TZif file (RFC 8536) with this rule: two blocks without transitions, and the footer. */
+static void write_zone_of_rule(const char *rule, struct buffer *out)
+{
+    enum { TYPE_COUNT_AT = 39, NAME_BYTES_AT = 43, BLOCK_SIZE = 51 };
+    static const uint8_t block[BLOCK_SIZE] = {'T', 'Z', 'i', 'f', '2', [TYPE_COUNT_AT] = 1, [NAME_BYTES_AT] = 1};
+    buffer_append(out, block, sizeof block);
+    buffer_append(out, block, sizeof block);
+    buffer_appendf(out, "\n%s\n", rule);
+}
+
+/* As in "JST-9". The C library uses UTC for any other value that names no file, such as "Europe/Berln". */
+static bool begins_as_rule(const char *value)
+{
+    const size_t letters = strspn(value, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+    const bool has_offset = letters >= 3 && strspn(value + letters, "+-0123456789") > 0;
+    return *value == '<' || has_offset;
+}
+
+void cron_find_zone_of_variable(const char *value, char name[CRON_ZONE_MAX + 1])
+{
+    static const char directory[] = ZONEINFO_DIRECTORY "/";
+    value += *value == ':';
+    if (strncmp(value, directory, strlen(directory)) == 0)
+        value += strlen(directory);
+
+    auto_buffer struct buffer data = {.limit = CRON_FILE_SIZE_MAX};
+    struct error ignored; /* The value has another form, or the zone has no name. */
+    enum status status = zoneinfo_load(NULL, value, &data, &ignored);
+    if (status == STATUS_OK) {
+        (void)snprintf(name, CRON_ZONE_MAX + 1, "%s", strlen(value) <= CRON_ZONE_MAX ? value : "");
+        return;
+    }
+
+    /* Root must not open a path that a user has chosen, so such a zone stays unknown. */
+    const bool is_path = *value == '/' || strstr(value, "..") != NULL;
+    (void)snprintf(name, CRON_ZONE_MAX + 1, "%s", is_path ? "" : "UTC");
+    if (!begins_as_rule(value))
+        return;
+
+    struct zone *rules = NULL;
+    write_zone_of_rule(value, &data);
+    status = zone_parse("rule", cron_text_of(&data), data.size, &rules, &ignored);
+    if (status != STATUS_OK || search(rules, name) == FIT_NONE)
+        name[0] = '\0';
+    zone_free(rules);
 }

@@ -45,12 +45,14 @@ struct cron_syntax {
     struct buffer written, user;
     const char *command; /* in `text`; with its "%" */
     enum cron_obstacle obstacle;
+    bool mails_only_failures; /* see cron_emulation_apply */
 };
 /* `system` NULL: the line is of a file with settings. `owner`: of the crontab; NULL: the line names its user. False:
  * out of memory. Deinit *ret in any case. */
 must_use bool cron_syntax_read(const struct cron_system *system, const char *owner, struct bytes line,
                                struct cron_syntax *ret);
 void cron_syntax_deinit(struct cron_syntax *syntax);
+enum cron_obstacle cron_syntax_judge_fields(const struct cron_fields *fields); /* NEVER, SIZE or NONE */
 /* The line at *at without its newline; moves *at behind that. False at the end. */
 bool cron_next_line(struct bytes text, size_t *at, struct bytes *ret);
 
@@ -79,6 +81,12 @@ bool cron_system_passes_over(const struct cron_system *system, const char *path)
 /* Finds a zone with the rules of /etc/localtime, if that is a regular file. `name` has a guess or "", which is tried
  * first. It becomes "" if no zone fits. */
 void cron_find_copied_zone(const char *root, char name[CRON_ZONE_MAX + 1]);
+/* Names the zone that the C library uses for this value of TZ; "" if no named zone has its rules. */
+void cron_find_zone_of_variable(const char *value, char name[CRON_ZONE_MAX + 1]);
+
+/* --- emulation.c --- */
+
+int cron_parse_random_delay(const char *text); /* in minutes */
 
 /* --- packages.c --- */
 

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "lib/base/codec.h"
 #include "lib/base/limits.h"
 
 enum { NUMBER_SIZE_MAX = 100, LATE_HOUR = 4 };
@@ -27,6 +28,7 @@ static const struct field_rule rules[FIELD_COUNT] = {
 
 struct field {
     const struct field_rule *rule;
+    const struct cron_choices *choices; /* or NULL */
     uint64_t bits;
     bool star_first;    /* begins with "*", which decides for cron */
     bool star_alone;    /* is only "*", and means every value */
@@ -39,7 +41,7 @@ struct range {
     const char *begin;
     size_t size; /* without the step */
     int first, last, step;
-    bool star, stepped;
+    bool star, stepped, is_random;
 };
 
 static bool is_digit(char c)
@@ -115,11 +117,42 @@ static bool take_range(const struct field_rule *rule, const char **at, struct ra
     return range.first >= rule->low && range.first <= rule->high && range.last >= rule->low && range.last <= rule->high;
 }
 
+/* Reads cronie's "A~B", where both ends are optional, as a single value. */
+static bool take_random(const struct field *field, const char **at, struct range *ret)
+{
+    const struct field_rule *rule = field->rule;
+    int first = rule->low, last = rule->high;
+    (void)take_value(rule, at, &first);
+    if (**at != '~')
+        return false;
+    (*at)++;
+    (void)take_value(rule, at, &last);
+
+    const bool is_in_field = first >= rule->low && last <= rule->high;
+    if (!is_in_field || first > last)
+        return false;
+
+    const uint64_t random = hash64(field->choices->seed, *at, strlen(*at)); /* differs for each range of the line */
+    const int value = first + (int)(random % (uint64_t)(last - first + 1));
+    *ret = (struct range){.first = value, .last = value, .step = 1, .is_random = true};
+    return true;
+}
+
+static bool take_item(const struct field *field, const char **at, struct range *ret)
+{
+    if (field->choices != NULL && (*at)[strcspn(*at, "~, \t")] == '~')
+        return take_random(field, at, ret);
+    return take_range(field->rule, at, ret);
+}
+
 static void append_range(struct buffer *out, const struct field_rule *rule, const struct range *range)
 {
     if (out->size > 0)
         buffer_append_char(out, ',');
-    buffer_append(out, range->begin, range->size);
+    if (range->is_random)
+        buffer_appendf(out, "%d", range->first);
+    else
+        buffer_append(out, range->begin, range->size);
     if (range->stepped)
         buffer_appendf(out, "/%d", range->step < rule->count ? range->step : rule->count);
 }
@@ -133,6 +166,7 @@ static void add_range(struct field *field, const struct range *range, struct cro
     field->steps = field->steps || range->star || range->stepped;
     append_range(&field->all, rule, range);
     all->has_ignored_part |= range->first > range->last;
+    all->has_range_to_zero |= range->first > 0 && range->first <= rules[WEEKDAY].high && range->last == 0;
     if (range->first <= range->last)
         append_range(&field->text, rule, range);
     else
@@ -152,7 +186,7 @@ static bool take_field(struct field *field, const char **at, struct cron_fields 
     field->star_first = *begin == '*';
     do {
         *at += *at != begin; /* skips the comma */
-        if (!take_range(field->rule, at, &range))
+        if (!take_item(field, at, &range))
             return false;
         add_range(field, &range, all);
     } while (**at == ',');
@@ -161,6 +195,7 @@ static bool take_field(struct field *field, const char **at, struct cron_fields 
     while (**at != '\0' && !is_blank(**at))
         (*at)++;
     all->has_ignored_part |= *at > end;
+    all->has_trailing_text |= *at > end;
     if (*at > end)
         buffer_appendf(&all->remarks, "\n%s: cron ignores \"%.*s\" in \"%.*s\"", field->rule->name, (int)(*at - end),
                        end, (int)(*at - begin), begin);
@@ -226,6 +261,69 @@ static bool is_never(const struct field *fields, bool either)
     return fields[MINUTE].bits == 0 || fields[HOUR].bits == 0 || fields[MONTH].bits == 0 || !days;
 }
 
+static uint64_t all_values(const struct field *field)
+{
+    return ((UINT64_C(1) << field->rule->count) - 1) << field->rule->low;
+}
+
+static bool has_all_values(const struct field *field)
+{
+    return (field->bits & all_values(field)) == all_values(field);
+}
+
+static int first_value(const struct field *field)
+{
+    return __builtin_ctzll(field->bits);
+}
+
+static int last_value(const struct field *field)
+{
+    return 63 - __builtin_clzll(field->bits);
+}
+
+/* For the minute or the hour. A field with a star keeps a step, so that a job also treats it as an interval. */
+static void rotate_values(struct field *field, int by)
+{
+    const uint64_t before = field->bits;
+    by %= field->rule->count;
+    field->bits = (before << by | before >> (field->rule->count - by)) & all_values(field);
+    if (field->bits == before)
+        return;
+
+    list_values(field);
+    const int first = first_value(field), last = last_value(field);
+    if (!field->star_first || first == last)
+        return;
+
+    const int step = __builtin_ctzll(field->bits >> (first + 1)) + 1;
+    const bool is_evenly_spaced = (field->bits ^ UINT64_C(1) << first) >> step == (field->bits ^ UINT64_C(1) << last);
+    if (!is_evenly_spaced)
+        return;
+    buffer_clear(&field->text);
+    buffer_appendf(&field->text, "%d-%d/%d", first, last, step);
+}
+
+static void delay_times(struct field *fields, int delay_minutes)
+{
+    struct field *minute = &fields[MINUTE], *hour = &fields[HOUR];
+    if (minute->bits == 0 || hour->bits == 0)
+        return;
+
+    const bool is_daily =
+        has_all_values(&fields[DAY]) && has_all_values(&fields[MONTH]) && has_all_values(&fields[WEEKDAY]);
+    const bool is_hourly = is_daily && has_all_values(hour);
+    for (; delay_minutes > 0; delay_minutes--) {
+        const int hours = (last_value(minute) + delay_minutes) / 60;
+        const bool fits_hours = is_hourly || (first_value(minute) + delay_minutes) / 60 == hours;
+        const bool fits_days = is_daily || last_value(hour) + hours <= hour->rule->high;
+        if (fits_hours && fits_days) {
+            rotate_values(minute, delay_minutes);
+            rotate_values(hour, hours);
+            return;
+        }
+    }
+}
+
 static void finish(struct cron_fields *ret, struct field *fields)
 {
     struct field *day = &fields[DAY], *weekday = &fields[WEEKDAY];
@@ -253,18 +351,20 @@ static void finish(struct cron_fields *ret, struct field *fields)
     }
 }
 
-static const char *read_fields(const char *line, struct cron_fields *ret)
+static const char *read_fields(const char *line, const struct cron_choices *choices, struct cron_fields *ret)
 {
     struct field fields[FIELD_COUNT];
     const char *at = line;
     for (int i = 0; i < FIELD_COUNT; i++) {
-        fields[i] = (struct field){.rule = &rules[i]};
+        fields[i] = (struct field){.rule = &rules[i], .choices = choices};
         buffer_init(&fields[i].text, 2 * JOB_SCHEDULE_TEXT_MAX);
         buffer_init(&fields[i].all, 2 * JOB_SCHEDULE_TEXT_MAX);
     }
     for (int i = 0; i < FIELD_COUNT && ret->refused == NULL; i++)
         if (!take_field(&fields[i], &at, ret))
             ret->refused = rules[i].name;
+    if (ret->refused == NULL && choices != NULL)
+        delay_times(fields, choices->delay_minutes);
     if (ret->refused == NULL)
         finish(ret, fields);
     for (int i = 0; i < FIELD_COUNT; i++) {
@@ -276,7 +376,7 @@ static const char *read_fields(const char *line, struct cron_fields *ret)
 
 /* --- @daily and similar --- */
 
-static const char *read_macro(const char *line, struct cron_fields *ret)
+static const char *read_macro(const char *line, const struct cron_choices *choices, struct cron_fields *ret)
 {
     static const struct {
         const char *name, *fields;
@@ -289,9 +389,12 @@ static const char *read_macro(const char *line, struct cron_fields *ret)
             continue;
         ret->at_boot = macros[i].fields == NULL;
         if (!ret->at_boot)
-            (void)read_fields(macros[i].fields, ret);
-        buffer_clear(&ret->schedule);
-        buffer_append_string(&ret->schedule, ret->at_boot ? "@manually" : macros[i].name);
+            (void)read_fields(macros[i].fields, choices, ret);
+        const bool is_delayed = choices != NULL && choices->delay_minutes > 0;
+        if (ret->at_boot || !is_delayed) {
+            buffer_clear(&ret->schedule);
+            buffer_append_string(&ret->schedule, ret->at_boot ? "@manually" : macros[i].name);
+        }
         return line + size + strspn(line + size, " \t");
     }
     ret->refused = "time specifier";
@@ -300,10 +403,15 @@ static const char *read_macro(const char *line, struct cron_fields *ret)
 
 const char *cron_fields_read(const char *line, struct cron_fields *ret)
 {
+    return cron_fields_choose(line, NULL, ret);
+}
+
+const char *cron_fields_choose(const char *line, const struct cron_choices *choices, struct cron_fields *ret)
+{
     *ret = (struct cron_fields){.refused = NULL};
     buffer_init(&ret->schedule, 16 * JOB_SCHEDULE_TEXT_MAX);
     buffer_init(&ret->remarks, 64 * JOB_SCHEDULE_TEXT_MAX);
-    return *line == '@' ? read_macro(line, ret) : read_fields(line, ret);
+    return *line == '@' ? read_macro(line, choices, ret) : read_fields(line, choices, ret);
 }
 
 void cron_fields_deinit(struct cron_fields *fields)

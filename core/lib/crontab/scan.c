@@ -300,6 +300,8 @@ enum status cron_scan(const struct cron_scan_options *options, struct buffer *ou
     struct cron_scan scan = {.options = options};
     scan.has_anacron = cron_rooted(options->root, "/usr/sbin/anacron", path) && access(path, X_OK) == 0;
     cron_system_read(options->root, &scan.system);
+    if (options->replaces_cron)
+        cron_system_emulate(&scan.system);
     scan.system.is_running &= !options->is_cron_stopped;
     cron_inventory_writer_init(&scan.writer);
     buffer_init(&scan.twins, PATHS_SIZE_MAX);

@@ -9,6 +9,7 @@ struct cron_scan_options {
     const char *root;           /* as in struct cron_system */
     uint8_t key[CRON_KEY_SIZE]; /* a secret of the host, for cron_table_digest */
     bool allows_adoption;
+    bool replaces_cron;   /* the entries must equal those of lib/crontab/timed.h */
     bool is_cron_stopped; /* also if it seems to run */
     /* Whether the marked line of this job keeps the masks of 0.3.0. NULL: none does. */
     bool (*has_old_masks)(const void *jobs, const struct id *job);

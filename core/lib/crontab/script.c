@@ -3,6 +3,11 @@
 
 #define END_OF_INPUT "END-OF-THE-INPUT-OF-THE-LINE"
 
+bool cron_variable_is_of_mail(const char *name)
+{
+    return strncmp(name, "MAIL", strlen("MAIL")) == 0 || strncmp(name, "CONTENT_T", strlen("CONTENT_T")) == 0;
+}
+
 static void put_byte(struct buffer *out, char byte)
 {
     const bool is_printable = byte >= ' ' && byte <= '~';

@@ -26,6 +26,16 @@ static const char *take_written(const char *at, struct buffer *out)
     return at;
 }
 
+enum cron_obstacle cron_syntax_judge_fields(const struct cron_fields *fields)
+{
+    const bool ever_starts = fields->at_boot || cron_reading_ever_starts(&fields->reading);
+    if (fields->never || !ever_starts)
+        return CRON_OBSTACLE_NEVER;
+    if (fields->schedule.size > JOB_SCHEDULE_TEXT_MAX || fields->schedule.failed != STATUS_OK)
+        return CRON_OBSTACLE_SIZE;
+    return CRON_OBSTACLE_NONE;
+}
+
 /* False: cron refuses it. */
 static bool take_schedule(bool is_cronie, const char *at, struct cron_syntax *syntax)
 {
@@ -39,10 +49,8 @@ static bool take_schedule(bool is_cronie, const char *at, struct cron_syntax *sy
         return false;
     else if (is_cronie && fields->has_ignored_part)
         syntax->obstacle = CRON_OBSTACLE_DIALECT;
-    else if (fields->never || (!fields->at_boot && !cron_reading_ever_starts(&fields->reading)))
-        syntax->obstacle = CRON_OBSTACLE_NEVER;
-    else if (fields->schedule.size > JOB_SCHEDULE_TEXT_MAX || fields->schedule.failed != STATUS_OK)
-        syntax->obstacle = CRON_OBSTACLE_SIZE;
+    else
+        syntax->obstacle = cron_syntax_judge_fields(fields);
     return true;
 }
 
@@ -81,6 +89,23 @@ static void keep_quoted(const char *line, struct buffer *value)
     buffer_append(value, at + 1, (size_t)(end - at - 1));
 }
 
+/* Debian's cron reads only the beginning of a long variable. If that loses a closing quote, it refuses the line. */
+static void cut_variable(const struct cron_system *system, size_t begin, struct cron_syntax *syntax)
+{
+    if (!system->is_emulated) {
+        syntax->obstacle = CRON_OBSTACLE_SIZE;
+        return;
+    }
+
+    syntax->text.data[begin + CRON_DEBIAN_LINE_MAX] = '\0';
+    if (syntax->value.size > 0)
+        explicit_bzero(syntax->value.data, syntax->value.size);
+    buffer_clear(&syntax->name);
+    buffer_clear(&syntax->value);
+    if (!crontab_take_variable(syntax->text.data + begin, &syntax->name, &syntax->value))
+        syntax->kind = CRON_SYNTAX_REFUSED;
+}
+
 static void classify(const struct cron_system *system, const char *owner, struct cron_syntax *syntax)
 {
     const bool is_cronie = system == NULL || system->flavour == CRON_FLAVOUR_CRONIE;
@@ -97,8 +122,8 @@ static void classify(const struct cron_system *system, const char *owner, struct
         syntax->kind = CRON_SYNTAX_VARIABLE;
         if (is_cronie)
             keep_quoted(at, &syntax->value);
-        if (!is_cronie && strlen(at) > CRON_DEBIAN_LINE_MAX) /* cron cuts it */
-            syntax->obstacle = CRON_OBSTACLE_SIZE;
+        if (!is_cronie && strlen(at) > CRON_DEBIAN_LINE_MAX)
+            cut_variable(system, (size_t)(at - text), syntax);
     }
 }
 

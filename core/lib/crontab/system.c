@@ -159,6 +159,9 @@ static void take_cronie(const struct cron_file *program, struct cron_system *sys
     system->flavour = CRON_FLAVOUR_CRONIE;
     system->spool = *spool;
     system->expands_addresses = has_text(program, "could not be expanded") || has_text(program, "expansion failed");
+    /* Distributions backport both features, so the version does not tell. */
+    system->has_strict_ranges = has_text(program, ",- \t\n");
+    system->has_line_options = has_text(program, "invalid job pid");
     if (has_text(program, longer))
         strcpy(system->default_path, longer);
 }
@@ -239,6 +242,8 @@ static void take_options(const struct cron_daemon *daemon, struct cron_system *s
     system->permits_any_file = is_cronie && cron_daemon_option(daemon, 'p') != NULL;
     system->is_clustered = is_cronie && cron_daemon_option(daemon, 'c') != NULL;
     system->has_random_delay = is_cronie && delay != NULL && delay[strspn(delay, "0")] != '\0';
+    if (system->has_random_delay)
+        system->random_delay_minutes = cron_parse_random_delay(delay);
 }
 
 static void find_zones(const struct cron_daemon *daemon, struct cron_system *system)
@@ -275,6 +280,16 @@ void cron_system_read(const char *root, struct cron_system *ret)
 void cron_system_read_program(const char *root, struct cron_system *ret)
 {
     read_system(root, false, ret);
+}
+
+void cron_system_emulate(struct cron_system *system)
+{
+    struct cron_file file;
+    struct error ignored; /* Machines without an id make the same choices. */
+    system->is_emulated = true;
+    if (cron_file_read(system->root, "/etc/machine-id", &file, &ignored) == STATUS_OK)
+        system->seed = hash64(0, cron_text_of(&file.text), file.text.size);
+    cron_file_deinit(&file);
 }
 
 bool cron_user_has_crontab(const char *root, const char *name)

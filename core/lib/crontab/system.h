@@ -28,9 +28,17 @@ struct cron_system {
     bool permits_any_file;   /* cronie's -p */
     bool is_clustered;       /* cronie's -c */
     bool has_random_delay, expands_addresses;
+    int random_delay_minutes; /* RANDOM_DELAY in the environment of cronie */
+    bool has_strict_ranges;   /* cronie before 1.6 refuses "1~5" and "5-1" */
+    bool has_line_options;    /* cronie since 1.7 reads "-n" before a command */
+    /* From cron_system_emulate: */
+    bool is_emulated;
+    uint64_t seed; /* differs between machines */
 };
 void cron_system_read(const char *root, struct cron_system *ret);
 void cron_system_read_program(const char *root, struct cron_system *ret); /* faster, and without the zones */
+/* For an agent that replaces this cron: readers of crontabs then make cron's own choices (lib/crontab/emulation.h). */
+void cron_system_emulate(struct cron_system *system);
 
 /* The IANA name of the machine's time zone; not checked. False, and "UTC", if it is unknown. */
 bool cron_machine_zone(const char *root, char *out, size_t out_size);

@@ -1,10 +1,12 @@
 #include "lib/crontab/table.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/emulation.h"
 #include "lib/crontab/lines.h"
 #include "lib/crontab/script.h"
 
@@ -19,6 +21,7 @@ struct variable {
 
 struct table {
     const struct cron_system *system;
+    const struct cron_emulation *emulation;        /* NULL: the system is not emulated */
     struct variable variables[FILE_VARIABLES_MAX]; /* in the order of the names */
     uint32_t count;
     bool lacks_variables, failed;
@@ -128,6 +131,10 @@ static void settle_variables(struct table *table)
         buffer_append_char(&table->environment, '\0');
         const enum cron_obstacle obstacle = judge_variable(table, variable, cron_text_of(&table->masked));
         table->obstacle = table->obstacle != CRON_OBSTACLE_NONE ? table->obstacle : obstacle;
+    }
+    if (table->emulation != NULL) {
+        table->zone = table->emulation->zone;
+        table->has_random_delay = false; /* The schedules include it. */
     }
     table->masks_size = table->masks.values.size;
     table->masks_numbered = table->masks.numbered;
@@ -240,6 +247,9 @@ static void fill_line(struct table *table, const struct cron_syntax *syntax, str
 struct cron_old_reading {
     struct table table;
     const struct cron_syntax *syntax;
+    /* For an emulated system: */
+    struct cron_emulation emulation;
+    struct table brief; /* has only the variables of the mail; see fill_brief_line */
 };
 
 struct cron_line cron_line_with_old_masks(const struct cron_line *line)
@@ -250,38 +260,43 @@ struct cron_line cron_line_with_old_masks(const struct cron_line *line)
     return old;
 }
 
-/* Cron and a job might disagree about the times or the meaning of any other line. */
-static bool has_only_odd_texts(const struct table *table, const struct cron_syntax *syntax)
-{
-    const bool has_times = syntax->obstacle == CRON_OBSTACLE_NONE && !table->has_random_delay && *table->zone != '\0';
-    const bool has_command = *syntax->command != '-' && strlen(syntax->command) <= CRON_ENTRY_SIZE_MAX;
-    const bool has_user = strcmp(cron_text_of(&syntax->user), cron_text_of(&table->user)) == 0;
-    const bool has_variables = table->obstacle != CRON_OBSTACLE_SIZE;
-    const bool has_texts = has_command && has_user && has_variables;
-    return has_times && has_texts;
-}
-
 bool cron_line_write_script(const struct cron_line *line, struct buffer *out)
 {
-    const struct table *table = &line->old->table;
-    (void)cron_line_with_old_masks(line); /* fills that table */
-    if (!has_only_odd_texts(table, line->old->syntax))
+    const struct cron_emulation *emulation = &line->old->emulation;
+    const struct cron_syntax *syntax = line->old->syntax;
+    const bool has_user = strcmp(cron_text_of(&syntax->user), line->entry.user) == 0;
+    const bool has_variables = emulation->assignments.failed == STATUS_OK && line->entry.environment.size > 0;
+    const bool is_known = line->entry.schedule_count > 0 && has_user && has_variables;
+    if (!is_known)
         return false;
 
-    auto_buffer struct buffer environment = {.limit = TEXT_MAX};
-    for (uint32_t i = 0; i < table->count; i++) {
-        if (table->variables[i].is_cut)
-            return false;
-        buffer_appendf(&environment, "%s=", table->variables[i].name);
-        cron_put_text(&environment, table->variables[i].value);
-    }
-    if (environment.failed != STATUS_OK)
+    auto_buffer struct buffer command = {.limit = TEXT_MAX};
+    auto_buffer struct buffer input = {.limit = TEXT_MAX};
+    bool ignored;
+    (void)crontab_split_command(syntax->command, line->entry.flavour == CRON_FLAVOUR_CRONIE, &command, &input,
+                                &ignored);
+    if (command.failed != STATUS_OK || input.failed != STATUS_OK)
         return false;
 
-    cron_script_write(buffer_bytes(&environment), cron_text_of(&table->raw_command), cron_text_of(&table->raw_input),
-                      out);
+    cron_script_write(buffer_bytes(&emulation->assignments), cron_text_of(&command), cron_text_of(&input), out);
     buffer_append_char(out, '\0');
     return out->failed == STATUS_OK;
+}
+
+/* A script runs a line that is too large for an entry, so the entry only needs to name the line and address its mail.
+ * A long command keeps only its program, because the masks might not recognize a part of a secret. */
+static void fill_brief_line(struct table *brief, struct cron_syntax syntax, struct cron_line *line)
+{
+    char program[SHOWN_MAX + sizeof " ..."];
+    if (strlen(syntax.command) > SHOWN_MAX) {
+        const size_t size = strcspn(syntax.command, " \t%=");
+        (void)snprintf(program, sizeof program, "%.*s ...", size < SHOWN_MAX ? (int)size : 0, syntax.command);
+        syntax.command = program;
+    }
+
+    fill_line(brief, &syntax, line);
+    if (line->obstacle == CRON_OBSTACLE_NONE)
+        line->obstacle = CRON_OBSTACLE_SIZE;
 }
 
 /* True: the line is one for the visitor. */
@@ -292,11 +307,20 @@ static bool take_line(struct table *table, const struct cron_syntax *syntax, boo
     for (size_t i = 0; i < 2 && syntax->kind == CRON_SYNTAX_VARIABLE && !is_marked; i++)
         set_variable(both[i], cron_text_of(&syntax->name), cron_text_of(&syntax->value),
                      syntax->obstacle != CRON_OBSTACLE_NONE);
+    const bool is_emulated = table->emulation != NULL && !is_marked;
+    const bool is_of_mail =
+        syntax->kind == CRON_SYNTAX_VARIABLE && cron_variable_is_of_mail(cron_text_of(&syntax->name));
+    if (is_emulated && is_of_mail)
+        set_variable(&line->old->brief, cron_text_of(&syntax->name), cron_text_of(&syntax->value), false);
     line->old->syntax = syntax;
     line->is_refused = syntax->kind == CRON_SYNTAX_REFUSED && !is_marked;
     if (syntax->kind != CRON_SYNTAX_ENTRY)
         return line->is_refused;
     fill_line(table, syntax, line);
+    const bool is_too_large = line->obstacle == CRON_OBSTACLE_SIZE || table->obstacle == CRON_OBSTACLE_SIZE;
+    if (is_emulated && is_too_large)
+        fill_brief_line(&line->old->brief, *syntax, line);
+    line->mails_only_failures = syntax->mails_only_failures;
     if (!has_newline)
         line->obstacle = CRON_OBSTACLE_NO_NEWLINE;
     return !table->failed;
@@ -313,7 +337,11 @@ static void read_lines(struct table *table, struct cron_old_reading *old, const 
         struct cron_syntax syntax;
         if (cron_marker_parse(bytes, &line.job))
             bytes = (struct bytes){(const char *)bytes.data + CRON_MARKER_SIZE, bytes.size - CRON_MARKER_SIZE};
-        if (!cron_syntax_read(table->system, owner, bytes, &syntax))
+        const bool is_read = cron_syntax_read(table->system, owner, bytes, &syntax);
+        const bool is_emulated = table->emulation != NULL && id_is_zero(&line.job);
+        if (is_read && is_emulated)
+            cron_emulation_apply(&old->emulation, &syntax);
+        if (!is_read)
             table->failed = true;
         else if (take_line(table, &syntax, at <= text.size, &line))
             goes_on = visit(arg, &line);
@@ -358,8 +386,15 @@ enum status cron_table_read(const struct cron_system *system, const char *path, 
     table_init(&table, system);
     table_init(&old.table, system);
     old.table.masks.is_old = true;
+    table_init(&old.brief, system);
+    cron_emulation_init(&old.emulation, system);
+    if (system->is_emulated)
+        table.emulation = old.brief.emulation = &old.emulation;
     read_lines(&table, &old, cron_path_owner(path), text, visit, arg);
     table_deinit(&table);
     table_deinit(&old.table);
+    table_deinit(&old.brief);
+    cron_emulation_deinit(&old.emulation);
+    table.failed |= old.brief.failed;
     return table.failed || old.table.failed ? STATUS_NO_MEMORY : STATUS_OK;
 }

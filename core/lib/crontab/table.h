@@ -37,6 +37,7 @@ struct cron_line {
     bool is_refused;   /* cron finds an error in it; the members below are not set. Never with a marker */
     /* Only what follows from this line and the variables above it; see also cron_file_obstacle. */
     enum cron_obstacle obstacle;
+    bool mails_only_failures; /* cronie's "-n"; only if the system is emulated */
     struct id id;
     struct bytes encoded;
     struct cron_entry entry;
@@ -45,7 +46,8 @@ struct cron_line {
 };
 /* The same line with the masks of 0.3.0. Only during the call of the visitor, and not for a refused line. */
 struct cron_line cron_line_with_old_masks(const struct cron_line *line);
-/* Likewise: appends its script (lib/crontab/script.h) and a NUL. False: no script can run it as cron does. */
+/* Likewise, if the system is emulated: appends its script (lib/crontab/script.h) and a NUL. False: no script can run it
+ * as cron does. */
 must_use bool cron_line_write_script(const struct cron_line *line, struct buffer *out);
 
 /* Calls `visit` for each such line, until it returns false. `path` tells whether the lines name users. Fails only with

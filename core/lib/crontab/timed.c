@@ -120,6 +120,7 @@ enum status cron_timed_read(const struct cron_system *system, struct cron_timed_
     struct timed timed = {.scan.system = *system, .reading = reading, .err = err};
     struct buffer paths;
     struct cron_note note;
+    cron_system_emulate(&timed.scan.system);
     cron_inventory_writer_init(&timed.scan.writer);
     buffer_init(&paths, PATHS_SIZE_MAX);
     cron_put_text(&paths, "/etc/crontab");

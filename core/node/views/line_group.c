@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/messages/released.h"
 #include "model/scope.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -79,6 +80,30 @@ static enum status name_hosts(struct state_view *view, uint32_t *serials, size_t
     return STATUS_OK;
 }
 
+void line_group_recount(const char *text, int64_t host_count, struct buffer *out)
+{
+    const struct bytes words = released_find_failed_hosts(text);
+    const char *begin = words.data;
+    buffer_append(out, text, (size_t)(begin - text));
+    if (words.size > 0)
+        buffer_appendf(out, "%d hosts failed, including %s", (int)host_count, begin + words.size);
+}
+
+static enum status recount_error(struct problem *problem, struct error *err)
+{
+    auto_buffer struct buffer text = {.limit = 2 * sizeof problem->failed.error};
+    line_group_recount(problem->failed.error, problem->host_count, &text);
+    if (text.failed)
+        return error_no_memory(err);
+    if (text.size == 0)
+        return STATUS_OK;
+
+    const size_t size = utf8_cut(text.data, text.size, sizeof problem->failed.error - 1);
+    memcpy(problem->failed.error, text.data, size);
+    problem->failed.error[size] = '\0';
+    return STATUS_OK;
+}
+
 enum status line_group_merge(struct state_view *view, const struct scope *scope, struct problem *problem,
                              struct error *err)
 {
@@ -99,5 +124,9 @@ enum status line_group_merge(struct state_view *view, const struct scope *scope,
         return STATUS_OK;
 
     TRY(list_failed_hosts(view, problem->key.serial, &hosts, err));
-    return name_hosts(view, (void *)hosts.data, hosts.size / sizeof(uint32_t), problem, err);
+    const int64_t own_count = problem->host_count;
+    TRY(name_hosts(view, (void *)hosts.data, hosts.size / sizeof(uint32_t), problem, err));
+    if (problem->host_count <= own_count)
+        return STATUS_OK;
+    return recount_error(problem, err);
 }

@@ -655,7 +655,9 @@ static void a_survey_has_what_cron_runs_or_a_cause(void **state)
     put("/etc/passwd", "root:x:0:0::/:/bin/sh\n"); /* cron keeps the file that it has loaded */
     assert_string_equal(surveyed(), "1 lines ");
     put("/etc/cron.d/b", "@daily root -x\n");
-    assert_string_equal(surveyed(), "1 lines /etc/cron.d/b:1: the command begins with \"-\"");
+    assert_string_equal(surveyed(), "2 lines ");
+    put("/etc/default/cron", "TZ=ABC-1:23\n");
+    assert_non_null(strstr(surveyed(), "0 lines /etc/cron.d/a:3: the time zone has no known name"));
     put("/etc/default/cron", "EXTRA_OPTS=\"-L 15 -lq\"\n");
     assert_non_null(strstr(surveyed(), "does not know the option -lq"));
 }

@@ -63,6 +63,20 @@ static bool check_line(void *arg, const struct cron_line *line)
     return true;
 }
 
+static bool check_emulated_line(void *arg, const struct cron_line *line)
+{
+    struct cron_entry entry;
+    (void)arg;
+    if (line->is_refused || !id_is_zero(&line->job))
+        return true;
+    CHECK(cron_entry_decode(line->encoded, &entry));
+    CHECK(line->obstacle != CRON_OBSTACLE_RANDOM);
+    struct buffer script = {.limit = 1 << 20};
+    CHECK(!cron_line_write_script(line, &script) || entry.schedule_count == 1);
+    buffer_deinit(&script);
+    return true;
+}
+
 /* Each entry can be decoded, and markers change neither the entries nor the digest. */
 static void check_table(enum cron_flavour flavour, const char *path, struct bytes text)
 {
@@ -70,6 +84,10 @@ static void check_table(enum cron_flavour flavour, const char *path, struct byte
     const uint8_t key[CRON_KEY_SIZE] = {1};
     uint8_t digests[2][CRON_DIGEST_SIZE];
     struct reading readings[2];
+    struct cron_system emulated = system;
+    emulated.is_emulated = emulated.has_line_options = true;
+    emulated.seed = text.size * 7919;
+    CHECK(cron_table_read(&emulated, path, text, check_emulated_line, NULL) == STATUS_OK);
     for (int i = 0; i < 2; i++) {
         struct reading *reading = &readings[i];
         *reading = (struct reading){.text = text};

@@ -1,6 +1,7 @@
 /* Patterns for the sentences of released versions. */
 #include "lib/base/messages/released.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct pattern {
@@ -100,4 +101,15 @@ char *released_find_late_step(char *text)
 bool released_blames_lost_run(const char *text)
 {
     return strstr(text, " was lost") != NULL;
+}
+
+struct bytes released_find_failed_hosts(const char *text)
+{
+    for (; *text != '\0'; text++) {
+        int size = 0;
+        (void)sscanf(text, "%*[0-9] of %*[0-9] hos%*[ts] failed: %n", &size);
+        if (size > 0)
+            return (struct bytes){text, (size_t)size};
+    }
+    return (struct bytes){text, 0};
 }

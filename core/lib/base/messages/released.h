@@ -32,5 +32,7 @@ size_t released_advice_phrase(const char *text, struct buffer *out);
 char *released_find_late_step(char *text);
 /* Whether the text of a blocked step says that the run of its parent was lost. */
 bool released_blames_lost_run(const char *text);
+/* In a text with the error of a run on hosts: the words "1 of 2 hosts failed: ". Size 0 if it lacks them. */
+struct bytes released_find_failed_hosts(const char *text);
 
 #endif

@@ -59,6 +59,21 @@ static enum status add_advice(const struct message_reader *r, const struct job_s
     return STATUS_OK;
 }
 
+/* With a SHELL other than /bin/sh, the job has the arguments SHELL, "-c" and the command. */
+static const char *command_of(const cJSON *config)
+{
+    const char *argument = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(config, "argv"), 2));
+    return argument != NULL ? argument : json_get_text(config, "command");
+}
+
+static void recount(cJSON *event, const char *name, int64_t host_count)
+{
+    auto_buffer struct buffer text = {.limit = ENTRY_SIZE_MAX};
+    line_group_recount(json_get_text(event, name), host_count, &text);
+    if (text.failed == STATUS_OK && text.size > 0)
+        (void)cJSON_SetValuestring(json_get(event, name), text.data);
+}
+
 enum status message_add_line(const struct message_reader *r, const struct problem *problem, cJSON *event)
 {
     struct job_spec spec;
@@ -69,13 +84,16 @@ enum status message_add_line(const struct message_reader *r, const struct proble
     struct job_row job;
     TRY(state_get_job(r->view, &spec.id, &job, r->err));
     auto_json cJSON *config = document_member_parse(job.document, "config");
-    add_fact(event, "line_command", "%s", json_get_text(config, "command"));
+    add_fact(event, "line_command", "%s", command_of(config));
     add_fact(event, "line_user", "%s", json_get_text(config, "user"));
 
     struct problem merged = *problem;
     TRY(line_group_merge(r->view, r->health.scope, &merged, r->err));
-    if (merged.host_count > problem->host_count)
+    if (merged.host_count > problem->host_count) {
         add_fact(event, "line_hosts", "%d hosts: %s", (int)merged.host_count, merged.hosts);
+        recount(event, "summary", merged.host_count);
+        recount(event, "error", merged.host_count);
+    }
 
     char name[HOST_NAME_TEXT_SIZE];
     struct host_row host;
