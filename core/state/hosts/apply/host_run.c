@@ -137,9 +137,14 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
 /* A round without any run has one reason: a lost due time counts before one that is left out by plan. */
 static void note_skip(struct rollout *r, const struct host_run *run)
 {
-    const bool drops_time = r->plan.rules.every_run_counts && reason_is_overlap(run->reason);
-    if (drops_time && r->row.skipped_for == REASON_HOST_DRAINING && has_rule(r->a, RULE_DROPPED_WORK))
-        r->row.skipped_for = run->reason;
+    /* A drain must not hide an overlap on another host, because the job or a step below it may count that time. */
+    if (has_rule(r->a, RULE_DROPPED_WORK)) {
+        if (run->reason == REASON_HOST_DRAINING && reason_is_overlap((enum reason)r->row.skipped_for))
+            return;
+        if (r->row.skipped_for == REASON_HOST_DRAINING && reason_is_overlap(run->reason))
+            r->row.skipped_for = run->reason;
+    }
+
     if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
         (r->row.skipped_for == REASON_NONE || r->row.skipped_for == REASON_NO_LINE ||
          r->row.skipped_for == REASON_WITH_CRON || r->row.skipped_for == REASON_CLOCK_AHEAD ||

@@ -146,6 +146,8 @@ must_use enum status times_has(struct job_problems *p, uint64_t values, int64_t 
 /* *ret: the time stays, because the success has left out a drained host that lacks it. */
 must_use enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done,
                                             bool *ret);
+/* Whether the time is listed, and a host lacks it that has not succeeded in the run of `work` either. */
+must_use enum status times_outlast_run(struct job_problems *p, const struct work *work, int64_t due_ms, bool *ret);
 /* TOO_MANY: nothing has changed. */
 must_use enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap);
 must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);

@@ -209,6 +209,20 @@ static enum status follow_early_failure(struct job_problems *p, const struct wor
     return STATUS_OK;
 }
 
+/* Some hosts have missed the run. The success covers earlier work, but no single due time that a host still lacks. */
+static enum status count_partial_success(struct job_problems *p, const struct work *work, const struct job_marks *marks,
+                                         const struct job_result *result, const struct gap *gap, bool *ret_is_added)
+{
+    bool keeps_time = work->is_backfill || work->counts_each_time;
+    if (!keeps_time && has_rule(p->a, RULE_ONLY_WORK_CLOSES))
+        TRY(times_outlast_run(p, work, result->scheduled_ms, &keeps_time));
+
+    TRY(count_gap(p, work, marks, result, gap, ret_is_added));
+    if (keeps_time)
+        return STATUS_OK;
+    return count_done(p, work, result, false);
+}
+
 static enum status count_work(struct job_problems *p, const struct work *work, const struct job_marks *marks,
                               const struct job_result *result, enum work_end end, bool *ret_is_added)
 {
@@ -232,10 +246,8 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         return STATUS_OK;
     if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))
         return status;
-    if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST) {
-        status = count_gap(p, work, marks, result, &gap, ret_is_added);
-        return status || work->is_backfill || work->counts_each_time ? status : count_done(p, work, result, false);
-    }
+    if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST)
+        return count_partial_success(p, work, marks, result, &gap, ret_is_added);
     return count_gap(p, work, marks, result, &gap, ret_is_added);
 }
 

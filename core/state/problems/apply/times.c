@@ -1,5 +1,6 @@
 /* The due times of a problem of the kind TIMES. Its parts count them, and show the newest of each sort. */
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/read.h"
 
@@ -233,7 +234,7 @@ enum status times_cut(struct job_problems *p, struct problem *problem, int64_t m
     return status;
 }
 
-/* --- a success that has left out drained hosts --- */
+/* --- a success that has left out hosts --- */
 
 struct left_out {
     struct apply *a;
@@ -244,6 +245,34 @@ struct left_out {
     bool is_found;
     enum status status;
 };
+
+static bool find_lacking(void *arg, const struct host_run *earlier)
+{
+    struct left_out *left = arg;
+    left->has_hosts = true;
+    if (!host_run_lacks_work(earlier))
+        return true;
+
+    bool has_done = false;
+    left->status = state_host_has_done(&left->a->view, *left->success, earlier->host, &has_done, left->a->err);
+    left->is_found = !has_done;
+    return has_done && !left->status;
+}
+
+enum status times_outlast_run(struct job_problems *p, const struct work *work, int64_t due_ms, bool *ret)
+{
+    struct problem_time time;
+    struct row_key key;
+    *ret = false;
+    const enum status status = find_time(p, work->values, due_ms, &key, &time);
+    if (status)
+        return or_absent(status);
+
+    struct left_out left = {.a = p->a, .success = &work->execution};
+    TRY(or_absent(state_walk_host_runs(&p->a->view, &time.part.execution, 0, find_lacking, &left, p->a->err)));
+    *ret = left.is_found || !left.has_hosts;
+    return left.status;
+}
 
 static bool was_drained(const struct host_run *run)
 {
