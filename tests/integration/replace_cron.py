@@ -396,6 +396,23 @@ class Differential(BareGuestCase):
             return {entry["command"].split()[1] for entry in self.node.get("/api/v1/cron/entries").json["entries"] if "last_result" in json.dumps(entry)}
         wait_for(lambda: with_results() >= expected - {"long"}, "the results in the list")
 
+    def test_no_failure_behind_the_guard_for_anacron_is_green(self):
+        def results():
+            self.clock.step(1 if self.clock.now() % 60 < 45 else 0)
+            return [group.get("last_result", {}).get("status") for entry in self.node.get("/api/v1/cron/entries").json["entries"]
+                    if "RANDOM" in entry["command"] for group in entry["groups"]]
+        self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
+        command = "sleep $(( ( RANDOM \\% 600 ) + 1 ))m && test -x /usr/sbin/anacron || ( cd / && run-parts --report /etc/cron.{} )"
+        for guest in self.both:
+            write(guest.path("/srv/bin/sleep"), "#!/bin/sh\n", 0o755)
+            write(guest.path("/etc/cron.d/parts"), 'MAILTO=""\nPATH=/srv/bin:/usr/bin\n' + "".join(f"* * * * * root {command.format(name)}\n" for name in ("daily", "monthly")))
+        self.on_both("for name in daily monthly; do rm -rf /etc/cron.$name; mkdir /etc/cron.$name; ln -s /srv/work /etc/cron.$name; done")
+        self.turn_on()
+        for anacron, work, result in (("true", "false", "left_to_anacron"), ("absent", "true", "success"), ("absent", "false", "failed")):
+            self.on_both(f"ln -sf /bin/{anacron} /usr/sbin/anacron; ln -sf /bin/{work} /srv/work")
+            self.minute("agent")
+            wait_for(lambda: results() == [result] * 2, result)  # noqa: B023
+
     def test_pam_cannot_be_loaded(self):
         self.begin("2035-06-04T10:00+02:00", has_all_crontabs=False)
         self.turn_on()

@@ -7,7 +7,7 @@
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
 
-enum { STEP_S = 30 * 60, COMPARED_S = 400 * 24 * 3600 };
+enum { STEP_S = 30 * 60, COMPARED_S = 400 * 24 * 3600, ZONE_SEARCHES_MAX = 16 };
 
 enum fit { FIT_NONE, FIT_FUTURE, FIT_EXACT };
 
@@ -94,7 +94,7 @@ static bool begins_as_rule(const char *value)
     return *value == '<' || has_offset;
 }
 
-void cron_find_zone_of_variable(const char *value, char name[CRON_ZONE_MAX + 1])
+void cron_find_zone_of_variable(const char *value, uint32_t *searches, char name[CRON_ZONE_MAX + 1])
 {
     static const char directory[] = ZONEINFO_DIRECTORY "/";
     value += *value == ':';
@@ -114,6 +114,10 @@ void cron_find_zone_of_variable(const char *value, char name[CRON_ZONE_MAX + 1])
     (void)snprintf(name, CRON_ZONE_MAX + 1, "%s", is_path ? "" : "UTC");
     if (!begins_as_rule(value))
         return;
+    if (++*searches > ZONE_SEARCHES_MAX) {
+        name[0] = '\0';
+        return;
+    }
 
     struct zone *rules = NULL;
     write_zone_of_rule(value, &data);

@@ -34,7 +34,7 @@ static void take_variable(struct cron_emulation *emulation, const char *name, co
     else if (strcmp(name, "CRON_TZ") == 0 && *value == '\0')
         memcpy(emulation->zone, emulation->system->zone, sizeof emulation->zone);
     else if (strcmp(name, "CRON_TZ") == 0)
-        cron_find_zone_of_variable(value, emulation->zone);
+        cron_find_zone_of_variable(value, &emulation->zone_searches, emulation->zone);
 }
 
 void cron_emulation_init(struct cron_emulation *emulation, const struct cron_system *system)

@@ -14,6 +14,9 @@ struct cron_emulation {
     int random_delay_minutes;
     char zone[CRON_ZONE_MAX + 1]; /* "": no named zone has its rules */
     struct buffer assignments;    /* each "NAME=value" with a NUL, in the order of the file; has secrets */
+    /* A small file must not cost much time: */
+    uint32_t zone_searches;
+    size_t scripted_size; /* the sum of the assignments in all scripts so far */
 };
 void cron_emulation_init(struct cron_emulation *emulation, const struct cron_system *system);
 void cron_emulation_deinit(struct cron_emulation *emulation);

@@ -262,7 +262,11 @@ struct cron_line cron_line_with_old_masks(const struct cron_line *line)
 
 bool cron_line_write_script(const struct cron_line *line, struct buffer *out)
 {
-    const struct cron_emulation *emulation = &line->old->emulation;
+    struct cron_emulation *emulation = &line->old->emulation;
+    emulation->scripted_size += emulation->assignments.size;
+    if (emulation->scripted_size > SPENT_MAX)
+        return false;
+
     const struct cron_syntax *syntax = line->old->syntax;
     const bool has_user = strcmp(cron_text_of(&syntax->user), line->entry.user) == 0;
     const bool has_variables = emulation->assignments.failed == STATUS_OK && line->entry.environment.size > 0;

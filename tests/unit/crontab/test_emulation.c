@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../seeds.h"
+#include "lib/base/cleanup.h"
 #include "lib/crontab/fields.h"
 #include "lib/crontab/table.h"
 
@@ -71,6 +72,33 @@ static void lines_get_exact_times(void **unused)
     assert_string_equal(read_last("0 3,22-2 * * * x\n", 0, true), "refused");
 }
 
+static bool count_script(void *count, const struct cron_line *line)
+{
+    auto_buffer struct buffer script = {.limit = 1 << 20};
+    *(int *)count += cron_line_write_script(line, &script);
+    return true;
+}
+
+static void the_work_for_one_file_has_limits(void **unused)
+{
+    auto_buffer struct buffer text = {.limit = 1 << 20};
+    (void)unused;
+    for (int rules = 1; rules <= 17; rules++)
+        buffer_append_string(&text, "CRON_TZ=ABC0\n@daily x\n");
+    assert_string_equal(read_last(text.data, 0, false), "inexact");
+    assert_string_equal(read_last(strchr(text.data, '@'), 0, false), "@daily UTC x");
+
+    const struct cron_system system = {.root = "", .flavour = CRON_FLAVOUR_CRONIE, .zone = "UTC", .is_emulated = true};
+    int count = 0;
+    buffer_clear(&text);
+    buffer_appendf(&text, "A=%0100000d\n", 0);
+    for (int i = 0; i < 100; i++)
+        buffer_append_string(&text, "@daily x\n");
+    assert_int_equal(cron_table_read(&system, "/var/spool/cron/ann", buffer_bytes(&text), count_script, &count),
+                     STATUS_OK);
+    assert_int_equal(count, CRON_INVENTORY_SIZE_MAX / 100000);
+}
+
 static void machines_use_the_whole_range_and_keep_their_choice(void **unused)
 {
     uint64_t seen = 0;
@@ -128,6 +156,7 @@ static void a_delay_neither_loses_nor_adds_a_start(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(lines_get_exact_times),
+                                       cmocka_unit_test(the_work_for_one_file_has_limits),
                                        cmocka_unit_test(machines_use_the_whole_range_and_keep_their_choice),
                                        cmocka_unit_test(a_delay_neither_loses_nor_adds_a_start)};
     return cmocka_run_group_tests(tests, NULL, NULL);
