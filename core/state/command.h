@@ -229,7 +229,12 @@ struct trigger_run {
 void trigger_run_encode(const struct trigger_run *command, struct buffer *out);
 
 /* Level 4: on which hosts or nodes of a job with `all` work is repeated. Numbers are on disk. */
-enum repeat { REPEAT_EVERYWHERE, REPEAT_MISSING /* state/hosts/missing.h */, REPEAT_MISSING_AND_LOST };
+enum repeat {
+    REPEAT_EVERYWHERE,
+    REPEAT_MISSING, /* state/hosts/missing.h */
+    REPEAT_MISSING_AND_LOST,
+    REPEAT_UNREPORTED, /* level 5, only in a TRIGGER: a success in the ledger of a host counts as its result */
+};
 
 /* Tagged fields of a TRIGGER, for runs that no user asked for just now. */
 struct trigger_cause {

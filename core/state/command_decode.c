@@ -433,9 +433,10 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
     const struct bytes *hosts = own_value(own, COMMAND_FIELD_FAILED_HOSTS);
     if (hosts->size == ID_SIZE || hosts->size == ID_SIZE + 1)
         memcpy(ret->failed_hosts_of.bytes, hosts->data, ID_SIZE);
-    if (hosts->size == ID_SIZE + 1)
-        ret->repeat =
-            ((const uint8_t *)hosts->data)[ID_SIZE] == REPEAT_MISSING ? REPEAT_MISSING : REPEAT_MISSING_AND_LOST;
+    if (hosts->size == ID_SIZE + 1) {
+        const enum repeat repeat = (enum repeat)((const uint8_t *)hosts->data)[ID_SIZE];
+        ret->repeat = repeat == REPEAT_MISSING || repeat == REPEAT_UNREPORTED ? repeat : REPEAT_MISSING_AND_LOST;
+    }
     if (trigger->data != NULL)
         ret->trigger = (enum run_trigger) * (const uint8_t *)trigger->data;
     if (scheduled->data != NULL)

@@ -57,7 +57,7 @@
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
     /* retention/rows.c */ \
-    X(histories_table) X(sweep_walks_table) \
+    X(histories_table) X(deleted_times_table) X(sweep_walks_table) \
     /* inventory/rows.c */ \
     X(inventories_table) X(inventory_notes_table) X(entries_table) X(entry_counts_table) X(entry_places_table) \
     X(entry_hosts_table) X(removed_inventories_table) \

@@ -124,6 +124,16 @@ jobs:
         clock.step(31 * 86400)
         self.assertEqual(len(node.start().jobs()), 1)
 
+    def test_the_advice_closes_the_problem_of_a_removed_line(self):
+        node = self.make(f"{RARE} false\n{RARE} date\n").start()
+        job = node.job("false")["id"]
+        node.trigger(job)
+        [problem] = wait_for(lambda: node.get(f"/api/v1/problems?job={job}").json["problems"], "the failure")
+        path = f"/api/v1/problems/{problem['id']}"
+        node.hang_up(f"{RARE} date\n")
+        wait_for(lambda: "problem dismiss" in node.get(path).json["command"], "the advice to dismiss it")
+        self.assertEqual(node.post(f"{path}/retry", {}).json["cause"], "cannot_repeat")
+
     def test_a_bad_reload_keeps_the_jobs_and_is_a_problem(self):
         good = f"{RARE} echo one\n"
         node = self.make(good).start()

@@ -154,7 +154,7 @@ class Mixed(TestCase):
         self.node.clock.step(1)
         [problem] = self.node.get("/api/v1/problems?job=step").json["problems"]
         self.assertEqual((problem["count"], instant(problem["since"]), "retry_refusal" in problem), (4, START + 60, True))
-        self.assertEqual(problem["command"], f"chronosctl job backfill first --since {problem['since']} --until {problem['scheduled_time']} --include-done")
+        self.assertIn("has not reported", problem["retry_refusal"])
 
     def fail_on_one_host_after_an_outage(self):
         """The missed time is a problem of the whole job, so the trigger gets one of its own."""

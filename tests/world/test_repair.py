@@ -93,11 +93,11 @@ class Repair(RetryCase):
         self.node.clock.step(100)
         self.assertEqual((self.did(), self.problems()), (DAYS, []))
         self.node.patch("/api/v1/jobs/job", {"schedule": "0 2 * * *"})
-        self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", RANGE).status, 409)
+        self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", RANGE).json["total"], 0)
 
-    def test_a_backfill_of_other_values_is_not_refused(self):
+    def test_a_backfill_of_other_values_leaves_nothing_out(self):
         self.node.create(name="job", schedule="0 2 * * *", params=REGION, command="true")
-        for region, status in ("us", 202), ("asia", 202), ("eu", 202), ("asia", 409):
+        for region, status in ("us", 202), ("asia", 202), ("eu", 202), ("asia", 200):
             self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", {**RANGE, "params": {"region": region}}).status, status)
             self.node.clock.step(20)
 
@@ -159,7 +159,7 @@ class Repair(RetryCase):
         _, waiting, last = (self.node.trigger("job")["id"] for _ in range(3))
         self.node.post("/api/v1/jobs/job/backfill", RANGE)
         self.assertRegex(self.say("round", "cancel", last), r"job +cancelled.*\n.*load ")
-        self.assertRegex(self.say("job", "delete", "load", "job"), rf"{waiting}, due .* is cancelled\n.*backfill_\w+: the last 4 of its 4 runs")
+        self.assertRegex(self.say("job", "delete", "load", "job"), rf"{waiting}, due .* is cancelled\n.*backfill_\w+ leaves 4 due times")
         self.assertEqual(self.node.execution(waiting)["status"], "cancelled")
 
     def test_one_due_time_is_dismissed_alone(self):

@@ -69,10 +69,10 @@ class OnNodes(RetryCase):
                                               "params": {**REGION, "mode": {"default": "fast"}}})
         self.assertRegex(self.say("retry", "dump", code=1), r"(?s)2 problems.*--all.*prob_\w+ +dump .*region=")
         self.trigger("dump")
-        self.assertEqual((self.did(), self.needs("jobs/dump", all=True)), (["eu-fast"], "force"))
-        self.assertRegex(self.say("retry", failed[0], "--force", "--dry-run"), r"(?s)region=us\) runs\n.*dump has changed.*later time")
+        self.assertEqual(self.did(), ["eu-fast"])
+        self.assertRegex(self.say("retry", failed[0], "--dry-run"), r"(?s)region=us\) runs\n.*dump has changed.*later time")
         self.assertEqual(self.did(), [])
-        self.say("retry", "dump", "--all", "--force", "--wait")
+        self.say("retry", "dump", "--all", "--wait")
         self.assertEqual((self.did(), self.problems()), (["asia-fast", "us-fast"], []))
         self.assertIn("no unfinished work", self.say("retry", "dump", code=1))
 

@@ -356,6 +356,8 @@ static bool make_headers(const struct client *client, bool has_token, const stru
                 add_header(headers, accept) && add_header(headers, "Expect:") &&
                 (!has_token || add_header(headers, client->authorization.data)) &&
                 (client->key_header[0] == '\0' || add_header(headers, client->key_header));
+    if (made && strcmp(request->method, "GET") != 0) /* a deletion or cancel then lists the work that it drops */
+        made = add_header(headers, "Prefer: return=representation");
     if (request->if_match == NULL)
         return made;
     (void)snprintf(match, sizeof match, "If-Match: %s", request->if_match);

@@ -1,6 +1,4 @@
 /* job backfill: runs a job for past due times, and shows or cancels active backfills. */
-#include "ctl/commands/backfill.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +11,7 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 
@@ -271,43 +270,17 @@ static int show_backfills(struct invocation *invocation, const char *reference)
     return code;
 }
 
-static void tell_of_rest(const cJSON *row)
-{
-    const int64_t total = json_get_int(row, "total", 0);
-    const int64_t left = total - json_get_int(row, "ended", 0) - json_get_int(row, "active", 0);
-    if (left > 0)
-        complain(json_get_string(row, "id"), "the last %" PRId64 " of its %" PRId64 " runs, up to %s, will not start",
-                 left, total, json_get_text(row, "to"));
-}
-
-cJSON *backfills_read(struct invocation *invocation, const char *reference)
-{
-    cJSON *list = NULL;
-    struct buffer path;
-    api_path(&path, "jobs", reference, "/backfills");
-    const bool is_read = get_quietly(invocation, path.data, &list);
-    buffer_deinit(&path);
-    return is_read ? list : NULL;
-}
-
-void backfills_tell_of_deletion(const cJSON *list)
-{
-    const cJSON *row;
-    cJSON_ArrayForEach(row, json_get(list, "backfills"))
-        tell_of_rest(row);
-}
-
 static int end_one(struct invocation *invocation, const char *reference, const char *id)
 {
     struct buffer path;
-    struct response response;
+    auto_json cJSON *answer = NULL;
     api_path(&path, "jobs", reference, "/backfills");
     path_append(&path, id);
-    int code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
+    int code = rest_json(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &answer, NULL);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    response_deinit(&response);
+    show_warnings(NULL, json_get(answer, "warnings"));
     if (invocation->format == FORMAT_TABLE || invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s%s\n", id, invocation->format == FORMAT_NAME ? "" : " ended");
     return EXIT_CODE_OK;
@@ -326,8 +299,6 @@ static int end_backfills(struct invocation *invocation, const char *reference)
     cJSON_ArrayForEach(row, rows) {
         const char *id = json_get_string(row, "id");
         int one = id != NULL ? end_one(invocation, reference, id) : EXIT_CODE_OK;
-        if (one == EXIT_CODE_OK)
-            tell_of_rest(row);
         code = code == EXIT_CODE_OK ? one : code;
     }
     cJSON_Delete(answer);

@@ -286,6 +286,22 @@ static enum status write_edit(const struct writing *p)
     return or_absent(status);
 }
 
+/* Why only a dismissal or a later success closes this unfinished work. NULL: that is not so. */
+static const char *explain_no_retry(const struct writing *p, const struct job_spec *spec)
+{
+    if (!problem_is_work(p->problem->key.kind) || has_hidden_cause(p))
+        return NULL;
+    if (p->problem->key.kind == PROBLEM_REST)
+        return "this work is only counted; find its runs (run list --status failed), and replay those that you need";
+    if (spec->rules.ping_grace_ms > 0)
+        return "the job runs elsewhere; its next success closes the problem";
+    if (spec->rules.watched)
+        return "only its crontab starts a watched line; its next success closes the problem";
+    if (p->part->reason == REASON_VALUES_DIFFER)
+        return "its parents ran with different values; trigger the parent that lacks the value, or dismiss the problem";
+    return NULL;
+}
+
 static enum status write_help(const struct writing *p)
 {
     char remedy[PROBLEM_REMEDY_SIZE];
@@ -295,20 +311,22 @@ static enum status write_help(const struct writing *p)
     struct job_spec spec = {.serial = 0};
     struct error ignored; /* problem_owner_read has read this row */
     const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
-    const bool is_hidden = has_hidden_cause(p), is_unpaired = p->part->reason == REASON_VALUES_DIFFER;
+    const bool is_hidden = has_hidden_cause(p);
+    const char *no_retry = is_job ? explain_no_retry(p, &spec) : NULL;
     enum waiting_retry retry = WAITING_RETRY_NONE;
     if (kind == PROBLEM_SLOW && waiting_retry_judge(p->view, &p->part->execution, &retry, &ignored) != STATUS_OK)
         retry = WAITING_RETRY_NONE;
     const bool awaits_retry = retry == WAITING_RETRY_STARTS || retry == WAITING_RETRY_STARTS_OLD;
     struct id step;
     const bool has_work = problem_has_retry(kind) || awaits_retry;
-    const bool can_retry =
-        is_job && has_work && spec.rules.ping_grace_ms <= 0 && !spec.rules.watched && !is_hidden && !is_unpaired;
+    const bool can_retry = is_job && has_work && !is_hidden && no_retry == NULL;
     struct retry_advice advice = {.command = ""};
     if (can_retry)
         TRY(retry_advise(p->reader, p->view, p->problem, &advice, p->err));
     if (advice.refusal.code != STATUS_OK)
         json_member_string(p->w, "retry_refusal", advice.refusal.message);
+    if (no_retry != NULL)
+        json_member_string(p->w, "retry_refusal", no_retry);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + HOST_NAME_TEXT_SIZE], round[ID_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE];
     (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(p->problem->hosts, ","), p->problem->hosts);
@@ -317,7 +335,7 @@ static enum status write_help(const struct writing *p)
         words = "notifier test";
     } else if (advice.command[0] != '\0') {
         memcpy(remedy, advice.command, sizeof remedy);
-    } else if (kind == PROBLEM_SYSTEM && system_kind_of(p->owner->serial) == SYSTEM_RESTORE) {
+    } else if (kind == PROBLEM_SYSTEM || no_retry != NULL) {
         words = "problem dismiss --comment reviewed";
         operand = p->id;
     } else if (retry != WAITING_RETRY_NONE) {
@@ -327,8 +345,6 @@ static enum status write_help(const struct writing *p)
         words = "run get";
         id_format(EXECUTION_ID_PREFIX, &step, round);
         operand = round;
-    } else if (kind == PROBLEM_REST) {
-        words = "run list --status failed --job";
     } else if (kind == PROBLEM_STOPPED) {
         words = "job enable";
     } else if (kind == PROBLEM_SILENT) {
@@ -336,9 +352,6 @@ static enum status write_help(const struct writing *p)
     } else if (problem_is_difference(kind)) {
         words = "host get";
         operand = host;
-    } else if (kind == PROBLEM_SYSTEM) {
-        words = "problem dismiss --comment reviewed";
-        operand = p->id;
     } else if (kind == PROBLEM_HOSTS_LOST) {
         words = "host list --status";
         operand = "lost";
@@ -347,8 +360,6 @@ static enum status write_help(const struct writing *p)
     } else if (kind == PROBLEM_HELD) {
         words = spec.rules.hosts.size > 0 ? "host" : "node";
         operand = "list";
-    } else if (is_unpaired) {
-        words = "job get";
     } else if (!id_is_zero(&p->part->round) && !is_hidden && !spec.rules.watched) {
         words = "round get";
         operand = round;

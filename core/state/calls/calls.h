@@ -20,12 +20,13 @@ struct call {
     char key[CALL_KEY_MAX + 1];
     char group[CALL_GROUP_MAX + 1]; /* "": the group of the calls that name none */
     int64_t at_ms;
-    struct bytes params;                /* values (state/rounds/values.h); borrowed */
-    int64_t losses;                     /* runs that were lost */
-    struct id execution;                /* its newest run; zero: none */
-    int64_t attempts;                   /* of that run */
-    struct bytes error;                 /* one text, or empty; borrowed */
-    int64_t failed_ms;                  /* level 4, of a failed call: a stamp */
+    int64_t due_ms;      /* level 5, of a failed call that waits again: the time that its run gets; 0: `at_ms` */
+    struct bytes params; /* values (state/rounds/values.h); borrowed */
+    int64_t losses;      /* runs that were lost */
+    struct id execution; /* its newest run; zero: none */
+    int64_t attempts;    /* of that run */
+    struct bytes error;  /* one text, or empty; borrowed */
+    int64_t failed_ms;   /* level 4, of a failed call: a stamp */
     char added_by[PRINCIPAL_TEXT_SIZE]; /* level 4; "": not known */
 };
 

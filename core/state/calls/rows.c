@@ -55,7 +55,7 @@ static const struct member_field group_fields[] = {
 /* The other members are in the key. */
 static const struct member_field queued_fields[] = {
     STRING(1, call, key),   BYTES(2, call, params), INT(3, call, losses),       ID(4, call, execution),
-    INT(5, call, attempts), TEXTS(6, call, error),  STRING(20, call, added_by),
+    INT(5, call, attempts), TEXTS(6, call, error),  STRING(20, call, added_by), INT(21, call, due_ms),
 };
 static const struct member_field call_fields[] = {
     STRING(1, call, key),   BYTES(2, call, params),   INT(3, call, losses),       ID(4, call, execution),

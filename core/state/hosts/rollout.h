@@ -127,7 +127,7 @@ struct rollout_row {
     int64_t step_key;                       /* level 4: as in struct run_extras */
     int64_t has_only_hosts;                 /* level 4: 1: the run has `only_hosts` */
     int64_t jitter_ms;                      /* level 4: each host starts within this time after the due time */
-    int64_t skips_done;                     /* a backfill that leaves out what a host has reported as a success */
+    int64_t skips_done;                     /* it leaves out what a host has reported as a success */
     int64_t has_copies;                     /* agents may report it: its id is a due_run_id */
     int64_t is_autonomous;                  /* has_copies, and the job was autonomous */
     int64_t assigns_none;                   /* a report has created it, and the leader would not have */
@@ -137,6 +137,7 @@ struct rollout_row {
     int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
     int64_t correct_ms;       /* a stamp: when the ended run, or the problem of an open one, follows its hosts */
     int64_t listed_failures;  /* level 5: failed hosts that became a problem while the run was open */
+    int64_t is_repairing;     /* level 5: a retry has restarted failed hosts, and some have not succeeded yet */
     int64_t left_out;         /* level 4: hosts with an unknown result, which it does not repeat */
     int64_t is_outdated;      /* level 4: it follows an edit of its job if it turns out not to have started */
     int64_t catches_up;       /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */

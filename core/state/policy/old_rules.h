@@ -128,11 +128,13 @@ enum rule {
     /* A second retry forgets a drained host that the first retry has skipped, so its success closes the problem. */
     RULE_RETRY_KEEPS_DRAINED = 5,
     /* A problem keeps only its first and newest round, and ignores changed defaults. A trigger repairs any round, and
-     * a resume of that round mixes due times. A step of an open round gets no new default of the jobs above it. */
+     * a resume of that round mixes due times. A step of an open round gets no new default of the jobs above it. A
+     * repeated call gets a new due time. Retention does not note the due times of the runs that it deletes. */
     RULE_WORK_IDENTITY = 5,
     /* A run with nothing to do covers earlier work, and so does a run that lacks the node that has failed. */
     RULE_ONLY_WORK_CLOSES = 5,
-    /* The last run to arrive counts as the newest. A failure on a host counts only when its whole run has ended. */
+    /* The last run to arrive counts as the newest. A failure on a host counts only when its whole run has ended. A
+     * run awaits a report for up to an hour, even if an edit has taken its due time from the agent. */
     RULE_DUE_ORDER = 5,
     /* Overlaps, edits, disabled steps, restores and jobs that disable or delete themselves drop work without a problem.
      */

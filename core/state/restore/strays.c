@@ -1,5 +1,6 @@
 #include "state/restore/strays.h"
 
+#include "lib/base/messages/cause.h"
 #include "state/restore/kept.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
@@ -293,9 +294,10 @@ enum status stray_check_values(const struct execution_row *run, struct error *er
 {
     if (!run->lacks_values)
         return STATUS_OK;
-    return error_set(err, STATUS_CONFLICT,
-                     "a restore has lost the values of this run, which began after the snapshot; trigger the job with "
-                     "the right values, and dismiss the problem");
+    return error_set_cause(
+        err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+        "a restore has lost the values of this run, which began after the snapshot; trigger the job with "
+        "the right values, and dismiss the problem");
 }
 
 /* --- the catch-up after a restore --- */

@@ -1,5 +1,6 @@
 /* Counts the failures and skipped runs of a job, and notes what retention has deleted. */
 #include "state/retention/apply_internal.h"
+#include "state/retention/deleted_times.h"
 #include "state/retention/history.h"
 #include "state/rounds/values.h"
 
@@ -44,6 +45,33 @@ static bool note_time(struct history_row *row, int64_t due_ms, bool is_failure)
     return is_newest || is_newest_failure;
 }
 
+static enum status note_due_time(struct apply *a, const struct id *id, const struct execution_row *run)
+{
+    const bool is_success = run->status == RUN_SUCCESS;
+    const bool was_scheduled = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+    const bool was_repeated = run->trigger == TRIGGER_BACKFILL || run->trigger == TRIGGER_REPLAY;
+    const bool is_exception = is_success ? was_repeated : was_scheduled || run_status_is_failure(run->status);
+    if (!is_exception || !has_rule(a, RULE_WORK_IDENTITY))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    const enum status status = apply_get(a, KEY(&sched_table, run->serial), &spec);
+    if (status)
+        return or_absent(status);
+
+    struct execution_row fresh; /* other reads have ended the life of the texts of `run` */
+    TRY(apply_need(a, KEY(&executions_table, id), &fresh));
+    const uint64_t values =
+        is_success && spec.rules.set_count == 0 ? deleted_times_digest(fresh.params) : values_key(fresh.params);
+
+    struct deleted_times times;
+    TRY(deleted_times_read(&a->view, run->serial, is_success, &times, a->err));
+    /* Any failure creates the row, which tells it from a failure that an older level has deleted. */
+    if (is_success || was_scheduled)
+        deleted_times_add(&times, values, run->scheduled_ms);
+    return apply_put(a, KEY(&deleted_times_table, run->serial, (uint32_t)is_success), &times);
+}
+
 enum status history_note_deletion(struct apply *a, const struct id *id, const struct execution_row *run,
                                   const struct id *newest, const struct id *floor)
 {
@@ -53,32 +81,15 @@ enum status history_note_deletion(struct apply *a, const struct id *id, const st
     struct history_row row;
     if (!has_rule(a, RULE_FAILURES_KEPT_APART))
         return STATUS_OK;
+    TRY(note_due_time(a, id, run));
     enum status status = apply_get_or_zeros(a, KEY(&histories_table, 0), &row);
     if (!status && note_time(&row, due_ms, is_failure))
         status = apply_put(a, KEY(&histories_table, 0), &row);
-
-    struct job_marks marks = {.deleted = true};
-    const bool is_filled = run->status == RUN_SUCCESS &&
-                           (run->trigger == TRIGGER_BACKFILL || run->trigger == TRIGGER_REPLAY) &&
-                           has_rule(a, RULE_WORK_IDENTITY);
-    if (!status && is_filled)
-        status = or_absent(load_marks(a, run->serial, &marks));
-    if (!marks.deleted)
-        newest = &marks.newest;
     if (!status)
         status = newest != NULL ? load_or_count(a, run->serial, *newest, &row) : apply_get(a, key, &row);
     if (status)
         return or_absent(status);
     (void)note_time(&row, due_ms, is_failure); /* it is written anyway */
-    if (is_filled && (row.filled_to_ms == 0 || due_ms < row.filled_from_ms))
-        row.filled_from_ms = due_ms;
-    if (is_filled && due_ms > row.filled_to_ms)
-        row.filled_to_ms = due_ms;
-    if (is_filled) {
-        struct execution_row fresh; /* other reads have ended the life of the texts of `run` */
-        TRY(apply_need(a, KEY(&executions_table, id), &fresh));
-        history_add_filled(&row, values_key(fresh.params));
-    }
     row.failures -= is_failure && row.failures > 0;
     row.skips -= run->is_counted_skip && row.skips > 0;
     if (floor != NULL && run->is_counted_skip)
@@ -90,5 +101,7 @@ enum status history_note_deletion(struct apply *a, const struct id *id, const st
 
 enum status history_forget_job(struct apply *a, uint64_t serial)
 {
+    if (has_rule(a, RULE_WORK_IDENTITY))
+        TRY(apply_delete_all(a, KEY(&deleted_times_table, serial)));
     return has_rule(a, RULE_FAILURES_KEPT_APART) ? apply_drop(a, KEY(&histories_table, serial)) : STATUS_OK;
 }

@@ -6,8 +6,6 @@
 
 #include "state/state.h"
 
-enum { FILLED_VALUES_MAX = 32, FILLED_WORD_SIZE = sizeof "01234567 " };
-
 /* histories_table (level 4), key = serial: of a job that has had a failure or a skipped run, or whose chain has a gap.
  * The job 0 stands for all, and has only the two times. */
 struct history_row {
@@ -18,12 +16,7 @@ struct history_row {
     /* Level 5, the same for the class SKIP: */
     int64_t skips;
     struct id skips_floor;
-    int64_t filled_from_ms, filled_to_ms; /* level 5: the span of the deleted successes of backfills and retries */
-    char filled_values[FILLED_VALUES_MAX * (FILLED_WORD_SIZE - 1) + 1]; /* a word for each of their first values */
 };
-/* `values`: a values_key. */
-void history_add_filled(struct history_row *row, uint64_t values);
-bool history_has_filled(const struct history_row *row, uint64_t values);
 
 /* The limit of a job counts for each class by itself, so that no class pushes another out of the history. A run that
  * was skipped below level 5 is ORDINARY, because no row has counted it. */

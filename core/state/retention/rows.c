@@ -2,14 +2,9 @@
 #include "state/retention/history.h"
 #include "state/state_internal.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 static const struct member_field history_fields[] = {
-    INT(1, history_row, failures),       INT(2, history_row, deleted_ms),   INT(3, history_row, deleted_failure_ms),
-    ID(4, history_row, floor),           INT(5, history_row, skips),        ID(6, history_row, skips_floor),
-    INT(7, history_row, filled_from_ms), INT(8, history_row, filled_to_ms), STRING(9, history_row, filled_values)};
+    INT(1, history_row, failures), INT(2, history_row, deleted_ms), INT(3, history_row, deleted_failure_ms),
+    ID(4, history_row, floor),     INT(5, history_row, skips),      ID(6, history_row, skips_floor)};
 
 static bool is_possible(const void *decoded)
 {
@@ -35,22 +30,3 @@ const struct row_table sweep_walks_table = {
     ROW_FIELDS(sweep_walk, walk_fields),
     .limit = {LIMIT_COUNT, "one row for each table", NULL},
 };
-
-static void write_word(uint64_t values, char ret[FILLED_WORD_SIZE])
-{
-    (void)snprintf(ret, FILLED_WORD_SIZE, "%08" PRIx32 " ", (uint32_t)values);
-}
-
-bool history_has_filled(const struct history_row *row, uint64_t values)
-{
-    char word[FILLED_WORD_SIZE];
-    write_word(values, word);
-    return strstr(row->filled_values, word) != NULL;
-}
-
-void history_add_filled(struct history_row *row, uint64_t values)
-{
-    const size_t size = strlen(row->filled_values);
-    if (size + FILLED_WORD_SIZE <= sizeof row->filled_values && !history_has_filled(row, values))
-        write_word(values, row->filled_values + size);
-}

@@ -496,6 +496,8 @@ static enum status find_later_successes(const struct planner *p)
             continue;
         const struct older_work work = {node->planned.serial, values_key(params), node->due_ms, p->round->id};
         status = state_find_later_success(p->view, &work, &node->planned.is_overtaken, p->err);
+        if (!status && node->planned.is_overtaken)
+            status = state_find_newer_result(p->view, &work, &node->planned.has_newer_result, p->err);
     }
     return status;
 }

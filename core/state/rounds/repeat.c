@@ -139,8 +139,8 @@ static enum status is_rival(struct state_view *view, const struct older_work *wo
 
 /* A run is created at its due time or later, so older ones need no look. Results of agents may have no run. Beyond the
  * limit of the search, any later success counts. */
-enum status state_find_later_success(struct state_view *view, const struct older_work *work, bool *ret,
-                                     struct error *err)
+static enum status find_success(struct state_view *view, const struct older_work *work, bool needs_values, bool *ret,
+                                struct error *err)
 {
     struct execution_row run;
     struct job_marks marks;
@@ -149,6 +149,7 @@ enum status state_find_later_success(struct state_view *view, const struct older
     enum status status = state_get_marks(view, work->serial, &marks, err);
     if (status || (status = find_rivals(view, work, &rivals, err)))
         return or_absent(status);
+    rivals.need_values |= needs_values;
     bool has_any = marks.last_status == RUN_SUCCESS && marks.last_run_ms > work->due_ms &&
                    marks.last_run_ms <= marks.success_ms; /* a narrowed run does not move the latter */
     *ret = has_any && !rivals.need_values && rivals.call[0] == '\0';
@@ -167,4 +168,19 @@ enum status state_find_later_success(struct state_view *view, const struct older
     }
     *ret |= left == 0 && has_any;
     return or_absent(status);
+}
+
+enum status state_find_later_success(struct state_view *view, const struct older_work *work, bool *ret,
+                                     struct error *err)
+{
+    return find_success(view, work, false, ret, err);
+}
+
+/* The results of agents, which may have no run, have the default values. */
+enum status state_find_newer_result(struct state_view *view, const struct older_work *work, bool *ret,
+                                    struct error *err)
+{
+    struct job_spec spec = {.serial = 0};
+    TRY(or_absent(state_get_spec(view, work->serial, &spec, err)));
+    return find_success(view, work, work->values != 0 || !spec.rules.is_autonomous, ret, err);
 }

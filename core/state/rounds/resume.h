@@ -35,11 +35,12 @@ const char *resume_action_name(enum resume_action action);
 struct resume_step {
     uint64_t serial;
     enum resume_action action;
-    enum repeat repeat; /* RUN */
-    bool is_completing; /* RUN: see STEP_IS_COMPLETING */
-    bool is_lost;       /* it may have done its work, on some or all of its hosts */
-    bool is_changed;    /* the job differs from the one that its run had */
-    bool is_overtaken;  /* unless KEEP: the job has succeeded for a later time */
+    enum repeat repeat;    /* RUN */
+    bool is_completing;    /* RUN: see STEP_IS_COMPLETING */
+    bool is_lost;          /* it may have done its work, on some or all of its hosts */
+    bool is_changed;       /* the job differs from the one that its run had */
+    bool is_overtaken;     /* unless KEEP: the job has succeeded for a later time */
+    bool has_newer_result; /* that success had the values of the step */
     bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
 };
 struct resume_plan {
@@ -89,6 +90,9 @@ struct older_work {
  * set, only runs with its values count; for a step of a call, those of a call with its key; otherwise all. */
 must_use enum status state_find_later_success(struct state_view *view, const struct older_work *work, bool *ret,
                                               struct error *err);
+/* The same, but for work that is no step of a call, only successes with its values count. */
+must_use enum status state_find_newer_result(struct state_view *view, const struct older_work *work, bool *ret,
+                                             struct error *err);
 /* Whether work that has ended so may have been done. */
 bool work_may_be_done(int64_t status, int64_t reason);
 extern const char lost_work_refusal[];

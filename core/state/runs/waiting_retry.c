@@ -51,6 +51,26 @@ static enum status is_in_place(struct state_view *view, const struct open_run *r
     return STATUS_OK;
 }
 
+/* For an attempt that could start if its job had not changed. */
+static enum status judge_version(struct state_view *view, const struct open_run *run, enum waiting_retry *ret,
+                                 struct error *err)
+{
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    struct job_spec spec;
+    TRY(row_load(view, KEY(&sched_table, run->serial), &kept, &spec, err));
+    if (run->job_version == spec.version)
+        return STATUS_OK;
+
+    bool fits = false;
+    TRY(is_in_place(view, run, &spec, &fits, err));
+    const bool has_approval = run->extras.approval.state != APPROVAL_NONE || spec.rules.approval_role != 0;
+    if (!fits)
+        *ret = WAITING_RETRY_MISPLACED;
+    else if (has_approval || run_has_own_version(run))
+        *ret = WAITING_RETRY_STARTS_OLD;
+    return STATUS_OK;
+}
+
 enum status waiting_retry_judge(struct state_view *view, const struct id *execution, enum waiting_retry *ret,
                                 struct error *err)
 {
@@ -66,27 +86,39 @@ enum status waiting_retry_judge(struct state_view *view, const struct id *execut
         *ret = WAITING_RETRY_STARTS;
     if (*ret != WAITING_RETRY_STARTS)
         return STATUS_OK;
-
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, run.serial), &kept, &spec, err));
-    if (run.job_version == spec.version)
-        return STATUS_OK;
-
-    bool fits = false;
-    TRY(is_in_place(view, &run, &spec, &fits, err));
-    const bool has_approval = run.extras.approval.state != APPROVAL_NONE || spec.rules.approval_role != 0;
-    if (!fits)
-        *ret = WAITING_RETRY_MISPLACED;
-    else if (has_approval || run_has_own_version(&run))
-        *ret = WAITING_RETRY_STARTS_OLD;
-    return STATUS_OK;
+    return judge_version(view, &run, ret, err);
 }
 
-void retry_now_encode(const struct id *execution, uint32_t job_version, struct buffer *out)
+enum status waiting_retry_judge_failed(struct state_view *view, const struct id *execution, enum waiting_retry *ret,
+                                       struct error *err)
+{
+    struct open_run run;
+    struct rollout_row rollout;
+    *ret = WAITING_RETRY_NONE;
+    TRY(state_get_open(view, execution, &run, err));
+    TRY(state_get_rollout(view, execution, &rollout, err));
+
+    const bool is_stopped =
+        rollout.stop != REASON_NONE && rollout.stop != REASON_DISABLED && rollout.stop != REASON_FAILURES;
+    const bool starts_hosts = !is_stopped && rollout.cancel == REASON_NONE && !rollout.is_restored;
+    const bool has_failed = rollout.is_all && rollout.counts[RUN_FAILED] + rollout.counts[RUN_TIMEOUT] > 0;
+    if (!starts_hosts || !has_failed)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(state_get_spec(view, run.serial, &spec, err));
+    if (spec.rules.approval_role != 0 || run.extras.approval.state != APPROVAL_NONE)
+        return STATUS_OK; /* A retry needs a new approval, and so a new run. */
+
+    *ret = WAITING_RETRY_STARTS;
+    return judge_version(view, &run, ret, err);
+}
+
+void retry_now_encode(const struct id *execution, uint32_t job_version, bool with_failed_hosts, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_RETRY_NOW);
     put_id(out, execution);
     put_u32(out, job_version);
+    put_u8(out, with_failed_hosts);
     fields_end(out, fields_begin(out));
 }

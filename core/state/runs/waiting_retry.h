@@ -15,6 +15,9 @@ enum waiting_retry {
 /* NOT_FOUND: the run has ended, or its job is deleted. */
 must_use enum status waiting_retry_judge(struct state_view *view, const struct id *execution, enum waiting_retry *ret,
                                          struct error *err);
+/* The same for the hosts that have failed for good, in a run that is still open on other hosts. */
+must_use enum status waiting_retry_judge_failed(struct state_view *view, const struct id *execution,
+                                                enum waiting_retry *ret, struct error *err);
 
 /* Whether a person has chosen the run's config or version, so that no edit replaces it. */
 bool run_has_own_version(const struct open_run *run);
@@ -22,6 +25,6 @@ bool run_has_own_version(const struct open_run *run);
 bool specs_have_same_place(const struct job_spec *x, const struct job_spec *y);
 
 /* RETRY_NOW (level 5). STALE: the attempt cannot start, or the job does not have this version any more. */
-void retry_now_encode(const struct id *execution, uint32_t job_version, struct buffer *out);
+void retry_now_encode(const struct id *execution, uint32_t job_version, bool with_failed_hosts, struct buffer *out);
 
 #endif

@@ -52,13 +52,16 @@ static int change_each(struct invocation *invocation, cJSON *names, const cJSON 
     int code = hosts != NULL ? EXIT_CODE_OK : complain_no_memory();
     while (name != NULL && code == EXIT_CODE_OK) {
         cJSON *host = NULL;
-        code = host_call(invocation, patch != NULL ? "PATCH" : "DELETE", "hosts", name->valuestring, NULL, patch,
-                         patch != NULL ? &host : NULL);
+        code =
+            host_call(invocation, patch != NULL ? "PATCH" : "DELETE", "hosts", name->valuestring, NULL, patch, &host);
         if (code != EXIT_CODE_OK)
             break;
         show_warnings(name->valuestring, json_get(host, "warnings"));
-        if (host == NULL)
-            (void)cJSON_AddStringToObject(host = cJSON_CreateObject(), "name", name->valuestring);
+        if (patch == NULL) {
+            cJSON_Delete(host);
+            host = cJSON_CreateObject();
+            (void)cJSON_AddStringToObject(host, "name", name->valuestring);
+        }
         (void)cJSON_AddItemToArray(hosts, host); /* cJSON accepts NULL; without memory, less is shown */
         name = name->next;
     }

@@ -1,10 +1,8 @@
 /* `job delete`, `enable`, `disable`, `renew-ping-url` and `renew-hook-url`: one request for each job. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
-#include "ctl/commands/backfill.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
@@ -12,8 +10,8 @@
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-#include "ctl/commands/problem/problems.h"
 
 /* Calls `one` for each operand, also after a failure; returns the exit code of the first failure. */
 static int for_each_job(struct invocation *invocation, int (*one)(struct invocation *invocation, const char *text))
@@ -30,7 +28,6 @@ static int delete_job(struct invocation *invocation, const char *text)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
-    struct response response;
     int code = resolve_job(invocation, text, reference);
     if (code != EXIT_CODE_OK)
         return code;
@@ -42,29 +39,18 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
     cJSON *job = copies_peek_at_job(invocation, reference), *runs = open_runs_read(invocation, job);
-    cJSON *backfills = json_get(job, "health") != NULL ? backfills_read(invocation, reference) : NULL;
-    cJSON *problems = problems_read_of_job(invocation, job);
-    const cJSON *calls = json_get(job, "call_counts");
-    const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
-    code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
+    auto_json cJSON *answer = NULL;
+    code = rest_json(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &answer, NULL);
     buffer_deinit(&path);
     if (code == EXIT_CODE_OK && !keeps_line)
         copies_warn_of_lines(job, true);
-    if (code == EXIT_CODE_OK && waiting + failed > 0)
-        complain(NULL, "the calls of job \"%s\" are deleted with it: %" PRId64 " waiting, %" PRId64 " failed",
-                 reference, waiting, failed);
-    if (code == EXIT_CODE_OK) {
-        open_runs_tell_of_deletion(invocation, job, runs, cancels);
-        backfills_tell_of_deletion(backfills);
-        problems_tell_of_deletion(problems);
-    }
-    cJSON_Delete(backfills);
-    cJSON_Delete(problems);
+    if (code == EXIT_CODE_OK && !cancels)
+        open_runs_tell_of_deletion(invocation, job, runs);
+    show_warnings(reference, json_get(answer, "warnings"));
     cJSON_Delete(runs);
     cJSON_Delete(job);
     if (code != EXIT_CODE_OK)
         return code;
-    response_deinit(&response);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", reference);
     else if (invocation->format == FORMAT_TABLE)

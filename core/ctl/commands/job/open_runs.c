@@ -144,22 +144,9 @@ void open_runs_tell_of_change(struct invocation *invocation, const cJSON *job)
         complain(json_get_string(job, "name"), "calls that wait until the job is enabled: %" PRId64, calls);
 }
 
-void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs, bool cancels)
+void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs)
 {
-    if (!cancels)
-        tell(telling_of(invocation, ACTION_DELETE, job), runs, false);
-
-    int count = 0;
-    const cJSON *run;
-    cJSON_ArrayForEach(run, runs) {
-        const bool is_cancelled = cancels || json_has_string(run, "status", "pending");
-        if (is_cancelled && count++ < NAMED_MAX)
-            complain(json_get_string(run, "job_name"), "the run %s, due %s, is cancelled", json_get_text(run, "id"),
-                     json_get_text(run, "scheduled_time"));
-    }
-    if (count > NAMED_MAX)
-        complain(json_get_string(job, "name"), "more runs are cancelled: %s%d", count >= READ_MAX ? "at least " : "",
-                 count - NAMED_MAX);
+    tell(telling_of(invocation, ACTION_DELETE, job), runs, false);
 }
 
 static void tell_of_paused(struct invocation *invocation, const char *job)

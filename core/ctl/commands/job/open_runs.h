@@ -9,7 +9,7 @@ void open_runs_tell_of_change(struct invocation *invocation, const cJSON *job);
 /* For a deletion. No list has the job afterwards, so read its runs before; `job` may be NULL. Free
  * them with cJSON_Delete. */
 cJSON *open_runs_read(struct invocation *invocation, const cJSON *job);
-void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs, bool cancels);
+void open_runs_tell_of_deletion(struct invocation *invocation, const cJSON *job, const cJSON *runs);
 /* `pause`: the answer that created it. Says nothing if it has not begun. */
 void open_runs_tell_of_pause(struct invocation *invocation, const cJSON *pause);
 

@@ -23,8 +23,4 @@ void problems_mark_healthy_jobs(struct invocation *invocation, cJSON *jobs);
  * no memory. */
 cJSON *problems_of_old_node(const cJSON *attention);
 
-/* The first page of the problems of a job that is about to be deleted, and the note afterwards. NULL is no page. */
-cJSON *problems_read_of_job(struct invocation *invocation, const cJSON *job);
-void problems_tell_of_deletion(const cJSON *page);
-
 #endif

@@ -200,20 +200,3 @@ void problems_mark_healthy_jobs(struct invocation *invocation, cJSON *jobs)
         mark_if_healthy(job, json_get(page, "problems"));
     cJSON_Delete(page);
 }
-
-cJSON *problems_read_of_job(struct invocation *invocation, const cJSON *job)
-{
-    return json_get(job, "health") != NULL ? read_page(invocation, json_get_text(job, "id"), "?limit=10") : NULL;
-}
-
-void problems_tell_of_deletion(const cJSON *page)
-{
-    const cJSON *problems = json_get(page, "problems"), *problem;
-    cJSON_ArrayForEach(problem, problems)
-        complain(NULL, "its open problem is deleted too: %s: %s", json_get_text(problem, "subject"),
-                 json_get_text(problem, "cause"));
-
-    const int64_t more = json_get_int(page, "total", 0) - cJSON_GetArraySize(problems);
-    if (more > 0)
-        complain(NULL, "and %" PRId64 " more", more);
-}

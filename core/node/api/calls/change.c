@@ -4,6 +4,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
+#include "node/views/dropped_work.h"
 #include "node/views/retry/words.h"
 
 /* --- failed calls --- */
@@ -43,6 +44,8 @@ static bool list_call(void *arg, const struct call *call)
     c->listed++;
     c->lost += call->losses > 0;
     texts_add(&c->keys, call->key);
+    if (c->change.lists_dropped)
+        dropped_call_add(&c->words.warnings, call);
     named.params.size = 0;
     calls_add(&c->command, &named);
     return true;
@@ -218,7 +221,10 @@ static enum status build_deletion(struct change *change, struct state_view *view
     calls_end(change->command);
     const int size = snprintf(details, sizeof details, "{\"key\":\"%s\"}", deleting->call.key);
     calls_audit(change, &deleting->job, (struct bytes){details, (size_t)size});
-    return STATUS_OK;
+    if (!change->lists_dropped)
+        return STATUS_OK;
+    return dropped_with_key(&(struct dropping){view, &change->caller->scope, &change->warnings, err},
+                            deleting->job.serial, deleting->call.key);
 }
 
 static enum status judge_deletion(struct change *change, struct state_view *view, struct error *err)
@@ -237,7 +243,8 @@ static enum status judge_deletion(struct change *change, struct state_view *view
     .size = sizeof(struct changing), .deinit = deinit
 
 static const struct change_type repeats = {SELECTION, .action = "call.repeat", .variant = CALLS_REPEAT};
-static const struct change_type drops = {SELECTION, .action = "call.drop", .variant = CALLS_DROP, .is_removal = true};
+static const struct change_type drops = {SELECTION, .action = "call.drop", .variant = CALLS_DROP, .is_removal = true,
+                                         .may_list_dropped = true};
 static const struct change_type deletes = {
     .action = "call.delete",
     .http_status = 204,
@@ -245,6 +252,7 @@ static const struct change_type deletes = {
     .refusal = "the job was deleted",
     .applied = judge_deletion,
     .size = sizeof(struct deleting),
+    .may_list_dropped = true,
 };
 
 const struct route call_change_routes[] = {

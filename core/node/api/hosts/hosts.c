@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
@@ -14,6 +15,7 @@
 #include "model/tags.h"
 #include "exec/attempt/params.h"
 #include "lib/base/messages/warnings.h"
+#include "node/views/dropped_work.h"
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -248,7 +250,7 @@ static void merge_tags(struct change *change, const struct buffer *before, struc
 }
 
 /* False: the host stays as it is. */
-static bool encode_patch(struct change *change, struct host_row *host, int64_t changes)
+static bool encode_patch(struct change *change, struct state_view *view, struct host_row *host, int64_t changes)
 {
     struct buffer before, after, tags, scopes;
     describe(host, &before);
@@ -274,6 +276,10 @@ static bool encode_patch(struct change *change, struct host_row *host, int64_t c
     if (tags.failed != STATUS_OK || scopes.failed != STATUS_OK)
         change->command->failed = STATUS_NO_MEMORY;
     change_audit_texts(change, &(struct audit_target){.type = "host", .name = host->name}, &before, &after);
+    struct error ignored; /* the change is still valid */
+    const struct dropping dropping = {view, &change->caller->scope, &change->warnings, &ignored};
+    if ((changes & ~HOST_SETS_DRAINING) != 0 && dropped_with_host(&dropping, host->serial, host) != STATUS_OK)
+        warnings_deinit(&change->warnings);
     const bool differs = before.failed || after.failed || !texts_equal(buffer_bytes(&before), buffer_bytes(&after));
     buffer_deinit(&before);
     buffer_deinit(&after);
@@ -291,22 +297,22 @@ static enum status build_patch(struct change *change, struct state_view *view, s
     struct host_row host;
     if ((changes & ~HOST_SETS_DRAINING) != 0 && change->caller->role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
-    enum status status = find_wanted(change, view, &host, err);
-    if (status || encode_patch(change, &host, changes) || change->is_dry_run || change->command->failed)
-        return status;
+    TRY(find_wanted(change, view, &host, err));
+
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX}; /* the texts of the host must outlive further reads */
+    TRY(row_load(view, KEY(&hosts_table, host.serial), &kept, &host, err));
+    if (encode_patch(change, view, &host, changes) || change->is_dry_run || change->command->failed)
+        return STATUS_OK;
     return change_skip(change, (uint32_t)host.version);
 }
 
-static void warn_of_drain(struct change *change, struct state_view *view, const struct host_row *host)
+static void append_warnings(struct change *change, struct state_view *view, const struct host_row *host)
 {
-    struct warnings warnings;
-    if (!host->is_draining || count_watched_lines(view, host->serial) == 0)
-        return;
-    warnings_init(&warnings);
-    warnings_add(&warnings, "cron_keeps_running", "",
-                 "watched lines of cron keep running; systemctl stop cron on the host stops them");
-    warnings_append(&warnings, change->out);
-    warnings_deinit(&warnings);
+    if (host->is_draining && count_watched_lines(view, host->serial) > 0)
+        warnings_add(&change->warnings, "cron_keeps_running", "",
+                     "watched lines of cron keep running; systemctl stop cron on the host stops them");
+    if (!warnings_empty(&change->warnings))
+        warnings_append(&change->warnings, change->out);
 }
 
 static enum status answer_host(struct change *change, struct state_view *view, struct error *err)
@@ -319,7 +325,7 @@ static enum status answer_host(struct change *change, struct state_view *view, s
     if (status)
         return status;
     write_host(&host, change->out);
-    warn_of_drain(change, view, &host);
+    append_warnings(change, view, &host);
     change_set_etag(change, change->is_replay ? (uint32_t)host.version : change->result.version);
     return STATUS_OK;
 }
@@ -338,7 +344,10 @@ static enum status build_removal(struct change *change, struct state_view *view,
     describe(&host, &before);
     change_audit_texts(change, &(struct audit_target){.type = "host", .name = host.name}, &before, NULL);
     buffer_deinit(&before);
-    return STATUS_OK;
+    if (!change->lists_dropped)
+        return STATUS_OK;
+    return dropped_with_host(&(struct dropping){view, &change->caller->scope, &change->warnings, err}, host.serial,
+                             NULL);
 }
 
 static const struct host_query_type one = {.read = read_host};
@@ -366,6 +375,7 @@ static const struct change_type removal = {
     .level = LEVEL_ROUNDS,
     .build = build_removal,
     .refusal = "the host has changed meanwhile, or is removed already",
+    .may_list_dropped = true,
     .takes_if_match = true,
 };
 

@@ -20,6 +20,7 @@
 #include "node/job/given.h"
 #include "model/read_member.h"
 #include "node/views/backfill/joins.h"
+#include "node/views/dropped_work.h"
 #include "node/views/private_params.h"
 #include "state/level.h"
 #include "state/rounds/joined.h"
@@ -66,7 +67,7 @@ struct filling {
     int64_t planned_reads; /* due times and sets of active backfills; beyond COUNTED_MAX none is left out */
     bool has_planned;
     struct forgotten_times forgotten;   /* zeros with `with_done` */
-    struct done_due_times unsuccessful; /* times whose scheduled run has not succeeded */
+    struct done_due_times unsuccessful; /* work_hash of the scheduled runs that have not succeeded */
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -281,6 +282,11 @@ static enum status add_open(struct filling *filling, const struct open_run *run,
     return status ? status : add_done_set(filling, set, err);
 }
 
+static int64_t work_hash(struct done_set work)
+{
+    return (int64_t)hash64(work.key, &work.due_ms, sizeof work.due_ms);
+}
+
 static enum status add_ended(struct filling *filling, const struct timetable *timetable, const struct id *id,
                              const struct execution_row *ended, struct done_due_times *done, struct error *err)
 {
@@ -292,7 +298,7 @@ static enum status add_ended(struct filling *filling, const struct timetable *ti
         return STATUS_OK;
     const bool was_due = ended->trigger == TRIGGER_SCHEDULE || ended->trigger == TRIGGER_CATCHUP;
     if (was_due && !is_success)
-        TRY(add_done(&filling->unsuccessful, ended->scheduled_ms, err));
+        TRY(add_done(&filling->unsuccessful, work_hash(set), err));
     const enum status status = is_success ? add_success(filling, timetable->view, run, done, err)
                                           : add_if_reopened(timetable->view, timetable->spec.serial, run, done, err);
     return status || !(is_success || done->count > count) ? status : add_done_set(filling, set, err);
@@ -409,27 +415,34 @@ static enum status set_too_many_due_times(const struct filling *filling, struct 
                            BACKFILL_DUE_TIMES_MAX);
 }
 
-/* The due time is about to get runs. `done_from`: the first of `sets.done` that can have this time. */
-static enum status check_forgotten(struct filling *filling, int64_t due_ms, uint32_t done_from, bool *ret_is_settled,
-                                   struct error *err)
+static enum status judge_forgotten(struct filling *filling, struct done_set set, bool *ret_is_done, struct error *err)
 {
-    const struct backfill_sets *sets = &filling->sets;
-    if (filling->with_done)
-        return STATUS_OK;
+    const struct forgotten_work work = {.key = {filling->forgotten.timetable->spec.serial, set.key, set.due_ms},
+                                        .params = buffer_bytes(&filling->wanted),
+                                        .has_failed = done_due_times_have(&filling->unsuccessful, work_hash(set))};
+    return forgotten_times_judge(&filling->forgotten, &work, ret_is_done, err);
+}
 
-    struct work_key work = {filling->forgotten.timetable->spec.serial, values_key(buffer_bytes(&filling->given.params)),
-                            due_ms};
-    const bool has_run = sets->count <= 1 && done_due_times_have(&filling->unsuccessful, due_ms);
-    if (sets->count == 0)
-        return forgotten_times_judge(&filling->forgotten, &work, has_run, ret_is_settled, err);
-
-    for (uint32_t i = 0; i < sets->count; i++) {
+static enum status add_forgotten_sets(struct filling *filling, int64_t due_ms, struct error *err)
+{
+    for (uint32_t i = 0; i < filling->sets.count; i++) {
+        const struct done_set set = {due_ms, filling->sets.keys[i]};
         bool is_done = false;
-        work.values = sets->keys[i];
-        for (uint32_t k = done_from; k < sets->done_taken && !is_done; k++)
-            is_done = sets->done[k].due_ms == due_ms && sets->done[k].key == work.values;
-        if (!is_done)
-            TRY(forgotten_times_judge(&filling->forgotten, &work, has_run, ret_is_settled, err));
+        TRY(judge_forgotten(filling, set, &is_done, err));
+        if (is_done)
+            TRY(add_done_set(filling, set, err));
+    }
+    return STATUS_OK;
+}
+
+/* Adds the successes of sets that retention has deleted. Beyond COUNTED_MAX runs, no further one is left out. */
+static enum status find_forgotten_sets(struct filling *filling, const struct era *era, struct error *err)
+{
+    int64_t at_ms = filling->from_ms - 1;
+    for (int64_t runs = 0; runs < COUNTED_MAX; runs += filling->sets.count) {
+        if (!era_next(era, at_ms, &at_ms) || at_ms > filling->to_ms)
+            break;
+        TRY(add_forgotten_sets(filling, at_ms, err));
     }
     return STATUS_OK;
 }
@@ -444,14 +457,15 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
     int64_t at_ms = filling->from_ms - 1;
     while (filling->total <= COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms) {
         int64_t position = filling->total++;
-        const uint32_t done_from = filling->sets.done_taken;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
         bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL ||
                            (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
                                                     : !filling->with_done && done_due_times_have(done, at_ms));
-        if (!is_left_out)
-            TRY(check_forgotten(filling, at_ms, done_from, &is_left_out, err));
+        const bool may_be_forgotten = !is_left_out && !filling->with_done && filling->sets.count == 0;
+        if (may_be_forgotten)
+            TRY(judge_forgotten(filling, (struct done_set){at_ms, values_key(buffer_bytes(&filling->given.params))},
+                                &is_left_out, err));
         if (is_left_out) {
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
@@ -491,6 +505,8 @@ static enum status find_own_times(struct filling *filling, struct timetable *tim
                                  filling->recorded_since_ms, err);
     sort_done(&done);
     sort_done(&filling->unsuccessful);
+    if (status == STATUS_OK && !filling->with_done && filling->sets.count > 0)
+        status = find_forgotten_sets(filling, era, err);
     if (status == STATUS_OK)
         status = walk_due_times(filling, era, calendars, &done, list, err);
     forgotten_times_warn(&filling->forgotten, &filling->warnings);
@@ -861,7 +877,11 @@ static enum status build_end(struct change *change, struct state_view *view, str
         return status;
     backfill_encode(&command, change->command);
     describe(change, &command, NULL);
-    return STATUS_OK;
+
+    struct job_row job;
+    TRY(state_get_job(view, &command.job, &job, err));
+    return dropped_with_backfill(&(struct dropping){view, &change->caller->scope, &change->warnings, err}, job.serial,
+                                 &command.id);
 }
 
 /* --- routes --- */
@@ -889,6 +909,7 @@ static const struct change_type ending = {
     .level = COMMAND_FORMAT_TAGGED,
     .build = build_end,
     .refusal = no_backfill,
+    .may_list_dropped = true,
 };
 
 const struct route backfill_routes[] = {

@@ -27,7 +27,9 @@
 #include "node/job/reference_users.h"
 #include "node/job/version.h"
 #include "model/watched/fields.h"
+#include "node/views/dropped_work.h"
 #include "node/views/managed.h"
+#include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/rows/members.h"
@@ -619,6 +621,15 @@ static enum status warn_of_source(struct edit *edit, const struct job_current *p
     return status;
 }
 
+static enum status warn_of_leaving_hosts(struct edit *edit, uint64_t serial, const struct job_spec *after,
+                                         struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    return dropped_with_placement(&(struct dropping){&view, &edit->change.caller->scope, &edit->warnings, err}, serial,
+                                  after);
+}
+
 /* True also after a lack of memory: the job then gets all checks. */
 static bool hides_secrets(const struct edit *edit, const struct job_document *job, const cJSON *document)
 {
@@ -674,6 +685,8 @@ static enum status check_and_store(struct edit *edit, const struct job_current *
                                        buffer_bytes(&job->text), err);
     if (status == STATUS_OK && !looks_same && change_is_by_hand(&edit->change))
         status = warn_of_source(edit, present, err);
+    if (status == STATUS_OK && job_tracks_hosts(&present->spec.rules))
+        status = warn_of_leaving_hosts(edit, present->row.serial, &job->spec, err);
     if (status == STATUS_OK && present->spec.rules.set_count > 0)
         status = removals_warn_of_problems(edit_state(edit), present->row.serial, &edit->change.caller->scope, job,
                                            &edit->warnings, err);

@@ -7,6 +7,7 @@
 #include "node/api/request/route.h"
 #include "model/autonomous.h"
 #include "model/ping.h"
+#include "node/views/dropped_work.h"
 #include "state/copies/commands.h"
 #include "state/level.h"
 
@@ -31,6 +32,15 @@ static bool is_of_this_version(const struct edit *edit)
     return is_by_name || edit->change.if_match[0] != '\0' || !scope_is_all(&edit->change.caller->scope);
 }
 
+static enum status list_dropped(struct edit *edit, uint64_t serial, struct error *err)
+{
+    struct change *change = &edit->change;
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    return dropped_with_job(&(struct dropping){&view, &change->caller->scope, &change->warnings, err}, serial,
+                            edit->cancel);
+}
+
 static enum status write_deletion(struct edit *edit, const struct job_current *present, struct error *err)
 {
     struct change *change = &edit->change;
@@ -49,6 +59,8 @@ static enum status write_deletion(struct edit *edit, const struct job_current *p
         status = edit_find_due(edit, present->row.serial, &decision, &delete.due, err);
     if (status)
         return status;
+    if (change->lists_dropped)
+        TRY(list_dropped(edit, present->row.serial, err));
     if (is_of_this_version(edit))
         delete.expected_version = present->row.version;
     job_delete_encode(&delete, change->command);
@@ -143,9 +155,9 @@ static const struct change_type renewing = {EDIT_TYPE(EDIT_RENEW), SWITCH, .acti
 static const struct change_type renewing_hook = {EDIT_TYPE(EDIT_RENEW), SWITCH, .action = "job.renew_hook_url",
                                                  .data = "hook"};
 static const struct change_type deletion = {
-    EDIT_TYPE(EDIT_DELETE), .action = "job.delete", .query = CHANGE_NAMES("cancel", "keep_cron_line"),
-    .http_status = 204,     .read = read_deletion,  .build = build,
-    .takes_if_match = true,
+    EDIT_TYPE(EDIT_DELETE), .action = "job.delete",   .query = CHANGE_NAMES("cancel", "keep_cron_line"),
+    .http_status = 204,     .read = read_deletion,    .build = build,
+    .takes_if_match = true, .may_list_dropped = true,
 };
 
 const struct route edit_switch_routes[] = {

@@ -58,6 +58,7 @@ parameters:
     If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
     If-None-Match: text matching ^(\*|"[0-9]+")$ - the ETag that the client already has. With PUT, only * is allowed, which creates the resource but never replaces it
     Idempotency-Key: text 1..IDEMPOTENCY_KEY_MAX matching ^[!-~]+$ - a new random text; retries of the request send the same one
+    Prefer: text - return=representation makes the response list the work that the request drops, as warnings
     X-Chronos-Min-Index: integer 0.. - the response waits until this node has applied the log entry with this index
     Last-Event-ID: text - id of the last event that the client has received
     traceparent: text - W3C trace context of the caller, which the trace of the run links to
@@ -359,11 +360,12 @@ routes:
   DELETE /api/v1/jobs/{job}:
     id: deleteJob
     summary: Delete a job
-    takes: If-Match
+    takes: If-Match Prefer
     query:
       cancel: boolean - true also cancels the runs in progress
       keep_cron_line: boolean - true leaves the crontab line of an adopted job commented out, so that cron does not run it again
     "204":
+    "200": DroppedWork - only with the header Prefer
     refuses: 409
   POST /api/v1/jobs/{job}/trigger:
     id: triggerJob
@@ -512,7 +514,9 @@ routes:
   DELETE /api/v1/jobs/{job}/backfills/{backfill}:
     id: endBackfill
     summary: Start no more runs of a backfill
+    takes: Prefer
     "204":
+    "200": DroppedWork - only with the header Prefer
   POST /api/v1/jobs/{job}/calls:
     id: addCalls
     summary: Add calls (queued triggers), or replace waiting calls. The request stores all calls or none
@@ -534,7 +538,9 @@ routes:
   DELETE /api/v1/jobs/{job}/calls/{call}:
     id: deleteCall
     summary: Delete the waiting and failed calls with this key, and end its retries
+    takes: Prefer
     "204":
+    "200": DroppedWork - only with the header Prefer
     refuses: 409
   POST /api/v1/jobs/{job}/calls/repeat:
     id: repeatCalls
@@ -544,6 +550,7 @@ routes:
   POST /api/v1/jobs/{job}/calls/drop:
     id: dropCalls
     summary: Delete failed calls
+    takes: Prefer
     body?: FailedCalls
     "200": CallCount
   GET /api/v1/jobs/{job}/executions:
@@ -589,6 +596,7 @@ routes:
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
     id: cancelJobRun
     summary: Cancel a run. You can cancel an ended run only while the result of one of its hosts is `unknown`
+    takes: Prefer
     body?: any
     "202": StartedRun
 
@@ -655,6 +663,7 @@ routes:
   POST /api/v1/executions/{execution}/cancel:
     id: cancelRun
     summary: Cancel a run
+    takes: Prefer
     body?: any
     "202": StartedRun
   GET /api/v1/approvals:
@@ -768,8 +777,9 @@ routes:
   DELETE /api/v1/hosts/{host}:
     id: removeHost
     summary: Remove a host
-    takes: If-Match
+    takes: If-Match Prefer
     "204":
+    "200": DroppedWork - only with the header Prefer
   POST /api/v1/hosts/{host}/replace:
     id: replaceHost
     summary: Create a token with which another machine takes over the name of this host
@@ -1847,9 +1857,12 @@ types:
   FailedCalls:
     keys?: list 1..CALLS_PER_REQUEST_MAX of text - default all
     group?: text
+  DroppedWork:
+    warnings?: list of text
+    warning_details?: list of Warning
   CallCount:
     count: integer
-    warnings?: list of text - only when calls are repeated
+    warnings?: list of text
     warning_details?: list of Warning
   CallCounts:
     waiting: integer

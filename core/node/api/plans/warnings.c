@@ -10,6 +10,7 @@
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "model/fields.h"
+#include "node/views/dropped_work.h"
 #include "state/draft.h"
 #include "lib/base/cleanup.h"
 
@@ -238,6 +239,11 @@ void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, stru
     warn_of_calls(item, shown);
     warn_of_hook(item, shown);
     warn_of_lost_stop(plan, item, view, now_ms);
+
+    struct error err;
+    const struct dropping dropping = {view, &plan_caller(plan)->scope, &item->warnings, &err};
+    if (or_absent(dropped_with_job_in_plan(&dropping, item->stored.serial)) != STATUS_OK)
+        warnings_add(&item->warnings, "closes_problem", "", "its unfinished work cannot be listed: %s", err.message);
 }
 
 /* --- sources --- */

@@ -223,6 +223,7 @@ static void encode_run(struct retrying *r, const struct retry_action *action)
     trigger.execution = r->runs[0];
     cause.params = buffer_bytes(&action->params);
     cause.only_hosts = buffer_bytes(&action->only_hosts);
+    cause.outputs = buffer_bytes(&action->outputs);
     trigger_run_encode(&trigger, change->command);
     trigger_cause_encode(&cause, change->command);
     job_overrides_add_masked(change->api->config.registry, json_get_text(action->document, "executor"),

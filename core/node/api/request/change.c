@@ -157,7 +157,15 @@ static void send_answer(struct change *change)
         add_header(change, "Cache-Control: no-store\r\n");
     if (change->is_replay)
         add_header(change, "Idempotency-Replayed: true\r\n");
-    if (change->type->answer == NULL)
+    const bool sends_dropped = change->type->answer == NULL && change->lists_dropped;
+    if (sends_dropped) {
+        change->http_status = 200;
+        struct json_writer w = json_writer_on(body);
+        json_object_begin(&w);
+        warnings_write(&change->warnings, "", &w);
+        json_object_end(&w);
+    }
+    if (change->type->answer == NULL && !sends_dropped)
         answer_empty(change->api, operation->token, change->http_status, change->headers);
     else if (body->size < SCRATCH_KEPT_MAX)
         answer_json_copied(change->api, operation->token, change->http_status, body, change->headers);
@@ -385,6 +393,7 @@ static enum status call_build(struct change *change, struct error *err)
 {
     change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
     change->audit.action.size = 0;
+    warnings_deinit(&change->warnings);
     change->is_final = false;
     change->is_partial = false;
     change_end_uses(change, share_release);

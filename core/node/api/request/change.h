@@ -8,6 +8,7 @@
 #define CHRONOS_NODE_API_REQUEST_CHANGE_H
 
 #include "lib/base/loop/budget.h"
+#include "lib/base/messages/warnings.h"
 #include "node/api/request/audit_entry.h"
 #include "node/api/request/plan_part.h"
 #include "node/api/request/scan.h"
@@ -65,10 +66,11 @@ struct change_type {
     /* Apply checks the command again, so `build` need not wait until this node's state is current. The driver then
      * waits only before it sends a refusal. */
     bool is_optimistic;
-    bool has_own_views; /* its steps get no view */
-    bool has_old_key;   /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
-    bool has_no_key;    /* `build` makes no command: it defers, and goes on as `perform` does */
-    bool is_removal;    /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
+    bool has_own_views;    /* its steps get no view */
+    bool has_old_key;      /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
+    bool has_no_key;       /* `build` makes no command: it defers, and goes on as `perform` does */
+    bool may_list_dropped; /* it obeys `Prefer: return=representation`, which turns a 204 into a 200 */
+    bool is_removal; /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
 };
 
 struct change {
@@ -81,6 +83,7 @@ struct change {
     const char *if_match;        /* "": none */
     bool only_creates;           /* If-None-Match: * */
     bool is_dry_run;
+    bool lists_dropped;     /* the client has asked for the warnings of node/views/dropped_work.h */
     struct plan_part *part; /* NULL: the request is no part of a plan */
     bool is_confirmed;      /* the state has everything that was committed before the request */
     bool has_key;
@@ -95,7 +98,8 @@ struct change {
     int64_t now_ms;
     struct buffer *command;
     struct audit_entry audit;
-    bool is_partial; /* further commands follow, so the key is not used up yet */
+    struct warnings warnings; /* for `answer`; without that step, the driver sends them if `lists_dropped` */
+    bool is_partial;          /* further commands follow, so the key is not used up yet */
     /* For `answer`, and for the `build` of a dry run: */
     struct buffer *out;
     char *headers;

@@ -77,6 +77,7 @@ void change_free(void *data)
     change_drop_body(change);
     change_drop_secret(change);
     budget_deinit(&change->budget);
+    warnings_deinit(&change->warnings);
     free(change);
 }
 
@@ -275,8 +276,17 @@ static enum status read_key(struct change *change, const struct http_request *re
     return idempotency_read(change->api, request, &change->key, &change->has_key, err);
 }
 
+/* RFC 7240. The header may have further preferences. */
+static bool prefers_representation(const struct http_request *request)
+{
+    static const char wanted[] = "return=representation";
+    const struct bytes value = http_header_get(request, "Prefer");
+    return value.size > 0 && memmem(value.data, value.size, wanted, strlen(wanted)) != NULL;
+}
+
 enum status change_read(struct change *change, const struct http_request *request, struct error *err)
 {
+    change->lists_dropped = change->type->may_list_dropped && prefers_representation(request);
     enum status status = read_query(change, request, err);
     if (status == STATUS_OK)
         status = check_level(change, err);

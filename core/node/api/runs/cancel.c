@@ -4,6 +4,7 @@
 #include "node/api/runs/answer.h"
 #include "node/api/runs/runs.h"
 #include "lib/base/messages/warnings.h"
+#include "node/views/dropped_work.h"
 #include "node/views/host_runs.h"
 #include "node/views/run_json.h"
 #include "state/hosts/read.h"
@@ -11,7 +12,6 @@
 struct cancelling {
     struct change change;
     struct id run;
-    bool misses_hosts;
 };
 
 static enum status read_run(struct change *change, const struct http_request *request, struct error *err)
@@ -60,8 +60,14 @@ static enum status build_cancel(struct change *change, struct state_view *view, 
         return execution_missing(run, err);
     cancel_encode(&(struct cancel_run){.execution = *run, .reason = REASON_USER}, 1, change->command);
     describe(change, view, run);
-    ((struct cancelling *)change)->misses_hosts = misses_hosts(view, run);
-    return STATUS_OK;
+
+    if (misses_hosts(view, run))
+        warnings_add(&change->warnings, "hosts_still_start", "",
+                     "the job is autonomous, so hosts that have not started this run still start it; to stop them, "
+                     "disable or pause the job");
+    if (!change->lists_dropped)
+        return STATUS_OK;
+    return dropped_with_run(&(struct dropping){view, &change->caller->scope, &change->warnings, err}, run);
 }
 
 static enum status judge_cancel(struct change *change, struct state_view *view, struct error *err)
@@ -76,16 +82,9 @@ static enum status judge_cancel(struct change *change, struct state_view *view, 
 
 static enum status answer_cancel(struct change *change, struct state_view *view, struct error *err)
 {
-    struct warnings warnings;
-    const enum status status = run_answer_of_path(change, view, err);
-    if (status || !((struct cancelling *)change)->misses_hosts)
-        return status;
-    warnings_init(&warnings);
-    warnings_add(&warnings, "hosts_still_start", "",
-                 "the job is autonomous, so hosts that have not started this run still start it; to stop them, "
-                 "disable or pause the job");
-    warnings_append(&warnings, change->out);
-    warnings_deinit(&warnings);
+    TRY(run_answer_of_path(change, view, err));
+    if (!warnings_empty(&change->warnings))
+        warnings_append(&change->warnings, change->out);
     return STATUS_OK;
 }
 
@@ -101,6 +100,7 @@ static const struct change_type cancel = {
     .is_optimistic = true,
     .has_old_key = true,
     .is_removal = true,
+    .may_list_dropped = true,
 };
 
 const struct route cancel_routes[] = {

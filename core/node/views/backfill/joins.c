@@ -122,7 +122,7 @@ struct run_values {
     struct buffer params, sources, outputs;
 };
 
-static enum status add_outputs(const struct id *job, const cJSON *outputs, struct buffer *ret, struct error *err)
+enum status outputs_add_of_job(const struct id *job, const cJSON *outputs, struct buffer *ret, struct error *err)
 {
     char id[ID_TEXT_SIZE], name[2 * ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE];
     const cJSON *output;
@@ -156,7 +156,7 @@ static enum status add_values_of_run(struct planning *p, uint64_t parent, const 
     if (document_member(run.json, "outputs").size == 0)
         return STATUS_OK;
     cJSON *outputs = document_member_parse(run.json, "outputs");
-    status = outputs != NULL ? add_outputs(&spec.id, outputs, &ret->outputs, p->err) : error_no_memory(p->err);
+    status = outputs != NULL ? outputs_add_of_job(&spec.id, outputs, &ret->outputs, p->err) : error_no_memory(p->err);
     cJSON_Delete(outputs);
     return status;
 }

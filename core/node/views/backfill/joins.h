@@ -29,4 +29,8 @@ must_use enum status join_backfill_plan(struct join_backfill *plan, struct state
 must_use enum status warn_of_left_out_joins(struct warnings *warnings, struct state_view *view, uint64_t serial,
                                             const struct scope *scope, struct error *err);
 
+/* Adds the field `outputs` of a run (NULL: none) to a list of values, named as in struct trigger_cause. */
+must_use enum status outputs_add_of_job(const struct id *job, const cJSON *outputs, struct buffer *out,
+                                        struct error *err);
+
 #endif

@@ -143,7 +143,14 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     auto_json cJSON *shown = NULL;
     TRY(state_find_problem(r->view, &id, &problem, r->err));
     TRY(message_read_problem(r, &problem, &shown));
-    add_text(event, "command", json_get_text(shown, "command"));
+
+    /* Only a dismissal closes the failure of a watched line or a ping at once, but a reader must first see the run. */
+    char look[PROBLEM_REMEDY_SIZE];
+    const char *run = json_get_text(shown, "execution");
+    const bool only_dismisses =
+        !json_has_true(shown, "can_retry") && problem_is_work(problem.key.kind) && run[0] != '\0';
+    (void)snprintf(look, sizeof look, "chronosctl run get %.*s", ID_TEXT_SIZE, run);
+    add_text(event, "command", only_dismisses ? look : json_get_text(shown, "command"));
     if (json_get_int(shown, "host_count", 0) > 0)
         add_text(event, "host", problem.hosts);
     return message_add_line(r, &problem, event);

@@ -1,5 +1,7 @@
 #include "node/views/retry/advice.h"
 
+#include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "state/hosts/read.h"
 #include "state/problems/identity.h"
 #include "state/tables.h"
@@ -88,6 +90,18 @@ static enum status may_plan(const struct health_reader *reader, struct state_vie
     return STATUS_OK;
 }
 
+/* A partial plan has seen only the oldest due times, so a retry may still do the others. */
+static void advise_dismissal(const struct problem *problem, const struct retry_plan *plan, struct retry_advice *advice)
+{
+    char id[ID_TEXT_SIZE];
+    char time[TIME_TEXT_SIZE] = "";
+    id_format(PROBLEM_ID_PREFIX, &problem->id, id);
+    if (plan->is_partial)
+        time_format(plan->first_due_ms, time);
+    (void)snprintf(advice->command, sizeof advice->command, "chronosctl problem dismiss --comment reviewed %s%s%s", id,
+                   plan->is_partial ? " --due " : "", time);
+}
+
 static enum status ask_planner(const struct health_reader *reader, struct state_view *view,
                                const struct problem *problem, struct options *options, struct retry_advice *advice,
                                struct error *err)
@@ -113,6 +127,13 @@ static enum status ask_planner(const struct health_reader *reader, struct state_
         advice->refusal.code = status;
         memcpy(advice->command, plan.remedy, sizeof advice->command);
     }
+
+    const struct message_cause *cause = &advice->refusal.cause;
+    if (cause_is(cause, "cannot_repeat"))
+        advise_dismissal(problem, &plan, advice);
+    if (cause_is(cause, "job_quarantined"))
+        (void)snprintf(advice->command, sizeof advice->command, "chronosctl job enable %.*s", JOB_NAME_TEXT_SIZE,
+                       cause_subject(cause).name);
     retry_plan_deinit(&plan);
 
     return is_partial ? estimate_lost(view, problem, options, err) : STATUS_OK;

@@ -1,6 +1,7 @@
 #include "node/views/retry/due_times.h"
 
 #include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "state/tables.h"
 
 #include <string.h>
@@ -14,7 +15,8 @@ enum status range_timetable_open(struct timetable *ret, struct state_view *view,
     const enum status status =
         state_get_spec(view, range->part.culprit != 0 ? (uint64_t)range->part.culprit : serial, &spec, err);
     if (status == STATUS_NOT_FOUND)
-        return error_set(err, STATUS_CONFLICT, "the job that had these due times is deleted; dismiss the problem");
+        return error_set_cause(err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               "the job that had these due times is deleted; dismiss the problem");
     TRY(status);
     return timetable_open(ret, view, (struct bytes){spec.name, strlen(spec.name)}, zones, err);
 }

@@ -7,6 +7,7 @@
 
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "model/dependencies.h"
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
@@ -32,12 +33,22 @@ static const char *code_of_refusal(const struct error *refusal)
     return "work_left_out";
 }
 
-/* The other work goes on, so the reason becomes a warning. One that the caller can lift says more than others. */
+/* The refusal that is easiest to lift says most. So a plan ends with `cannot_repeat` only if all its work does. */
+static int rank_of_refusal(const struct error *refusal)
+{
+    if (refusal->code == STATUS_OK)
+        return 0;
+    if (cause_is(&refusal->cause, "cannot_repeat"))
+        return 1;
+    return refusal->field[0] == '\0' ? 2 : 3;
+}
+
+/* The other work goes on, so the reason becomes a warning. */
 enum status plan_leave_out(struct retry_planner *p, enum status status)
 {
     if (status != STATUS_CONFLICT && status != STATUS_FORBIDDEN && status != STATUS_TOO_MANY)
         return status;
-    if (p->refusal.code == STATUS_OK || (p->refusal.field[0] == '\0' && p->err->field[0] != '\0'))
+    if (rank_of_refusal(p->err) > rank_of_refusal(&p->refusal))
         p->refusal = *p->err;
     if (!p->is_quiet)
         warnings_add(&p->plan->words.warnings, code_of_refusal(p->err), "", "some work is left out: %s",
@@ -58,10 +69,16 @@ void plan_suggest(struct retry_planner *p, const char *format, ...)
     va_end(args);
 }
 
-/* The advice needs only the oldest pieces of work, because a later success overtakes these first. */
-static bool has_seen_enough(struct retry_planner *p)
+/* The advice needs only the oldest pieces of work, because a later success overtakes these first. While nothing can be
+ * repeated it looks further, because only then may it advise a dismissal. */
+static bool has_seen_enough(struct retry_planner *p, int64_t due_ms)
 {
-    p->plan->is_partial = p->request->advised != NULL && p->pieces++ >= ADVICE_PIECES_MAX;
+    if (p->pieces == 0)
+        p->plan->first_due_ms = due_ms;
+
+    const bool is_all_gone = p->plan->count == 0 && cause_is(&p->refusal.cause, "cannot_repeat");
+    const uint32_t most = is_all_gone ? RETRY_ACTIONS_MAX : ADVICE_PIECES_MAX;
+    p->plan->is_partial = p->pieces++ >= most && p->request->advised != NULL;
     return p->is_full || p->plan->is_partial;
 }
 
@@ -124,41 +141,17 @@ static enum status plan_time(struct retry_planner *p, const struct problem *prob
                                       .first_execution = problem->first_execution,
                                       .nodes = "",
                                       .is_blocked = time->event == EVENT_BLOCKED};
-    return time->event != EVENT_NONE && !has_seen_enough(p) ? plan_if_space(p, &work) : STATUS_OK;
+    return time->event != EVENT_NONE && !has_seen_enough(p, time->part.due_ms) ? plan_if_space(p, &work) : STATUS_OK;
 }
 
-/* The first job has done these times, or its hosts have, and no round has their results for the step. */
-static enum status refuse_range_of_step(struct retry_planner *p, const char *job, int64_t first_ms, int64_t last_ms)
+static enum status plan_from_above(struct retry_planner *p, const struct problem *problem, struct problem_time time)
 {
-    char first[TIME_TEXT_SIZE], last[TIME_TEXT_SIZE];
-    time_format(first_ms, first);
-    time_format(last_ms, last);
-    plan_suggest(p, "job backfill %s --since %s --until %s --include-done", job, first, last);
-    return error_set(
-        p->err, STATUS_CONFLICT,
-        "the pipeline has no round to resume for due times from %s to %s; backfill its first job (job backfill)", first,
-        last);
-}
-
-/* A due time that has had no round gets one, which begins with the first job. */
-static enum status plan_from_first_job(struct retry_planner *p, const struct problem *problem,
-                                       const struct problem_part *part, const char *job)
-{
-    const struct work_key first = {(uint64_t)part->culprit, problem->key.values, part->due_ms};
-    if (has_seen_enough(p))
+    if (has_seen_enough(p, time.part.due_ms))
         return STATUS_OK;
 
-    struct id success;
-    TRY(find_run_of_time(p, &first, true, &success));
-    if (id_is_zero(&success))
-        return plan_if_space(
-            p, &(struct missing_work){.serial = first.serial, .values = first.values, .part = part, .nodes = ""});
-
-    struct round round;
-    TRY(state_find_round(p->view, &success, &round, p->err));
-    if (round.row.active > 0)
-        return error_set(p->err, STATUS_CONFLICT, "an open round is already doing this work; wait for its end");
-    return refuse_range_of_step(p, job, part->due_ms, part->due_ms);
+    struct missing_work work;
+    TRY(find_work_above(p, &problem->key, time.event != EVENT_BLOCKED, &time.part, &work));
+    return plan_if_space(p, &work);
 }
 
 /* A time of the range that has had a result since has a row of its own. */
@@ -167,16 +160,13 @@ static enum status plan_each_time(struct retry_planner *p, const struct problem 
 {
     const struct problem_key *key = &problem->key;
     const int64_t last_ms = time.part.due_ms;
-    if (time.part.culprit != 0 && time.event != EVENT_BLOCKED) /* below an autonomous job */
-        return refuse_range_of_step(p, timetable->spec.name, due_ms, last_ms);
-
     for (int i = 0; i < TIMES_READ_MAX && !p->is_full && !p->plan->is_partial; i++) {
         bool has_row = false;
         time.part.due_ms = due_ms;
         TRY(row_exists(p->view, KEY(&problem_times_table, key->serial, key->values, TIME_SINGLE, due_ms), &has_row,
                        p->err));
-        if (!has_row && time.event == EVENT_BLOCKED)
-            TRY(plan_leave_out(p, plan_from_first_job(p, problem, &time.part, timetable->spec.name)));
+        if (!has_row && time.part.culprit != 0)
+            TRY(plan_leave_out(p, plan_from_above(p, problem, time)));
         else if (!has_row)
             TRY(plan_time(p, problem, &time));
         if (due_ms == last_ms)
@@ -265,8 +255,9 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
     if (calls.counts.of[CALL_FAILED] == calls.counts.dismissed && calls.counts.repeated == 0 &&
         calls.counts.expired > 0)
         return plan_leave_out(
-            p, error_set(p->err, STATUS_CONFLICT,
-                         "retention has deleted the failed calls of %s; add them again, and dismiss the problem", job));
+            p, error_set_cause(p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               "retention has deleted the failed calls of %s; add them again, and dismiss the problem",
+                               job));
     if (calls.counts.of[CALL_FAILED] == calls.counts.dismissed)
         return plan_leave_out(p, error_set(p->err, STATUS_CONFLICT, "%s is already repeating its failed calls", job));
     do
@@ -315,6 +306,16 @@ static enum status plan_backfill(struct retry_planner *p, const struct problem *
 
 static enum status plan_own_work(struct retry_planner *p, const struct problem *problem, const char *job)
 {
+    struct job_spec spec;
+    TRY(state_get_spec(p->view, problem->key.serial, &spec, p->err));
+    if (!spec.enabled)
+        TRY(check_not_retired(p->view, &spec, p->err));
+    const bool advises_in_vain = p->request->advised != NULL && problem->key.kind == PROBLEM_CALLS && !spec.enabled;
+    if (advises_in_vain) {
+        plan_suggest(p, "job enable %s", spec.name);
+        return error_set(p->err, STATUS_CONFLICT, "the job %s is disabled, so its calls would wait", spec.name);
+    }
+
     if (problem->key.kind == PROBLEM_BACKFILL)
         return plan_leave_out(p, plan_backfill(p, problem, job));
     if (problem->key.kind == PROBLEM_CALLS && p->request->params != NULL)
@@ -646,6 +647,7 @@ void retry_plan_deinit(struct retry_plan *plan)
         buffer_deinit(&action->params);
         buffer_deinit(&action->overrides);
         buffer_deinit(&action->only_hosts);
+        buffer_deinit(&action->outputs);
         cJSON_Delete(action->document);
     }
     free(plan->actions);

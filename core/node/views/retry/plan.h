@@ -40,8 +40,8 @@ struct retry_action {
     uint64_t serial;
     struct id job;
     uint32_t version;
-    struct trigger_cause cause; /* without `params` and `only_hosts` */
-    struct buffer params, overrides, only_hosts;
+    struct trigger_cause cause; /* without `params`, `only_hosts` and `outputs` */
+    struct buffer params, overrides, only_hosts, outputs;
     cJSON *document; /* with overrides: the job, for the check of the caller's rights */
     bool is_on_all_nodes;
     char nodes[NODE_LIST_SIZE]; /* "": all */
@@ -57,6 +57,7 @@ struct retry_plan {
     char job_name[JOB_NAME_TEXT_SIZE]; /* likewise */
     bool needs_force, needs_lost;      /* without these options, the request would be refused or leave work out */
     bool is_partial;                   /* it has stopped at a limit */
+    int64_t first_due_ms;              /* of the first single time that it has looked at */
     char remedy[PROBLEM_REMEDY_SIZE];  /* a command that helps with the first refusal that has one; "": none */
 };
 /* The plan has at least one action, and warns of the work that it leaves out. Otherwise CONFLICT, FORBIDDEN or

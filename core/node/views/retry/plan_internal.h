@@ -37,12 +37,18 @@ struct missing_work {
     const char *nodes;         /* that lack it; "": all */
     bool is_blocked;
     bool is_of_hosts; /* only the hosts of its problem lack it */
+    /* For a due time that has had no round: */
+    struct id parent_run; /* the success that gives the job its values; zero: none */
+    bool takes_reports;   /* REPEAT_UNREPORTED */
+    bool is_harmless;     /* no job that will run could overwrite a newer result */
 };
 
 /* These return CONFLICT or FORBIDDEN with a message if the work cannot be repeated. */
 must_use enum status plan_work(struct retry_planner *p, const struct missing_work *work);
 must_use enum status plan_round(struct retry_planner *p, struct round_reader *r);
 
+/* CONFLICT: the job is only a placeholder for its history (state/sources/jobs_file.h). */
+must_use enum status check_not_retired(struct state_view *view, const struct job_spec *spec, struct error *err);
 /* CONFLICT: the job as it is now would refuse one of these values, which may borrow from the view. */
 must_use enum status check_old_values(struct retry_planner *p, uint64_t serial, struct bytes values);
 
@@ -67,6 +73,17 @@ struct waiting_filter {
 };
 must_use enum status plan_waiting_runs(struct retry_planner *p, uint64_t serial, const struct waiting_filter *filter);
 must_use enum status plan_waiting_steps(struct retry_planner *p, const struct round *round);
+/* For a run that is still open on other hosts. CONFLICT. */
+must_use enum status plan_failed_hosts(struct retry_planner *p, const struct id *execution);
+
+/* --- roundless.c --- */
+
+/* A step lacks a due time that has had no round; `part->culprit` is its first job. Finds the job at which the retry
+ * begins, and adjusts `part`, which *ret borrows. CONFLICT, FORBIDDEN. */
+must_use enum status find_work_above(struct retry_planner *p, const struct problem_key *step, bool is_autonomous,
+                                     struct problem_part *part, struct missing_work *ret);
+/* The outputs that the jobs above have written for this work, as in struct trigger_cause. */
+must_use enum status collect_inputs(struct retry_planner *p, const struct work_key *work, struct buffer *ret);
 
 /* --- correction.c --- */
 

@@ -183,7 +183,7 @@ static enum status check_following_target(struct retry_planner *p, struct round_
     struct job_spec spec;
     TRY(state_get_spec(p->view, p->serial, &spec, p->err));
     if (spec.enabled)
-        plan_suggest(p, "pause list");
+        plan_suggest(p, "job resume %s", spec.name);
     else
         plan_suggest(p, "job enable %s", spec.name);
     return error_set(
@@ -225,7 +225,7 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
     const int64_t trigger = s->r->round.row.trigger;
     bool is_old = request->mark_count > 0;
     for (const struct resume_step *step = plan->steps; step < end; step++)
-        is_old |= step->action == RESUME_RUN && step->is_overtaken;
+        is_old |= step->action == RESUME_RUN && step->has_newer_result;
 
     for (struct resume_step *step = plan->steps; step < end; step++) {
         struct job_spec spec = {.serial = 0};
@@ -233,7 +233,8 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
             continue;
         TRY(or_absent(state_get_spec(s->r->view, step->serial, &spec, s->r->err)));
         step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !spec.rules.every_run_counts);
-        if (step->is_overtaken && is_old)
+        const bool may_overwrite = step->is_overtaken && step->has_newer_result && is_old;
+        if (may_overwrite)
             s->p->overtaken = step->serial;
     }
     return STATUS_OK;

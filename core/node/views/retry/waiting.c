@@ -1,7 +1,9 @@
 /* Plans the runs that have failed and wait for their next attempt. A retry starts that attempt at once, because a new
- * run would be skipped or would wait behind it. */
+ * run would be skipped or would wait behind it. Likewise, failed hosts get another attempt in a run that is still open.
+ */
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
+#include "state/hosts/match.h"
 #include "state/rounds/values.h"
 #include "state/runs/waiting_retry.h"
 #include "state/tables.h"
@@ -38,6 +40,33 @@ static enum status describe(struct retry_planner *p, const struct open_run *run,
     return STATUS_OK;
 }
 
+/* A run has one action, even if some hosts wait for an attempt and others have failed for good. */
+static enum status add_attempt(struct retry_planner *p, const struct open_run *run, enum waiting_retry retry,
+                               bool with_failed_hosts)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(p->view, run->serial, &spec, p->err));
+
+    struct retry_action *action = NULL;
+    for (uint32_t i = 0; i < p->plan->count; i++)
+        if (id_compare(&p->plan->actions[i].execution, &run->execution) == 0)
+            action = &p->plan->actions[i];
+    if (action == NULL)
+        action = plan_add_action(p->plan);
+    if (action == NULL)
+        return error_no_memory(p->err);
+
+    action->kind = RETRY_ATTEMPT;
+    action->round = *run_round(run);
+    action->execution = run->execution;
+    buffer_clear(&action->command);
+    retry_now_encode(&run->execution, spec.version, with_failed_hosts, &action->command);
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
+    return describe(p, run, id, retry);
+}
+
 static bool is_wanted(const struct waiting_filter *filter, const struct open_run *run)
 {
     if (filter->round != NULL)
@@ -54,7 +83,19 @@ static enum status plan_run(struct retry_planner *p, const struct id *execution,
     if (!is_wanted(filter, &run))
         return STATUS_OK;
 
-    enum waiting_retry retry;
+    enum waiting_retry retry = WAITING_RETRY_NONE;
+    bool is_listed = false;
+    if (filter->round != NULL) /* other targets find failed hosts through their problems */
+        TRY(state_work_is_listed(p->view,
+                                 &(struct work_key){run.serial, values_key(run.extras.params), run.scheduled_ms},
+                                 &is_listed, p->err));
+    if (is_listed)
+        TRY(or_absent(waiting_retry_judge_failed(p->view, execution, &retry, p->err)));
+    if (retry != WAITING_RETRY_NONE) {
+        p->has_waiting = true;
+        return plan_leave_out(p, plan_failed_hosts(p, execution));
+    }
+
     TRY(waiting_retry_judge(p->view, execution, &retry, p->err));
     if (retry == WAITING_RETRY_NONE)
         return STATUS_OK;
@@ -67,17 +108,51 @@ static enum status plan_run(struct retry_planner *p, const struct id *execution,
     if (retry == WAITING_RETRY_MISPLACED)
         return refuse(p, id, "the placement or the locks of the job have changed");
 
-    struct job_spec spec;
-    TRY(state_get_spec(p->view, run.serial, &spec, p->err));
-    struct retry_action *action = plan_add_action(p->plan);
-    if (action == NULL)
-        return error_no_memory(p->err);
+    return add_attempt(p, &run, retry, false);
+}
 
-    action->kind = RETRY_ATTEMPT;
-    action->round = *run_round(&run);
-    action->execution = *execution;
-    retry_now_encode(execution, spec.version, &action->command);
-    return describe(p, &run, id, retry);
+/* Leaves out drained and removed hosts, which get no attempt. */
+static enum status name_failed_hosts(struct retry_planner *p, const struct id *execution, struct host_names *ret)
+{
+    struct rows rows = rows_of(p->view, KEY(&host_runs_table, execution), p->err);
+    struct host_run run;
+    enum status status = STATUS_OK;
+    while (!status && !ret->is_full && rows_next(&rows, &run)) {
+        const bool has_failed = run.phase == HOST_ENDED && (run.outcome == RUN_FAILED || run.outcome == RUN_TIMEOUT);
+        struct host_row host = {.is_draining = 1};
+        if (has_failed)
+            status = or_absent(state_get_host(p->view, run.host, &host, p->err));
+        if (!host.is_draining)
+            host_names_add(ret, run.name);
+    }
+    return rows_end(&rows, status);
+}
+
+enum status plan_failed_hosts(struct retry_planner *p, const struct id *execution)
+{
+    struct open_run run;
+    TRY(state_get_open(p->view, execution, &run, p->err));
+    const struct work_key work = {run.serial, values_key(run.extras.params), run.scheduled_ms};
+
+    enum waiting_retry retry;
+    struct host_names hosts = {.count = 0};
+    TRY(or_absent(waiting_retry_judge_failed(p->view, execution, &retry, p->err)));
+    const bool can_start = retry == WAITING_RETRY_STARTS || retry == WAITING_RETRY_STARTS_OLD;
+    const bool applies = can_start && p->request->starts_attempts && p->request->params == NULL;
+    if (applies)
+        TRY(name_failed_hosts(p, execution, &hosts));
+    if (hosts.count == 0) {
+        char id[ID_TEXT_SIZE];
+        id_format(EXECUTION_ID_PREFIX, execution, id);
+        plan_suggest(p, "run get %s", id);
+        return error_set(p->err, STATUS_CONFLICT, "the run %s is still open; wait for its end, or cancel it", id);
+    }
+
+    TRY(check_open_runs(p, &work, true));
+    TRY(add_attempt(p, &run, retry, true));
+    if (p->plan->words.line_count++ < PLAN_LINES_MAX)
+        warnings_add(&p->plan->words.lines, "step", "", "%s runs again on %s", run.job_name, hosts.text);
+    return STATUS_OK;
 }
 
 enum status plan_waiting_runs(struct retry_planner *p, uint64_t serial, const struct waiting_filter *filter)

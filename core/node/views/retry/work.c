@@ -3,6 +3,8 @@
 
 #include "lib/base/array.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
@@ -12,6 +14,7 @@
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
+#include "state/sources/jobs_file.h"
 #include "state/values/params.h"
 
 struct retry_action *plan_add_action(struct retry_plan *plan)
@@ -24,10 +27,22 @@ struct retry_action *plan_add_action(struct retry_plan *plan)
     buffer_init(&action->params, ENTRY_SIZE_MAX);
     buffer_init(&action->overrides, ENTRY_SIZE_MAX);
     buffer_init(&action->only_hosts, ENTRY_SIZE_MAX);
+    buffer_init(&action->outputs, ENTRY_SIZE_MAX);
     return action;
 }
 
 /* --- work that is certain to fail --- */
+
+enum status check_not_retired(struct state_view *view, const struct job_spec *spec, struct error *err)
+{
+    struct job_row job;
+    TRY(state_get_job(view, &spec->id, &job, err));
+    if (!jobs_file_has_retired(job.document))
+        return STATUS_OK;
+    return error_set_cause(
+        err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+        "the job %s was removed from the file of chronos --jobs; add it again, or dismiss the problem", spec->name);
+}
 
 static enum status check_job(struct state_view *view, uint64_t serial, struct error *err)
 {
@@ -37,12 +52,13 @@ static enum status check_job(struct state_view *view, uint64_t serial, struct er
     if (status || (status = state_get_spec(view, serial, &spec, err)))
         return or_absent(status);
     if (spec.rules.ping_grace_ms > 0)
-        return error_set(err, STATUS_CONFLICT, "the job %s runs elsewhere, so Chronos cannot run it again", spec.name);
+        return error_set_cause(err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               "the job %s runs elsewhere, so Chronos cannot run it again", spec.name);
     if ((marks.flags & MARKS_IS_QUARANTINED) != 0)
-        return error_set(err, STATUS_CONFLICT,
-                         "the job %s is quarantined, because its runs crashed their executor; enable it first",
-                         spec.name);
-    return STATUS_OK;
+        return error_set_cause(err, STATUS_CONFLICT, "job_quarantined", SUBJECT("job", spec.name),
+                               "the job %s is quarantined, because its runs crashed their executor; enable it first",
+                               spec.name);
+    return check_not_retired(view, &spec, err);
 }
 
 /* Only a first job: the others may get a value from a job above them. */
@@ -52,9 +68,10 @@ static enum status check_params(const struct job_spec *spec, struct bytes params
     for (const char *name = NULL; (name = texts_next(spec->rules.param_names, name)) != NULL;)
         if (spec->rules.depends_count == 0 && !values_find(params, name, &value) &&
             !values_find(spec->rules.params, name, &value))
-            return error_set(err, STATUS_CONFLICT,
-                             "the job %s has a new parameter %s without a default; give it one, or trigger the job",
-                             spec->name, name);
+            return error_set_cause(
+                err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                "the job %s has a new parameter %s without a default; give it one, or trigger the job", spec->name,
+                name);
     return STATUS_OK;
 }
 
@@ -84,10 +101,9 @@ enum status check_old_values(struct retry_planner *p, uint64_t serial, struct by
         return status;
 
     const struct error cause = *p->err;
-    plan_suggest(p, "job get %s", spec.name);
-    return error_set(p->err, STATUS_CONFLICT,
-                     "the job %s refuses a value of this work; allow it again, or correct it (retry -p): %s", spec.name,
-                     cause.message);
+    return error_set_cause(p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                           "the job %s refuses a value of this work; allow it again, or correct it (retry -p): %s",
+                           spec.name, cause.message);
 }
 
 static enum status check_step_params(struct round_reader *r, uint64_t serial)
@@ -116,10 +132,10 @@ static enum status check_outputs(struct round_reader *r, const struct resume_req
     const char *name = texts_next(texts_of(&names), NULL);
     const enum status status =
         name == NULL ? STATUS_OK
-                     : error_set(r->err, STATUS_CONFLICT,
-                                 "a step would fail, because the round lacks the output %s; give it (round retry "
-                                 "--with-output %s=VALUE), or repeat the job that writes it (--from)",
-                                 name, name);
+                     : error_set_cause(r->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                                       "a step would fail, because the round lacks the output %s; give it (round retry "
+                                       "--with-output %s=VALUE), or repeat the job that writes it (--from)",
+                                       name, name);
     buffer_deinit(&names);
     return status;
 }
@@ -277,7 +293,7 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
 /* --- what is known of the work --- */
 
 struct earlier {
-    struct buffer params, overrides, only_hosts;
+    struct buffer params, overrides, only_hosts, outputs;
     uint32_t version; /* 0: it had no run */
     struct round_reader reader;
     bool has_step; /* the next one, in the reader's round */
@@ -293,8 +309,9 @@ static enum status read_set(struct retry_planner *p, const struct missing_work *
     if (status)
         return status;
     if (!sets_find(spec.rules.sets, work->values, &set))
-        return error_set(p->err, STATUS_CONFLICT,
-                         "retention has deleted the run that had the values of this work; trigger the job with them");
+        return error_set_cause(
+            p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+            "retention has deleted the run that had the values of this work; trigger the job with them");
     buffer_append(&e->params, set.values.data, set.values.size);
     return e->params.failed ? error_no_memory(p->err) : STATUS_OK;
 }
@@ -319,9 +336,8 @@ static enum status check_without_run(struct retry_planner *p, const struct missi
     if (lost == NULL)
         return STATUS_OK;
 
-    plan_suggest(p, "job get %s", spec.name);
-    return error_set(
-        p->err, STATUS_CONFLICT,
+    return error_set_cause(
+        p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
         "retention has deleted the run that had the %s of this work; trigger or backfill the job, and dismiss the problem",
         lost);
 }
@@ -339,6 +355,10 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
     if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution)) {
         TRY(check_without_run(p, work));
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
+    }
+    if (status == STATUS_NOT_FOUND && !id_is_zero(&work->parent_run)) {
+        status = state_get_execution(p->view, &work->parent_run, &run, p->err);
+        run.overrides.size = 0;
     }
     if (status == STATUS_NOT_FOUND && work->values != 0)
         return read_set(p, work, e);
@@ -439,9 +459,10 @@ static enum status add_run(struct retry_planner *p, const struct job_spec *spec,
     (void)snprintf(action->nodes, sizeof action->nodes, "%s", nodes);
     buffer_append(&action->params, e->params.data, e->params.size);
     buffer_append(&action->overrides, e->overrides.data, e->overrides.size);
+    buffer_append(&action->outputs, e->outputs.data, e->outputs.size);
     if (job_runs_on_hosts(&spec->rules))
         buffer_append(&action->only_hosts, e->only_hosts.data, e->only_hosts.size);
-    if (action->params.failed || action->overrides.failed || action->only_hosts.failed)
+    if (action->params.failed || action->overrides.failed || action->only_hosts.failed || action->outputs.failed)
         return error_no_memory(p->err);
     if (e->overrides.size == 0)
         return STATUS_OK;
@@ -463,7 +484,10 @@ static enum status compare_with_present(struct retry_planner *p, uint32_t versio
     const bool is_backfilled =
         !id_is_zero(&times.backfill) && times.since_ms <= work->due_ms && work->due_ms <= times.last_ms;
     work->is_overtaken = jobs.has_plain && !is_backfilled; /* as in judge_overwrites of round.c */
+    bool has_newer_result = false;
     if (work->is_overtaken)
+        TRY(state_find_newer_result(p->view, &older, &has_newer_result, p->err));
+    if (has_newer_result)
         p->overtaken = work->serial;
     if (!status && version != 0)
         status = state_job_has_changed(p->view, work->serial, version, &work->is_changed, p->err);
@@ -475,13 +499,21 @@ static enum status plan_settled(struct retry_planner *p, const struct missing_wo
     const struct round_row *round = &e->reader.round.row;
     if (e->has_step && !round->lost_parts && round->active == 0 && e->reader.round.is_single)
         return plan_completion(p, &e->reader, work->serial);
-    char id[ID_TEXT_SIZE];
-    if (p->request->advised != NULL && p->request->advised->key.kind == PROBLEM_WORK) {
-        id_format(PROBLEM_ID_PREFIX, &p->request->advised->id, id);
-        plan_suggest(p, "problem dismiss %s --comment done", id);
-    }
-    return error_set(p->err, STATUS_CONFLICT,
-                     "none of the job's current hosts still needs this run; dismiss the problem");
+    return error_set_cause(p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                           "none of the job's current hosts still needs this run; dismiss the problem");
+}
+
+static enum status describe_reported(struct retry_planner *p, const struct job_spec *spec,
+                                     const struct repeated_work *work)
+{
+    struct plan_words *words = &p->plan->words;
+    char time[TIME_TEXT_SIZE];
+    time_format(work->due_ms, time);
+    if (words->line_count++ < PLAN_LINES_MAX)
+        warnings_add(&words->lines, "step", "",
+                     "the steps below %s run for %s; %s itself runs only where no success is reported", spec->name,
+                     time, spec->name);
+    return plan_words_add_disabled_steps(words, p->view, work->serial, p->err);
 }
 
 static enum status plan_run(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
@@ -517,9 +549,16 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
     if (shown.is_lost && !p->request->includes_lost && hosts.lacking.count == 0)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
     take_round(e, &spec, &cause);
+    if (!id_is_zero(&work->parent_run))
+        TRY(collect_inputs(p, &key, &e->outputs));
+    if (work->takes_reports)
+        cause.repeat = REPEAT_UNREPORTED;
     cause.no_dependents |= !e->has_step && hosts.done > 0; /* the steps below have followed the other hosts */
-    if ((status = compare_with_present(p, e->version, &shown)) || (status = add_run(p, &spec, e, &cause, work->nodes)))
-        return status;
+    if (!work->is_harmless)
+        TRY(compare_with_present(p, e->version, &shown));
+    TRY(add_run(p, &spec, e, &cause, work->nodes));
+    if (work->takes_reports)
+        return describe_reported(p, &spec, &shown);
     if ((status = plan_words_add_run(&p->plan->words, p->view, p->request->reader->scope, &shown, p->err)) ||
         cause.no_dependents)
         return status;
@@ -543,27 +582,16 @@ static enum status is_resumable(struct retry_planner *p, const struct missing_wo
     return status;
 }
 
-/* A host has failed in a run that still waits for other hosts. */
-static enum status check_own_run(struct retry_planner *p, const struct id *execution)
-{
-    const enum status status = row_find(p->view, KEY(&open_table, execution), p->err);
-    if (status)
-        return or_absent(status);
-
-    char id[ID_TEXT_SIZE];
-    id_format(EXECUTION_ID_PREFIX, execution, id);
-    plan_suggest(p, "run get %s", id);
-    return error_set(p->err, STATUS_CONFLICT, "the run %s is still open on other hosts; wait for its end, or cancel it",
-                     id);
-}
-
 static enum status choose(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
     bool resumes = false;
-    TRY(check_own_run(p, &work->part->execution));
-    enum status status = check_job(p->view, work->serial, p->err);
-    if (status || (status = read_values(p, work, e)))
-        return status;
+    TRY(check_job(p->view, work->serial, p->err));
+    enum status status = row_find(p->view, KEY(&open_table, &work->part->execution), p->err);
+    if (!status)
+        return plan_failed_hosts(p, &work->part->execution);
+    TRY(or_absent(status));
+
+    TRY(read_values(p, work, e));
     const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
     if ((status = check_open_runs(p, &key, false)) || (status = read_step(p, work, e)) ||
         (status = is_resumable(p, work, e, &resumes)))
@@ -571,8 +599,8 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
     if (resumes)
         return plan_round(p, &e->reader);
     if (work->is_blocked)
-        return error_set(p->err, STATUS_CONFLICT,
-                         "the job waits for a parent, and its round cannot be resumed; trigger that parent");
+        return error_set_cause(p->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               "the job waits for a parent, and its round cannot be resumed; trigger that parent");
     if (p->request->params != NULL)
         return error_set(p->err, STATUS_CONFLICT,
                          "a retry cannot correct this work, because %s; trigger or backfill the job with the right "
@@ -588,8 +616,10 @@ enum status plan_work(struct retry_planner *p, const struct missing_work *work)
     struct earlier e = {.reader = {.view = p->view, .scope = p->request->reader->scope, .err = p->err}};
     buffer_init(&e.params, ENTRY_SIZE_MAX);
     buffer_init(&e.overrides, ENTRY_SIZE_MAX);
+    buffer_init(&e.outputs, RUN_OUTPUTS_BYTES_MAX);
     buffer_init(&e.only_hosts, ENTRY_SIZE_MAX);
     const enum status status = choose(p, work, &e);
+    buffer_deinit(&e.outputs);
     buffer_deinit(&e.only_hosts);
     buffer_deinit(&e.params);
     buffer_deinit(&e.overrides);

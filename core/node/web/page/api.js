@@ -163,6 +163,7 @@ export async function call(method, path, body, options = {}) {
   const {headers, signal} = options;
   const all = {...headers};
   if (body) all["Content-Type"] = "application/json";
+  if (method === "DELETE") all.Prefer = "return=representation";
   if (method === "POST") all["Idempotency-Key"] = newKey();
   const response = await sendSurely(method, path, {body: typeof body === "string" ? body : body && JSON.stringify(body), headers: all, signal});
   const answer = response.status === 204 ? null : parse(await response.text(), path);

@@ -82,6 +82,10 @@ static enum status settle_failed(struct call_queue *q, const struct call *named,
     const enum status status = failed_remove(q, key, repeats, &call);
     if (status || !repeats)
         return status;
+
+    /* The call goes to the end of the queue, so that it delays no newer call. */
+    if (has_rule(q->a, RULE_WORK_IDENTITY))
+        call.due_ms = call.at_ms;
     call.at_ms = due_at(q->a, 0);
     call.losses = 0;
     return queue_add(q, &call);

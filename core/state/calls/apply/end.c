@@ -49,6 +49,10 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
         q->counts.held_ms = q->a->wall_ms + SKIPPED_WAIT_MS;
         q->has_new_turns = true;
     }
+    if (fate == FATE_WAITS && (run->extras.round_flags & RUN_REPEATS_CALL) != 0) {
+        call.due_ms = call.at_ms;
+        call.at_ms = id_time_ms(&run->execution);
+    }
     if (status || fate == FATE_WAITS)
         return status ? status : queue_add(q, &call);
     status = repeat_end(q, &call);

@@ -1,5 +1,6 @@
 /* CALLS_TAKE: due calls become runs. Groups take turns. */
 #include "state/calls/apply_internal.h"
+#include "state/rounds/rows.h"
 
 enum {
     DUE_TIME_SIZE = ID_SIZE + 2,
@@ -52,8 +53,9 @@ static enum status start_call(struct taking *t, const struct call *call)
         end = stpcpy(names + (end - names), call->group) + 1;
     struct open_run run = {.execution = take_id(&a->body),
                            .trigger = TRIGGER_CALL,
-                           .scheduled_ms = call->at_ms,
+                           .scheduled_ms = call->due_ms != 0 ? call->due_ms : call->at_ms,
                            .extras = {.no_dependents = !starts_dependents(t),
+                                      .round_flags = call->due_ms != 0 ? RUN_REPEATS_CALL : 0,
                                       .params = call->params,
                                       .triggered_by = texts_one(call->added_by),
                                       .call = {names, (size_t)(end - names)},

@@ -4,6 +4,7 @@
 
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/apply/repaired_hosts.h"
 #include "state/restore/kept.h"
 #include "state/results/apply/results_internal.h"
 #include "state/runs/apply/unstarted.h"
@@ -548,15 +549,24 @@ static int64_t count_final_failures(const struct rollout_row *row)
 /* Hosts mostly fail together, so the problem waits a moment for the others. A backlog counts as a whole. */
 static void plan_listing(struct rollout *r)
 {
-    enum { GATHER_MS = 5000 };
+    enum { GATHER_MS = 5000, GATHER_SUCCESSES_MS = 500 };
     struct rollout_row *row = &r->row;
     const bool applies = row->is_all && !row->is_late && !r->plan.rules.watched && has_rule(r->a, RULE_DUE_ORDER);
     if (applies && row->correct_ms == 0 && count_final_failures(row) > row->listed_failures)
         row->correct_ms = r->a->now_ms + GATHER_MS;
+
+    const bool may_be_repaired = row->is_repairing && row->counts[RUN_SUCCESS] > r->stored.counts[RUN_SUCCESS];
+    if (may_be_repaired && row->correct_ms == 0)
+        row->correct_ms = r->a->now_ms + GATHER_SUCCESSES_MS;
 }
 
 static enum status list_failures(struct rollout *r)
 {
+    if (r->row.is_repairing)
+        TRY(problems_follow_repaired_hosts(r));
+    if (count_final_failures(&r->row) <= r->row.listed_failures)
+        return STATUS_OK;
+
     struct ending e = {.end = plain_end(r->a, RUN_FAILED, REASON_NONE)};
     TRY(end_with_failure(r, &e));
 

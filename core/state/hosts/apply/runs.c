@@ -76,6 +76,7 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
         row.has_overrides = run_has_own_work(run);
         row.step_key = run->extras.step_key;
     }
+    row.skips_done |= (run->extras.round_flags & RUN_TAKES_REPORTS) != 0;
     row.has_only_hosts = run->extras.only_hosts.size > 0;
     if (is_all && run->trigger == TRIGGER_SCHEDULE && !spec->rules.is_autonomous && has_rule(a, RULE_JITTER_OF_HOSTS))
         row.jitter_ms = spec->rules.jitter_ms;

@@ -27,7 +27,9 @@ static bool count_host(void *arg, const struct host_run *run)
 {
     struct pruning *c = arg;
     c->budget--;
-    if (!host_run_lacks_work(run))
+    const bool is_dropped =
+        c->spec.rules.every_run_counts && reason_is_overlap(run->reason) && has_rule(c->a, RULE_DROPPED_WORK);
+    if (!is_dropped && !host_run_lacks_work(run))
         return true;
     bool has_done = false;
     enum status status = job_find_host(c->a, &c->spec, run->host);

@@ -25,13 +25,31 @@ static int64_t patience_ms(const struct rollout_row *row)
     return wait_ms < REPORT_WAIT_MS ? wait_ms : REPORT_WAIT_MS;
 }
 
-static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host)
+/* After an enable or a new schedule, an agent decides no earlier due time. Only a report that it has already can come.
+ */
+static enum status find_if_withdrawn(struct rollout *r, const struct host_run *run, bool *ret)
+{
+    if (run->attempt > 0 || !has_rule(r->a, RULE_DUE_ORDER))
+        return STATUS_OK;
+
+    struct job_copies copies;
+    TRY(state_get_job_copies(&r->a->view, &r->plan.id, &copies, r->a->err));
+    *ret = r->row.scheduled_ms <= copies.reset_ms;
+    return STATUS_OK;
+}
+
+static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host,
+                             bool is_withdrawn)
 {
     const struct rollout_row *row = &r->row;
     const int64_t spread_ms = r->plan.rules.spread_ms + r->plan.rules.jitter_ms,
                   due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
     int64_t until_ms =
         spread_ms + (host->is_up ? row->begun_ms + patience_ms(row) : row->absent_until_ms + REPORT_SLACK_MS);
+    const int64_t up_since_ms = host->since_ms + (r->a->now_ms - r->a->wall_ms);
+    const int64_t reported_by_ms = later(row->begun_ms + spread_ms, up_since_ms) + REPORT_SLACK_MS;
+    if (is_withdrawn && host->is_up && reported_by_ms < until_ms)
+        until_ms = reported_by_ms;
     if (row->begun_ms - due_ms > LATE_MS)
         until_ms = later(until_ms, row->begun_ms + REPORT_RETURN_MS);
     return run->is_overdue ? later(until_ms, run->timer_ms) : until_ms;
@@ -50,7 +68,10 @@ static enum status is_busy(struct rollout *r, const struct host_row *host, bool 
 /* If the end of the wait is noticed late, the cluster was away, and the host gets time to return. */
 static enum status wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
-    const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host);
+    bool is_withdrawn = false;
+    TRY(find_if_withdrawn(r, run, &is_withdrawn));
+
+    const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host, is_withdrawn);
     bool waits_on = now_ms - until_ms > LATE_MS;
     enum status status = now_ms < until_ms || waits_on ? STATUS_OK : is_busy(r, host, &waits_on);
     if (!host->is_up && !r->row.knows_next_time && !run->is_overdue) {

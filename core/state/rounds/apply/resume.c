@@ -40,6 +40,8 @@ static enum status flag_age(struct apply *a, struct step *step)
 
 int64_t step_flags_of_repeat(enum repeat repeat)
 {
+    if (repeat == REPEAT_UNREPORTED)
+        return RUN_TAKES_REPORTS | ROUND_WAITS;
     return repeat == REPEAT_EVERYWHERE ? 0 : STEP_ONLY_MISSING | (repeat == REPEAT_MISSING ? 0 : STEP_WITH_LOST);
 }
 

@@ -32,13 +32,14 @@ static enum status save_day(struct apply *a, const struct day *day)
 
 static uint32_t day_of_run(const struct open_run *run)
 {
-    return trend_day_of(run_is_old(run) ? id_time_ms(&run->execution) : run->scheduled_ms);
+    const bool is_old = run_is_old(run) || (run->extras.round_flags & RUN_REPEATS_CALL) != 0;
+    return trend_day_of(is_old ? id_time_ms(&run->execution) : run->scheduled_ms);
 }
 
 static bool can_be_late(const struct open_run *run)
 {
     return (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_CALL) &&
-           run->started_ms != 0 && (run->extras.round_flags & (ROUND_IS_OLD | STEP_IS_RESUMED)) == 0;
+           run->started_ms != 0 && (run->extras.round_flags & (ROUND_IS_OLD | STEP_IS_RESUMED | RUN_REPEATS_CALL)) == 0;
 }
 
 static void add_result(struct trend_row *row, const struct open_run *run, const struct run_end *end)

@@ -6,7 +6,7 @@ import {count, duration, hostMark, kind, pairs, result, when} from "../words.js"
 import {errorAt, Lines} from "../parts/form.js";
 import {MuteDialog} from "../parts/mutes.js";
 import {usePages} from "../parts/pages.js";
-import {act, Action, Confirm, explain, JobLink, Mark, More, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Confirm, explain, JobLink, Mark, More, noted, say, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 import {HostCopies} from "./copies.js";
 import {BackToHosts, JoinLine, readScope, SCOPE} from "./host-tokens.js";
@@ -66,9 +66,9 @@ function Actions({host: {name, version, draining, running, autonomous_jobs: copi
   const path = pathOf(name);
   const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.${lines ? " Its lines of cron keep running." : ""}`));
   const remove = () =>
-    act("DELETE", path, undefined, () => {
+    act("DELETE", path, undefined, (answer) => {
       location.hash = "#/hosts";
-      say(`${name} is deleted.`);
+      say(`${name} is deleted.`, null, noted(answer ?? {}));
     });
   const which = version?.startsWith("0.3.") ? "also those of jobs that are" : "unless their jobs are";
   const ofCopies = copies > 0 ? [`When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, ${which} disabled, paused, edited or run once.`] : [];

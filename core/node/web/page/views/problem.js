@@ -20,6 +20,7 @@ export function Problem({name, now}) {
       h(ProblemFacts, {problem, now, isWhole: true}),
       problem.changes && h("h2", null, "Changed since the last success"),
       problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, told(line)))),
+      problem.retry_refusal && h("p", null, `No retry: ${problem.retry_refusal}.`),
       h("p", null, "In a terminal: ", h("code", null, problem.command)),
     ),
   );
