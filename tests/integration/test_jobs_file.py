@@ -148,6 +148,17 @@ jobs:
         node.reload(good)
         wait_for(lambda: not node.file_problems(), "the end of the problem")
 
+    def test_only_comments_in_a_yaml_file_of_a_directory(self):
+        node = self.make(None, arguments=["--jobs", "jobs"])
+        node.file = node.work / "jobs/a.yaml"
+        node.file.parent.mkdir()
+        node.write("{name: a, schedule: '@manually', command: 'true'}\n")
+        node.start().hang_up("# The jobs of the shop\n")
+        wait_for(lambda: "a.yaml: there is no job" in "".join(node.file_problems()), "the problem")
+        self.assertEqual([job["enabled"] for job in node.jobs()], [True])
+        node.reload("jobs: []\n")
+        self.assertEqual([job["enabled"] for job in node.jobs()], [False])
+
     def test_a_config_map_with_a_notifier(self):
         receiver = self.enterContext(Receiver())
         node = self.make(None, arguments=["--jobs", "map"], environment={"HOOK": receiver.url})

@@ -142,7 +142,7 @@ static enum status add_of_line(struct crontab_jobs *crontab, const char *list, s
 
 static enum status read_crontab(struct reading *r, const struct buffer *text, struct error *err)
 {
-    const bool is_script = r->content->manifest.is_in_directory && strncmp(text->data, "#!", 2) == 0;
+    const bool is_script = r->scripts.directory != NULL && strncmp(text->data, "#!", 2) == 0;
     if (is_script && strchr(strrchr(r->file, '/'), '.') == NULL)
         return STATUS_OK;
 
@@ -291,7 +291,7 @@ static enum status read_all(const struct jobs_settings *settings, bool is_reload
     auto_json cJSON *names = cJSON_CreateObject();
     struct reading r = {.crontab = {settings->dialect, settings->zone, names, add_of_line, warn_of_line, 0},
                         .content = content,
-                        .scripts = {.directory = manifest->is_in_directory ? settings->path : NULL},
+                        .scripts = {.directory = is_directory(settings->path) ? settings->path : NULL},
                         .is_reload = is_reload};
     const cJSON *path;
     cJSON_ArrayForEach(path, manifest->paths) {
@@ -307,10 +307,8 @@ static enum status read_all(const struct jobs_settings *settings, bool is_reload
 
 void jobs_content_read(const struct jobs_settings *settings, bool is_reload, struct jobs_content *ret)
 {
-    *ret = (struct jobs_content){.manifest = {.plain = KIND_JOB,
-                                              .may_be_empty = true,
-                                              .is_in_directory = is_directory(settings->path),
-                                              .paths = cJSON_CreateArray()},
+    /* Without is_in_directory, each YAML file needs a document or `jobs: []`: it may be cut after its comments. */
+    *ret = (struct jobs_content){.manifest = {.plain = KIND_JOB, .may_be_empty = true, .paths = cJSON_CreateArray()},
                                  .request = {.limit = (size_t)2 * JOBS_FILE_BYTES_MAX},
                                  .scripts = {.limit = JOBS_FILE_BYTES_MAX}};
     ret->mistake.code = read_all(settings, is_reload, ret, &ret->mistake);
