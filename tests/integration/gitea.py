@@ -63,9 +63,9 @@ class Gitea(contextlib.ExitStack):
         with contextlib.suppress(OSError):
             return self.api("version")
 
-    def api(self, path, body=None):
+    def api(self, path, body=None, method=None):
         headers = {"Authorization": "Basic " + base64.b64encode(f"ops:{PASSWORD}".encode()).decode(), "Content-Type": "application/json"}
-        request = urllib.request.Request(f"http://{self.address}/api/v1/{path}", body and json.dumps(body).encode(), headers)
+        request = urllib.request.Request(f"http://{self.address}/api/v1/{path}", body and json.dumps(body).encode(), headers, method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=DEADLINE_S) as answer:
             return json.load(answer)
 
@@ -94,6 +94,9 @@ class Guide(TestCase):
         self.git("add", ".")
         self.git("commit", "-qF", "-", input=message)
         self.git("push", "-q", f"http://ops:{PASSWORD}@{self.gitea.address}/ops/chronos.git", f"HEAD:refs/heads/{branch}")
+
+    def problems(self):
+        return [one["kind"] for one in self.node.get("/api/v1/problems").json["problems"]]
 
     def sync(self, count):
         """The status of the newest run, which is the `count`th."""
@@ -126,6 +129,7 @@ class Guide(TestCase):
         self.assertEqual(self.sync(1), "success")
         self.assertEqual(node.get("/api/v1/jobs/report").json["managed_by"]["revision"], self.git("rev-parse", "--short", "HEAD"))
         self.assertEqual(gitea.statuses(wrong, 1), [401])
+        gitea.api(f"repos/ops/chronos/hooks/{wrong}", {"active": False}, "PATCH")  # a bad signature is a problem until a valid event follows
 
         # Gitea's own "replay" has a new delivery id, so the test repeats a recorded delivery.
         _, _, headers, body = wait_for(lambda: copies.received, "the copy of the delivery")[0]
@@ -138,12 +142,14 @@ class Guide(TestCase):
         self.push("sales", "0 4 * * *")
         self.assertEqual(self.sync(4), "success")
         self.assertEqual(sorted(job["name"] for job in node.get("/api/v1/jobs").json["jobs"]), ["git-sync", "sales"])
-        self.assertEqual(node.get("/api/v1/problems").json["total"], 0)
+        wait_for(lambda: "hook" not in self.problems(), "the end of the problem of the signature")
+        self.assertEqual(self.problems(), [])
 
         self.push("sales", "0 5 * * *", branch="draft")
         gitea.statuses(hook, 4)
         self.push("sales", "0 6 * * *", message="large\n\n" + "a line of the message\n" * (MIB // 40))
         self.assertEqual(gitea.statuses(hook, 5), [202, 202, 202, 200, 413])
+        self.assertEqual(wait_for(self.problems, "the problem of the refused event"), ["hook"])
         self.assertEqual(self.sync(4), "success")
 
 
