@@ -80,6 +80,11 @@ static enum status judge(const struct job_user *user, struct state_view *view, e
     const cJSON *tags = resource_tags(document);
     if (tags == NULL || (kind == RESOURCE_NOTIFIER && may_notify(user, scope, view, name, document)))
         return STATUS_OK;
+
+    const bool is_shared_notifier = user->is_notifier && user->tags == NULL && scope_is_all(scope);
+    if (is_shared_notifier && variable_is_for_notifiers(view, tags))
+        return STATUS_OK;
+
     if (scope_sees(scope, tags))
         return user->is_trial || tags_include(user->tags, tags) ? STATUS_OK : lacks_tags(kind, name, document, err);
     if (kind != RESOURCE_LOCK)

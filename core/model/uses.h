@@ -14,6 +14,7 @@ struct job_user {
     const cJSON *tags;         /* of the job */
     const cJSON *stored;       /* the document that the job replaces; NULL: none */
     bool is_trial;             /* there is no job, so only the caller's scope counts */
+    bool is_notifier;
 };
 
 /* The job must have the tags of the resource, and the resource must exist for the caller: otherwise a further tag on

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
+#include "model/notifier_scope.h"
+#include "model/resource_scope.h"
 #include "state/rows/members.h"
 #include "state/runs/inputs.h"
 
@@ -105,17 +108,38 @@ static bool job_has_tags(const struct state *state, const struct job *job, struc
     return has;
 }
 
+static bool serves_as_shared_notifier(const struct variables_user *user, const cJSON *tags)
+{
+    struct state_view view;
+    struct error ignored; /* the run gets no value */
+    if (state_view_begin(user->state, &view, &ignored) != STATUS_OK)
+        return false;
+
+    struct job_spec spec;
+    const enum status status = state_get_spec(&view, user->job->key.serial, &spec, &ignored);
+    const bool is_notifier = status == STATUS_OK && strncmp(spec.name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
+    const bool is_served = is_notifier && spec.rules.tells_of.size == 0 && variable_is_for_notifiers(&view, tags);
+    state_view_end(&view);
+    return is_served;
+}
+
 static bool serves(const char *document, const struct variables_user *user)
 {
     struct scope scope;
     if (strstr(document, ",\"tags\":{") == NULL) /* quotes in the value are escaped */
         return true;
-    cJSON *json = cJSON_Parse(document);
-    const bool is_read = json != NULL && scope_read(json, &scope);
-    cJSON_Delete(json);
-    if (is_read && user->caller != NULL)
+
+    auto_json cJSON *json = cJSON_Parse(document);
+    if (json == NULL)
+        return false;
+    if (!scope_read(json, &scope))
+        return false;
+
+    if (user->caller != NULL)
         return scopes_are_nested(user->caller, &scope);
-    return is_read && job_has_tags(user->state, user->job, (struct bytes){scope.tags, scope.tags_size});
+    if (job_has_tags(user->state, user->job, (struct bytes){scope.tags, scope.tags_size}))
+        return true;
+    return serves_as_shared_notifier(user, resource_tags(json));
 }
 
 void variables_withhold(struct buffer *rows, const struct variables_user *user)

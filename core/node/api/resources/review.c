@@ -83,7 +83,9 @@ static enum status keep_lacking(struct state_view *view, struct resource_users *
     for (uint32_t i = 0; i < users->count && status == STATUS_OK; i++) {
         cJSON *job = NULL;
         status = read_job(view, users->serials[i], &job, err);
-        if (!tags_include(resource_tags(job), tags))
+        const bool is_notifier = strncmp(json_get_text(job, "name"), NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
+        const bool is_exempt = is_notifier && resource_tags(job) == NULL && variable_is_for_notifiers(view, tags);
+        if (!is_exempt && !tags_include(resource_tags(job), tags))
             users->serials[count++] = users->serials[i];
         cJSON_Delete(job);
     }
