@@ -31,7 +31,7 @@ class Advice(TestCase):
         unconfigured = self.enterContext(Node())
         self.assertTrue(warnings("${file:/etc/chronos/other}"))
         references = advice.references()
-        self.assertGreater(len(references), 10)
+        self.assertLessEqual({"${file:/etc/chronos/secrets/db}", "${file:/etc/chronos/secrets/slack}", "${env:ALERT_URL}"}, set(references))
         self.assertEqual({reference: file for reference, file in references.items() if warnings(reference, file)}, {})
 
     def test_each_setting_can_be_appended(self):

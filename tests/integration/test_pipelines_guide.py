@@ -43,7 +43,7 @@ class NightlyReport(CtlCase):
         self.folder.mkdir()
 
     def save(self, jobs):
-        for example, here in (("/srv/nightly", self.folder), ("/etc/chronos/secrets/shop", self.file("shop", PASSWORD)),
+        for example, here in (("/srv/nightly", self.folder),
                               ("postgresql://reports@db.example.com/shop", self.database.url),
                               ("https://chat.example.com", f"http://127.0.0.1:{self.chat.server_port}"),
                               ('"0 2 * * *"', '"0 2 29 2 *"')):  # no scheduled round may come between those of the test
@@ -73,6 +73,7 @@ class NightlyReport(CtlCase):
     def test_the_guide(self):
         message = ("/reports?region=us", {"text": "2 customers paid 100"})
         self.database.ask(GUIDE["Build a pipeline"]["CREATE TABLE"])
+        self.out(*GUIDE["Write the jobs"]["variable set"].split()[1:], stdin=PASSWORD)
         self.save(GUIDE["Write the jobs"]["- name: dump"])
         self.type(GUIDE["Write the jobs"]["job apply"])
 

@@ -50,6 +50,10 @@ part_gitea() { # the guide for Git sync, with a real Gitea
     peers tests/integration/gitea.py
 }
 
+part_teams() { # all guides on a node with two teams: what can the other team read?
+    peers tests/integration/guides_with_teams.py
+}
+
 part_documents() { # validate and the JSON Schema refuse what the node refuses in its tests
     check "the programs of the tests" ninja -C build test_job_document test_job_rules &&
         check "wrong documents" /usr/bin/python3 -B tests/openapi/wrong_documents.py
