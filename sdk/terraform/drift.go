@@ -107,6 +107,10 @@ func (r *documentResource) refresh(ctx context.Context, values attributes, follo
 		return err
 	}
 
+	if err := r.cluster.intents.dropStaleHandover(key{r.kind, stored.text("name")}); err != nil {
+		return err
+	}
+
 	if !followsNode {
 		if followsNode, err = r.hasDrifted(ctx, stored, values); err != nil {
 			return err

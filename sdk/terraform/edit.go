@@ -89,8 +89,12 @@ func (c *cluster) prepare(ctx context.Context, e *edit) (stored, wanted document
 
 // renamesJob is false if one of the two names passes between resources. A job must not get the history of another job.
 func (c *cluster) renamesJob(e *edit, stored document) bool {
-	isPassed := stored != nil || c.released[e.id] || c.claimed[e.formerID]
-	return e.id.kind == "job" && e.isRenamed() && !isPassed
+	if e.id.kind != "job" || !e.isRenamed() {
+		return false
+	}
+	takesName := stored != nil || c.released[e.id]
+	givesName := c.claimed[e.formerID] || c.intents.handovers.has(e.formerID)
+	return !takesName && !givesName
 }
 
 // mayWrite is false if the edit would overwrite somebody else's document. Terraform does not tell a replacement under
@@ -143,7 +147,9 @@ func (c *cluster) store(ctx context.Context, e *edit, diags *diag.Diagnostics) (
 		}
 	}
 
-	isJobRenamed := c.renamesJob(e, stored)
+	// Somebody may have renamed the job by hand since the plan. Then it has the new name already.
+	isSameJob := wanted.text("previous_name") == e.formerID.name || stored.text("id") == e.prior.text("id")
+	isJobRenamed := e.isRenamed() && isSameJob
 	if isJobRenamed {
 		c.released[e.formerID] = true
 	}

@@ -31,9 +31,10 @@ type cluster struct {
 	postponed map[key]key  // released but still in use; the value has the id of a job
 }
 
-func newCluster(api *client, source string) *cluster {
+func newCluster(api *client, servers, source string) *cluster {
 	return &cluster{client: api, source: source, pending: map[key]document{},
-		intents: intents{kept: map[key]key{}, users: map[key]key{}, removed: map[key]bool{}},
+		intents: intents{kept: map[key]key{}, users: map[key]key{}, removed: map[key]bool{}, left: map[key]bool{},
+			handovers: handovers{owner: servers + "\n" + source}},
 		claimed: map[key]bool{}, released: map[key]bool{}, postponed: map[key]key{}}
 }
 

@@ -49,8 +49,8 @@ func (chronosProvider) Configure(ctx context.Context, req provider.ConfigureRequ
 	if resp.Diagnostics.Append(req.Config.Get(ctx, &given)...); resp.Diagnostics.HasError() {
 		return
 	}
-	api, err := newClient(
-		cmp.Or(given.Server.ValueString(), os.Getenv("CHRONOSCTL_SERVER"), defaultServer),
+	servers := cmp.Or(given.Server.ValueString(), os.Getenv("CHRONOSCTL_SERVER"), defaultServer)
+	api, err := newClient(servers,
 		cmp.Or(given.Token.ValueString(), os.Getenv("CHRONOS_TOKEN")),
 		cmp.Or(given.CAFile.ValueString(), os.Getenv("CHRONOSCTL_CA_FILE")),
 		cmp.Or(given.CertFile.ValueString(), os.Getenv("CHRONOSCTL_CERT_FILE")))
@@ -58,7 +58,7 @@ func (chronosProvider) Configure(ctx context.Context, req provider.ConfigureRequ
 		resp.Diagnostics.AddError("Wrong settings for Chronos", err.Error())
 		return
 	}
-	resp.ResourceData = newCluster(api, cmp.Or(given.Source.ValueString(), "terraform"))
+	resp.ResourceData = newCluster(api, servers, cmp.Or(given.Source.ValueString(), "terraform"))
 }
 
 func (chronosProvider) Resources(context.Context) []func() resource.Resource {

@@ -22,6 +22,38 @@ type intents struct {
 	kept    map[key]key // the former name of the resource that has a name
 	users   map[key]key // a document that refers to this one
 	removed map[key]bool
+	left    map[key]bool // a resource that has the name is removed or renamed
+
+	handovers handovers
+}
+
+func (i *intents) isHandedOver(id key) bool {
+	_, isKept := i.kept[id]
+	return isKept && i.left[id]
+}
+
+func (i *intents) recordHandover(id key) error {
+	if !i.isHandedOver(id) {
+		return nil
+	}
+	return i.handovers.add(id)
+}
+
+// dropStaleHandover forgets an earlier plan. Call it only from steps that an apply does not repeat.
+func (i *intents) dropStaleHandover(id key) error {
+	i.lock.Lock()
+	defer i.lock.Unlock()
+	if i.isHandedOver(id) {
+		return nil
+	}
+	return i.handovers.remove(id)
+}
+
+func (i *intents) leave(id key) error {
+	i.lock.Lock()
+	defer i.lock.Unlock()
+	i.left[id] = true
+	return i.recordHandover(id)
 }
 
 func (i *intents) check(id key) error {
@@ -49,7 +81,7 @@ func (i *intents) keep(e *edit, wanted document) error {
 			return err
 		}
 	}
-	return nil
+	return i.recordHandover(e.id)
 }
 
 // isForeign warns if another source has taken the document over.
@@ -67,6 +99,13 @@ func (c *cluster) planRemoval(ctx context.Context, id key, diags *diag.Diagnosti
 	if stored == nil || c.isForeign(id, stored, diags) {
 		return err
 	}
+	if err := c.intents.dropStaleHandover(id); err != nil {
+		return err
+	}
+	if err := c.intents.leave(id); err != nil {
+		return err
+	}
+
 	c.intents.lock.Lock()
 	defer c.intents.lock.Unlock()
 	c.intents.removed[id] = true
@@ -123,8 +162,14 @@ func (c *cluster) release(ctx context.Context, kind string, values attributes, d
 	defer c.writing.Unlock()
 	id, stable := key{kind, values.text("name")}, key{kind, values.text("id")}
 	if c.claimed[id] {
-		return nil
+		return c.intents.handovers.remove(id)
 	}
+	if c.intents.handovers.has(id) {
+		diags.AddWarning("A document stays for another resource", fmt.Sprintf("The latest plan in this directory gives the %s to another resource. "+
+			"If no resource has it after this apply, run: chronosctl %s delete %s", id, kind, id.name))
+		return c.intents.handovers.remove(id)
+	}
+
 	stored, err := c.get(ctx, stable)
 	if stored == nil || c.isForeign(id, stored, diags) {
 		return err

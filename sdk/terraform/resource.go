@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -16,8 +18,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 )
 
-// takeoverWait lets the other resources of a count take over a name before its document is deleted. Terraform tells a
-// provider nothing about them. A resource that comes later creates the document again.
+// takeoverWait serves a saved plan that has come without its handovers. It lets the other resources of a count take over
+// a name before its document is deleted. A resource that comes later creates the document again.
 const takeoverWait = 2 * time.Second
 
 // documentResource is chronos_job, chronos_calendar and so on.
@@ -43,9 +45,20 @@ func (r *documentResource) Configure(_ context.Context, req resource.ConfigureRe
 	r.cluster, _ = req.ProviderData.(*cluster)
 }
 
-// hidesJobs keeps the documents of jobs out of TF_LOG. After drift, Terraform logs the former document with its sensitive
-// parts, unless the schema hides all of it. Terraform reads the schema before the settings of the provider.
-func hidesJobs() bool { return os.Getenv("TF_CHRONOS_HIDE_JOBS") == "1" }
+// hidesJobs keeps the documents of jobs out of Terraform's log. After drift, Terraform logs a warning with the former
+// document and its sensitive parts, unless the schema hides all of it. A plan is more useful with the documents, so they
+// are hidden only while warnings are logged. Terraform reads the schema before the settings of the provider.
+func hidesJobs() bool {
+	if os.Getenv("TF_CHRONOS_SHOW_JOBS") == "1" {
+		return false
+	}
+	return logsWarnings("TF_LOG") || logsWarnings("TF_LOG_CORE")
+}
+
+// logsWarnings is also true for an unknown level, which Terraform reads as TRACE.
+func logsWarnings(variable string) bool {
+	return !slices.Contains([]string{"", "OFF", "ERROR"}, strings.ToUpper(os.Getenv(variable)))
+}
 
 func (r *documentResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
 	isSensitive := r.kind == "variable" || r.kind == "notifier" || (r.kind == "job" && hidesJobs())
@@ -124,7 +137,9 @@ func (r *documentResource) write(ctx context.Context, e *edit, state *tfsdk.Stat
 	e.planned.store(ctx, state.SetAttribute, diags)
 
 	if hasMoved {
-		time.Sleep(takeoverWait)
+		if !r.cluster.intents.handovers.has(e.formerID) {
+			time.Sleep(takeoverWait)
+		}
 		reportError("delete", e.formerID, r.cluster.release(ctx, r.kind, e.prior, diags), diags)
 	}
 	return true

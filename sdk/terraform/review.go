@@ -33,6 +33,9 @@ func (r *documentResource) ModifyPlan(ctx context.Context, req resource.ModifyPl
 		// For a replacement, Terraform asks again without the state, but with this private data.
 		diags.Append(resp.Private.SetKey(ctx, "name", []byte(strconv.Quote(e.formerID.name)))...)
 	}
+	if e.isRenamed() && r.cluster != nil {
+		reportError("plan", e.formerID, r.cluster.intents.leave(e.formerID), diags)
+	}
 	if e.isRenamed() && r.kind != "job" {
 		isMove, err := r.isMove(ctx, e)
 		if !isMove {
@@ -102,13 +105,12 @@ func (r *documentResource) review(ctx context.Context, e *edit, isReplaced bool,
 	case e.prior == nil:
 		if stored != nil && !isReplaced && !c.released[e.id] {
 			diags.AddWarning(fmt.Sprintf("The %s exists already", e.id), "It has the same source and document, so this resource takes it over. "+
-				"If you have only renamed the resource, add a moved block, which keeps the history of a job.")
+				handoverAdvice())
 		}
 	case e.isRenamed():
 		if stored != nil {
 			diags.AddWarning(fmt.Sprintf("The resource of the %s takes over the %s", e.formerID, e.id),
-				"The first is deleted, unless another resource takes it over in turn. A job whose name moves between resources "+
-					"can lose its history and its URL; use for_each instead of count.")
+				"The first is deleted, unless another resource takes it over in turn. "+handoverAdvice())
 		}
 	case e.needsNoWrite(stored, found):
 		e.planned = e.prior // Terraform accepts the former text in place of an equivalent one

@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 
 from harness import DEADLINE_S, ROOT, Receiver, TestCase
+from other_team import OtherTeam
 from role_tokens import NodeWithTokens
 from test_tls import Authority
 
@@ -25,6 +26,14 @@ def resource(kind, name, document, label=None, more=""):
 
 def job(name, more="", label=None):
     return resource("job", name, f'schedule = "0 3 * * *", command = "true", {more}', label)
+
+
+def counted(names):
+    """Each change of `names` changes a resource that the others depend on, so Terraform deletes before it updates."""
+    name = f"${{{json.dumps(list(names))}[count.index]}}"
+    fields = {"job": f'schedule = "@daily", command = "echo {name}"', "variable": "secret = true"}
+    more = f"count = {len(names)}\ndepends_on = [terraform_data.names]"
+    return f'resource "terraform_data" "names" {{ input = "{names}" }}\n' + "".join(resource(kind, name, text, "all", more) for kind, text in fields.items())
 
 
 class Provider(TestCase):
@@ -103,7 +112,7 @@ class Provider(TestCase):
         node.patch("/api/v1/jobs/undone", {"command": f"echo {PASSWORDS[0]} by hand"})
         self.write(HEAD + text.replace('name = "kept"', 'name = "renamed"'))
         self.assertIn("(sensitive value)", self.plan(DIFFERENT, TF_LOG="error"))
-        self.environment["TF_CHRONOS_HIDE_JOBS"] = "1"  # for the other levels of the log
+        self.plan(DIFFERENT, TF_LOG="", TF_LOG_CORE="warn")
         self.assertIn("0 added, 2 changed", self.apply())
         self.assertEqual((self.stored("KEY", "variable")["version"], self.stored("renamed")["timeout"]), (2, "7m"))
         self.assertEqual(node.ended(node.trigger("renamed")["id"])["status"], "success")
@@ -133,20 +142,54 @@ class Provider(TestCase):
         self.assertIn("warehouse", self.shell("tofu destroy"))
         self.assertEqual(list(self.ids()), ["first"])
 
+    def test_only_a_log_hides_the_documents_of_jobs(self):
+        self.begin(job("a", 'description = "first"'))
+        self.assertIn("The value is unchanged", self.shell("tofu apply", TF_LOG=""))
+        self.assertEqual(self.stored("a")["version"], 1)
+        for text, planning, applying in ("second", "", "trace"), ("third", "trace", ""):
+            self.write(HEAD + job("a", f'description = "{text}"'))
+            self.assertEqual(f'-> "{text}"' in self.shell("tofu plan -out saved", TF_LOG=planning), not planning)
+            self.shell("tofu apply saved", TF_LOG=applying)
+            self.assertEqual(self.stored("a")["description"], text)
+
     def test_names_move_within_a_count(self):
-        def counted(names):
-            fields = {"job": 'schedule = "${count.index} 3 * * *", command = "true"', "lock": "capacity = count.index + 1"}
-            return "".join(resource(kind, f"${{{json.dumps(list(names))}[count.index]}}", text, "all", f"count = {len(names)}") for kind, text in fields.items())
         node = self.begin(counted("abcd"))
-        for names, parallelism in ("bcd", 10), ("cd", 1):
-            former = {job_id: name for name, job_id in self.ids().items()}
+        for name in "abcd":
+            node.put(f"/api/v1/variables/{name}", {"value": "set-by-hand"})
+        for names, parallelism in ("bcd", 10), ("cd", 1), ("dc", 1), ("edc", 1), ("dcf", 10):
+            former = self.ids()
             self.write(HEAD + counted(names))
-            self.shell(f"tofu apply -parallelism {parallelism}")
+            self.shell(f"tofu plan -parallelism {parallelism} -out saved && tofu apply -parallelism {parallelism} saved")
             self.plan(EMPTY)
-            self.assertEqual([former.get(job_id, name) for name, job_id in self.ids().items()], list(names))
-            self.assertEqual([lock["name"] for lock in node.get("/api/v1/locks").json["locks"]], list(names))
+            self.assertEqual({name: job_id for name, job_id in self.ids().items() if job_id in former.values()},
+                             {name: job_id for name, job_id in former.items() if name in names})
+            self.assertEqual(sorted(self.ids()), sorted(names))
+            self.assertEqual({one["name"]: bool(one.get("unset")) for one in node.get("/api/v1/variables").json["variables"]},
+                             {name: name in "ef" for name in names})
         self.write(HEAD + counted("dd"))
         self.assertIn("two resources have this name", self.plan(FAILED))
+
+    def test_a_shift_that_is_abandoned_or_applied_in_parts(self):
+        self.begin(counted("abcd"))
+        ids = self.ids()
+        self.write(HEAD + counted("bcd"))
+        self.plan(DIFFERENT)
+        self.write(HEAD + counted("abx"))
+        self.apply()
+        self.assertEqual(self.ids(), {"a": ids["a"], "b": ids["b"], "x": ids["c"]})
+
+        self.write(HEAD + counted("bx"))
+        self.shell("tofu apply -target 'chronos_job.all[0]'")
+        self.apply()
+        self.assertEqual(self.ids(), {"b": ids["b"], "x": ids["c"]})
+
+        self.write(HEAD + counted("xb"))
+        self.assertIn("copy the directory .terraform", self.shell("tofu plan -out saved"))
+        self.shell("rm -r .terraform && tofu init && tofu apply saved")
+        self.plan(EMPTY)
+        self.write(HEAD + counted("b"))
+        self.shell("tofu destroy")
+        self.assertEqual(self.ids(), {})
 
     def test_a_saved_plan_applies_after_the_same_edit_by_hand(self):
         node = self.begin(job("a"))
@@ -155,6 +198,12 @@ class Provider(TestCase):
         node.patch("/api/v1/jobs/a", {"timeout": "3h"})
         self.shell("tofu apply saved")
         self.plan(EMPTY)
+
+        self.write(HEAD + job("b", label="a"))
+        self.shell("tofu plan -out saved")
+        renamed = node.patch("/api/v1/jobs/a", {"name": "b"}).json
+        self.shell("tofu apply saved")
+        self.assertEqual(self.ids(), {"b": renamed["id"]})
 
     def test_a_state_of_0_4_0(self):
         node = self.start()
@@ -168,6 +217,7 @@ class Provider(TestCase):
         node.patch("/api/v1/jobs/b", {"timeout": "7m"})
         self.shell("tofu apply -refresh-only", HOME=str(released))
         self.shell("tofu init -upgrade")
+        self.environment["TF_LOG"] = ""
         self.assertIn("0 added, 1 changed, 0 destroyed", self.apply())
 
     def test_linters(self):
@@ -180,6 +230,7 @@ class Provider(TestCase):
         self.write(MAIN)
         self.assertIn("2 added", self.shell(APPLY))
         self.plan(EMPTY)
+        self.assertEqual(OtherTeam(node).findings(PASSWORDS), [])
         backup = self.stored("backup")
         self.assertEqual((backup["timeout"], backup["managed_by"]["source"]), ("1h30m", "terraform"))
         self.write(MAIN.replace("90m", "5400s"))
@@ -194,7 +245,7 @@ class Provider(TestCase):
 
         node.patch("/api/v1/jobs/backup", {"timeout": "1m", "command": "echo hand"})
         said = self.apply()
-        for text in '~ timeout: "1m" -> "1h30m"', "~ config/command", "pg_dump", "undoes an edit":
+        for text in '~ timeout: "1m" -> "1h30m"', "~ config/command", "undoes an edit":
             self.assertIn(text, said)
         for timeout in "1m", "90m":  # undone by hand, but still drift
             node.patch("/api/v1/jobs/backup", {"timeout": timeout})
@@ -237,7 +288,7 @@ class Provider(TestCase):
 
     def test_all_kinds_in_one_apply(self):
         node = self.start()
-        self.environment["CHRONOS_TOKEN"] = node.tokens["administrator"]
+        self.environment.update(CHRONOS_TOKEN=node.tokens["administrator"], TF_CHRONOS_SHOW_JOBS="1")
         receiver = self.enterContext(Receiver())
         others = (resource("team", "db", "max_jobs = 5") + resource("lock", "disk", "capacity = 2")
                   + resource("calendar", "holidays", 'days = ["12-25"]')
