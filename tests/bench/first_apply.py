@@ -16,17 +16,8 @@ from pipelines import write_files
 from servers import PROGRAM, BenchError, Chronos
 
 
-class Version(Chronos):
-    def __init__(self, work: Path, programs: Path) -> None:
-        super().__init__(work, "lmdb")
-        self.programs = programs
-
-    def command(self) -> list[str]:
-        return [str(self.programs / "chronos"), *super().command()[1:]]
-
-
 def measure(programs: Path, file: Path, count: int) -> float:
-    with Version(file.parent, programs) as node:
+    with Chronos(file.parent, "lmdb", program=programs / "chronos") as node:
         begun = time.monotonic()
         subprocess.run([programs / "chronosctl", "--server", f"127.0.0.1:{node.ports[0]}", "job", "apply", "-f", file],
                        env={"HOME": str(node.folder)}, stdout=subprocess.DEVNULL, check=True)

@@ -18,8 +18,8 @@ NAMESPACE = "bench"
 STEPS = {"job": f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs", "pod": f"/api/v1/namespaces/{NAMESPACE}/pods"}
 
 
-def watch(cluster, path, times):
-    """Appends the time at which each new object is reported. The objects' own times have whole seconds only."""
+def watch(cluster, path, events):
+    """Appends the time at which each new object is reported, and the line of JSON. The objects' own times have whole seconds only."""
     connection = http.client.HTTPSConnection(kube.OUTSIDE, kube.PORT, context=cluster.tls)
     connection.request("GET", path + "?watch=1&resourceVersion=0", headers={"Authorization": f"Bearer {cluster.admin_token}"})
     answer = connection.getresponse()
@@ -29,7 +29,7 @@ def watch(cluster, path, times):
         try:
             for line in answer:
                 if line.startswith(b'{"type":"ADDED"'):
-                    times.append(time.time())
+                    events.append((time.time(), line))
         except (OSError, http.client.HTTPException):
             pass  # the cluster has ended; measure() notices missing objects
     threading.Thread(target=read, daemon=True).start()
@@ -57,7 +57,7 @@ def measure(cluster, create, count, minutes):
     assert time.time() < due - 2, "the machine is too busy: the jobs were not ready before their due time"
     wait_for(lambda: all(len(found) >= count * minutes for found in times.values()), "all pods", 60 * minutes + 900)
     assert len(cluster.jobs(NAMESPACE)) == count * minutes, "a due time has two Kubernetes Jobs"
-    return {step: [at - due - 60 * (index // count) for index, at in enumerate(found)] for step, found in times.items()}
+    return {step: [at - due - 60 * (index // count) for index, (at, _) in enumerate(found)] for step, found in times.items()}
 
 
 def trial(system, count, minutes, qps):

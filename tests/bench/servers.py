@@ -171,8 +171,9 @@ class Chronos(Server):
     name = "chronos"
     ports = (CHRONOS_PORT,)
 
-    def __init__(self, work, backend, settings=None):
+    def __init__(self, work, backend, settings=None, program=PROGRAM):
         super().__init__(work)
+        self.program = program
         self.backend = backend
         self.settings = settings or {}
         self.http = {"address": f"127.0.0.1:{self.ports[0]}"}  # server.http
@@ -194,7 +195,7 @@ class Chronos(Server):
         (self.folder / "chronos.yaml").write_text(text)
 
     def command(self):
-        return [str(PROGRAM), "--config", str(self.folder / "chronos.yaml")]
+        return [str(self.program), "--config", str(self.folder / "chronos.yaml")]
 
     def ready(self):
         return self.answers("/ready") == 200

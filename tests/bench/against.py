@@ -1,0 +1,81 @@
+"""Compares midnight on one node, and a step of a chain, with another build.
+
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [chain] [--rounds 5] [--jobs 100000] [--steps 100]
+
+Prints one line of JSON for each figure. README.md explains the figures."""
+import argparse
+import json
+import tempfile
+from pathlib import Path
+from statistics import median
+
+import machine
+from load import say, wrk
+from midnight import rush
+from pipelines import chain_step_s, shell_loop_s
+from servers import PROGRAM, Chronos, Nginx
+
+CHAINS = 5  # in one run, because a chain takes only a fraction of a second
+WRK_S = 3
+
+Figures = dict[str, float]
+
+
+def midnight(options: argparse.Namespace, program: Path) -> Figures:
+    paths = options.work / "paths"
+    paths.write_text("/hook\n")
+    with Nginx(options.work) as nginx:
+        with Chronos(options.work, options.backend, program=program) as node:
+            seen = rush(options, node, [node], options.jobs, nginx)
+        wrk_rate = wrk(nginx.ports[0], "get.lua", WRK_S, str(paths))["rate"]
+    return {"ms": 1000 * seen["seconds"], "cpu_us": sum(seen["us_by_thread"].values()), "other_ms": seen["other_ms"],
+            "of_wrk": options.jobs / seen["seconds"] / wrk_rate}
+
+
+def chain(options: argparse.Namespace, program: Path) -> Figures:
+    with Chronos(options.work, options.backend, program=program) as node:
+        step_ms = 1000 * median(chain_step_s(node, options.steps, CHAINS))
+    loop_ms = 1000 * shell_loop_s()
+    sync_ms, _ = machine.sync_latency_ms(options.work)
+    return {"ms": step_ms, "loop_ms": loop_ms, "sync_ms": sync_ms, "of_loop": step_ms / loop_ms, "syncs": (step_ms - loop_ms) / sync_ms}
+
+
+FIGURES = {"midnight": midnight, "chain": chain}
+
+
+def compare(options: argparse.Namespace, name: str) -> dict[str, object]:
+    programs = {"old": options.old.resolve() / "chronos", "new": PROGRAM}
+    runs: dict[str, list[Figures]] = {side: [] for side in programs}
+    for _ in range(options.rounds):
+        for side, program in programs.items():
+            runs[side].append(FIGURES[name](options, program))
+            say(f"{name}, {side}: {runs[side][-1]['ms']:.2f} ms")
+
+    medians = {side: {key: round(median(run[key] for run in found), 3) for key in found[0]} for side, found in runs.items()}
+    speedups = [round(old["ms"] / new["ms"], 2) for old, new in zip(runs["old"], runs["new"])]
+    return {"name": name, **medians, "speedup": median(speedups), "rounds": speedups, "load_1m": machine.load_average()}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("old", type=Path, help="the bin directory of the build to compare with")
+    parser.add_argument("names", nargs="*", default=list(FIGURES))
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--jobs", type=int, default=100000)
+    parser.add_argument("--steps", type=int, default=100)
+    parser.add_argument("--imports-per-s", type=float, default=5000, help="the due time leaves room for an import at this rate")
+    parser.add_argument("--backend", choices=["lmdb", "sqlite"], default="lmdb")
+    options = parser.parse_args()
+    if unknown := set(options.names) - set(FIGURES):
+        parser.error(f"no such figure: {', '.join(unknown)}")
+    if not (options.old / "chronos").is_file():
+        parser.error(f"{options.old} has no program chronos")
+
+    with tempfile.TemporaryDirectory(prefix="chronos-bench-") as folder:
+        options.work = Path(folder)
+        for name in options.names:
+            print(json.dumps(compare(options, name)), flush=True)
+
+
+if __name__ == "__main__":
+    main()
