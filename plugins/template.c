@@ -287,9 +287,11 @@ int32_t template_expand(const char *text, size_t size, const struct chronos_run 
                         char **ret, size_t *ret_size, struct chronos_error *err)
 {
     struct output out = {.escape = escape};
-    struct values values;
+    struct values values = {0};
 
-    read_values(&values, run);
+    if (find_open(text, text + size) != NULL) {
+        read_values(&values, run);
+    }
     fill_in_between(text, size, run, &values, &out);
     out.data = malloc(out.size + 1);
     if (out.data == NULL) {

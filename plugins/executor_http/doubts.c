@@ -1,6 +1,7 @@
 /* The warnings quote nothing of the response, because it may contain secrets. */
 #include "doubts.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,18 +10,20 @@
 
 enum { INSPECTED_BYTES_MAX = 4096 };
 
-/* `words` ends with NULL. Ignores case. */
+/* `words` are in lower case, and end with NULL. Ignores the case of the data; strcasestr would be much slower. */
 static bool has_any(const char *data, size_t size, const char *const *words)
 {
     char text[INSPECTED_BYTES_MAX + 1];
     if (size > INSPECTED_BYTES_MAX) {
         size = INSPECTED_BYTES_MAX;
     }
-    memcpy(text, data, size);
+    for (size_t i = 0; i < size; i++) {
+        text[i] = (char)tolower((unsigned char)data[i]);
+    }
     text[size] = '\0';
 
     for (; *words != NULL; words++) {
-        if (strcasestr(text, *words) != NULL) {
+        if (strstr(text, *words) != NULL) {
             return true;
         }
     }

@@ -22,13 +22,10 @@ static int compare(const void *left, const void *right)
 {
     const struct group *a = left, *b = right;
 
-    if (a->parent != b->parent) {
-        return (uintptr_t)a->parent < (uintptr_t)b->parent ? -1 : 1;
-    }
     return strcmp(a->name, b->name);
 }
 
-static struct group *add(struct groups *groups, struct group *parent, const char *name)
+static struct group *add(struct group *parent, const char *name)
 {
     struct group *group = calloc(1, sizeof(*group) + strlen(name) + 1);
 
@@ -37,7 +34,7 @@ static struct group *add(struct groups *groups, struct group *parent, const char
     }
     group->parent = parent;
     group->name = memcpy(group + 1, name, strlen(name) + 1);
-    if (tsearch(group, &groups->tree, compare) == NULL) {
+    if (tsearch(group, &parent->children, compare) == NULL) {
         free(group);
         return NULL;
     }
@@ -45,11 +42,11 @@ static struct group *add(struct groups *groups, struct group *parent, const char
     return group;
 }
 
-struct group *group_ref(struct groups *groups, struct group *parent, const char *name)
+struct group *group_ref(struct group *parent, const char *name)
 {
-    const struct group key = {.parent = parent, .name = name};
-    struct group *const *found = tfind(&key, &groups->tree, compare);
-    struct group *group = found != NULL ? *found : add(groups, parent, name);
+    const struct group key = {.name = name};
+    struct group *const *found = tfind(&key, &parent->children, compare);
+    struct group *group = found != NULL ? *found : add(parent, name);
 
     if (group != NULL) {
         group->users++;
@@ -57,11 +54,11 @@ struct group *group_ref(struct groups *groups, struct group *parent, const char 
     return group;
 }
 
-void group_unref(struct groups *groups, struct group *group)
+void group_unref(struct group *group)
 {
     while (group != NULL && --group->users == 0 && group->parent != NULL) {
         struct group *parent = group->parent;
-        (void)tdelete(group, &groups->tree, compare);
+        (void)tdelete(group, &parent->children, compare);
         free(group);
         group = parent;
     }

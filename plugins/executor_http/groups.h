@@ -19,6 +19,7 @@ struct group {
     struct line_item item; /* in `waiting` of its parent, while its own is not empty */
     struct line waiting;   /* groups; at the lowest level, requests */
     struct group *parent;  /* NULL: a root */
+    void *children;        /* a tree of tsearch */
     const char *name;
     size_t users; /* groups below it, and requests */
     size_t begun;
@@ -28,13 +29,9 @@ struct group {
     int64_t answered_ns; /* of a host, and of their root: monotonic, the newest response */
 };
 
-struct groups {
-    void *tree; /* of tsearch */
-};
-
 /* Finds or makes the group, and adds a user. NULL: out of memory. */
-struct group *group_ref(struct groups *groups, struct group *parent, const char *name);
-void group_unref(struct groups *groups, struct group *group); /* accepts NULL */
+struct group *group_ref(struct group *parent, const char *name);
+void group_unref(struct group *group); /* accepts NULL */
 
 /* The group and those above it join their parents' queues, or leave them, as needed. */
 void group_add_waiting(struct group *group, struct line_item *item);

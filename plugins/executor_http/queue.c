@@ -156,24 +156,24 @@ void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t n
 static struct group *ref_group(struct queue *q, const struct transfer *t)
 {
     char name[TEAM_SIZE + 1];
-    struct group *host = group_ref(&q->groups, &q->hosts, t->origin);
+    struct group *host = group_ref(&q->hosts, t->origin);
 
     (void)snprintf(name, sizeof(name), "%c%s", t->is_notification ? 'n' : 'r', t->team);
-    struct group *lane = host == NULL ? NULL : group_ref(&q->groups, host, name);
-    struct group *job = lane == NULL ? NULL : group_ref(&q->groups, lane, t->job_id);
-    struct group *group = job == NULL ? NULL : group_ref(&q->groups, job, t->call_group);
-    group_unref(&q->groups, job);
-    group_unref(&q->groups, lane);
-    group_unref(&q->groups, host);
+    struct group *lane = host == NULL ? NULL : group_ref(host, name);
+    struct group *job = lane == NULL ? NULL : group_ref(lane, t->job_id);
+    struct group *group = job == NULL ? NULL : group_ref(job, t->call_group);
+    group_unref(job);
+    group_unref(lane);
+    group_unref(host);
     return group;
 }
 
 bool queue_add(struct queue *q, struct transfer *t)
 {
-    t->team_group = group_ref(&q->groups, &q->teams, t->team);
+    t->team_group = group_ref(&q->teams, t->team);
     t->group = t->team_group == NULL ? NULL : ref_group(q, t);
     if (t->group == NULL) {
-        group_unref(&q->groups, t->team_group);
+        group_unref(t->team_group);
         return false;
     }
     group_add_waiting(t->group, &t->item);
@@ -262,8 +262,8 @@ void queue_remove(struct queue *q, struct transfer *t)
     } else {
         group_remove_waiting(t->group, &t->item);
     }
-    group_unref(&q->groups, t->group);
-    group_unref(&q->groups, t->team_group);
+    group_unref(t->group);
+    group_unref(t->team_group);
     t->begun = false;
     t->group = t->team_group = NULL;
 }

@@ -12,9 +12,8 @@ enum { QUICK_ANSWER_MS = 1000 };
 
 struct queue {
     size_t max_connections, max_per_host;
-    size_t connections;   /* maximum number in use, without those of notifications */
-    size_t notifications; /* that have begun */
-    struct groups groups;
+    size_t connections;            /* maximum number in use, without those of notifications */
+    size_t notifications;          /* that have begun */
     struct group hosts, teams;     /* roots: a host has a lane for each team; then jobs, then groups of calls */
     int64_t next_end_ns;           /* monotonic; the earliest time at which a waiting request gives up */
     const struct breaker *breaker; /* requests wait for the end of a probe, too */

@@ -1,5 +1,6 @@
 #include "url.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,7 @@
 
 #include "../template.h"
 
-enum { HOST_MAX = 253 };
+enum { HOST_MAX = 253, PORT_MAX = 65535, HTTP_PORT = 80, HTTPS_PORT = 443 };
 
 static int32_t url_part(CURLU *parsed, CURLUPart part, unsigned flags, char *out, size_t size)
 {
@@ -35,6 +36,14 @@ static bool url_has(CURLU *parsed, CURLUPart part)
     return has;
 }
 
+/* Host names are case-insensitive. */
+static void lower_host(char *host)
+{
+    for (char *at = host; *at != '\0'; at++) {
+        *at = *at >= 'A' && *at <= 'Z' ? (char)(*at + ('a' - 'A')) : *at;
+    }
+}
+
 static int32_t origin_of(CURLU *parsed, char *out, size_t size, struct chronos_error *err)
 {
     char scheme[8], host[256], port[8];
@@ -47,9 +56,7 @@ static int32_t origin_of(CURLU *parsed, char *out, size_t size, struct chronos_e
         url_part(parsed, CURLUPART_PORT, CURLU_DEFAULT_PORT, port, sizeof(port)) != CHRONOS_OK) {
         return plugin_error(err, CHRONOS_INVALID, 0, "url: has no valid host");
     }
-    for (char *at = host; *at != '\0'; at++) { /* host names are case-insensitive */
-        *at = *at >= 'A' && *at <= 'Z' ? (char)(*at + ('a' - 'A')) : *at;
-    }
+    lower_host(host);
     (void)snprintf(out, size, "%s://%s:%s", scheme, host, port);
     return CHRONOS_OK;
 }
@@ -74,18 +81,6 @@ static int32_t url_parse(const char *url, CURLU **ret, struct chronos_error *err
     }
     *ret = parsed;
     return CHRONOS_OK;
-}
-
-int32_t url_origin(const char *url, char *out, size_t size, struct chronos_error *err)
-{
-    CURLU *parsed = NULL;
-    int32_t status = url_parse(url, &parsed, err);
-
-    if (status == CHRONOS_OK) {
-        status = origin_of(parsed, out, size, err);
-        curl_url_cleanup(parsed);
-    }
-    return status;
 }
 
 /* The position where path, query or fragment begin. A "&" ends the server too: no host contains one, and in
@@ -131,25 +126,69 @@ static size_t span_of(const char *text, const char *more)
     return size;
 }
 
-/* "http://host:1234/a/path" with nothing to escape: valid without the parser, which takes longer than the other checks
- * of a job together. */
-static bool is_simple(const char *url)
-{
-    const char *host = strncmp(url, "http://", 7) == 0 ? url + 7 : strncmp(url, "https://", 8) == 0 ? url + 8 : NULL;
-    size_t size = host == NULL ? 0 : span_of(host, ".-"), digits = 0;
+struct server {
+    const char *scheme;
+    char host[HOST_MAX + 1];
+    long port;
+};
 
+/* "http://host:1234/a/path" with nothing to escape is valid without the parser, which takes longer than the other
+ * checks of a job together. False: the parser must decide, and `ret` is undefined. */
+static bool read_simple(const char *url, struct server *ret)
+{
+    const bool is_https = strncmp(url, "https://", strlen("https://")) == 0;
+    if (!is_https && strncmp(url, "http://", strlen("http://")) != 0) {
+        return false;
+    }
+    ret->scheme = is_https ? "https" : "http";
+    ret->port = is_https ? HTTPS_PORT : HTTP_PORT;
+
+    const char *at = url + strlen(ret->scheme) + strlen("://");
+    const size_t size = span_of(at, ".-");
     if (size == 0 || size > HOST_MAX) {
         return false;
     }
-    const char *at = host + size;
-    if (*at == ':') {
-        digits = strspn(++at, "0123456789");
-        if (digits == 0 || digits > 4 || *at == '0') { /* the parser decides about the rest */
-            return false;
-        }
-        at += digits;
+    memcpy(ret->host, at, size);
+    ret->host[size] = '\0';
+    lower_host(ret->host);
+    at += size;
+
+    const bool has_port = at[0] == ':' && at[1] >= '1' && at[1] <= '9';
+    if (has_port) {
+        char *end = NULL;
+        ret->port = strtol(at + 1, &end, 10);
+        at = end;
     }
-    return *at == '\0' || (*at == '/' && at[span_of(at, "/._~-")] == '\0');
+
+    const bool has_plain_path = *at == '\0' || (*at == '/' && at[span_of(at, "/._~-")] == '\0');
+    return has_plain_path && ret->port <= PORT_MAX;
+}
+
+/* libcurl rewrites other hosts, such as "0x7f.1" to "127.0.0.1". */
+static bool is_canonical(const char *host)
+{
+    struct in_addr ignored;
+    const bool is_name = host[0] >= 'a' && host[0] <= 'z';
+
+    return is_name || inet_pton(AF_INET, host, &ignored) == 1;
+}
+
+int32_t url_origin(const char *url, char *out, size_t size, struct chronos_error *err)
+{
+    struct server server;
+    if (read_simple(url, &server) && is_canonical(server.host)) {
+        (void)snprintf(out, size, "%s://%s:%ld", server.scheme, server.host, server.port);
+        return CHRONOS_OK;
+    }
+
+    CURLU *parsed = NULL;
+    int32_t status = url_parse(url, &parsed, err);
+
+    if (status == CHRONOS_OK) {
+        status = origin_of(parsed, out, size, err);
+        curl_url_cleanup(parsed);
+    }
+    return status;
 }
 
 int32_t url_encode_query(char **url, struct chronos_error *err)
@@ -185,7 +224,8 @@ int32_t url_check(const char *url, bool saving, const struct chronos_run *run, s
     char *expanded = NULL;
     size_t size = strlen(url);
 
-    if (is_simple(url)) {
+    struct server server;
+    if (read_simple(url, &server)) {
         return CHRONOS_OK;
     }
     if (memmem(url, server_end(url), "{{", 2) != NULL) {

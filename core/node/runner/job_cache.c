@@ -152,6 +152,13 @@ static enum status read_version(struct state_view *view, struct job *job, struct
     enum status status = state_get_spec(view, job->key.serial, &spec, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
+
+    if (status == STATUS_OK && spec.version == job->key.version) { /* state_get_version would read the spec again */
+        struct job_row row;
+        TRY(state_get_job(view, &spec.id, &row, err));
+        return job_read_document(job, row.document, &spec, err);
+    }
+
     status = state_get_version(view, job->key.serial, (uint32_t)job->key.version, &text, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "version %llu of the job is no longer stored",

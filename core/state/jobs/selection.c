@@ -14,8 +14,12 @@
 /* --- members of a stored document --- */
 
 /* The value of the member from `at` to `end`; NULL: it has another key. */
-static const char *value_of_key(const char *at, const char *end, const char *key)
+static inline const char *value_of_key(const char *at, const char *end, const char *key)
 {
+    const bool begins_differently = end - at > 1 && at[1] != key[0] && key[0] != '\0';
+    if (begins_differently)
+        return NULL; /* Most keys end here, before the cost of strlen. */
+
     const size_t size = strlen(key);
     const bool is_it = (size_t)(end - at) > size + 3 && at[0] == '"' && at[size + 1] == '"';
     return is_it && memcmp(at + 1, key, size) == 0 ? at + size + 3 : NULL;

@@ -1,5 +1,7 @@
 #include "state/sources/jobs_file.h"
 
+#include <string.h>
+
 #include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 
@@ -13,6 +15,11 @@ bool jobs_file_is_on(const struct node_row *node)
 
 bool jobs_file_has_placed(struct bytes document)
 {
+    /* A node asks this for each job that it starts, and the search is much faster than the walk through the fields. */
+    if (document.size == 0 ||
+        memmem(document.data, document.size, JOBS_FILE_TAG_KEY, strlen(JOBS_FILE_TAG_KEY)) == NULL)
+        return false;
+
     const struct bytes placement = document_member(document, "placement");
     if (placement.size == 0 || *(const char *)placement.data != '{')
         return false;

@@ -46,7 +46,8 @@ static int teardown(void **state)
         queue_remove(&queue, transfers[--count]);
         transfer_free(transfers[count]);
     }
-    return queue.groups.tree != NULL || queue.connections > 0 || queue.notifications > 0;
+    return queue.hosts.children != NULL || queue.teams.children != NULL || queue.connections > 0 ||
+           queue.notifications > 0;
 }
 
 /* Adds requests with a time limit of 10 s. The job "notifier" is one. `team` as in chronos_run. */
