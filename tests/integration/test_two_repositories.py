@@ -110,6 +110,16 @@ class Histories(TestCase):
     def revert(self, repository):
         return self.numbers.choice(repository.commits[-3:-1])
 
+    def reuse_and_revert(self, repository):
+        """One commit renames a job and gives its name to a new job. The next commit reverts it."""
+        before = self.add(repository)
+        self.alone(repository, repository.commit(before))
+        identity = self.numbers.choice(sorted(set(before) - {SHARED}))
+        name = before[identity]["name"]
+        renamed = {**before[identity], "name": self.new_name(), "previous_name": name}
+        self.alone(repository, repository.commit({**before, self.new_name(): {"name": name, "timeout": "1m"}, identity: renamed}))
+        return before
+
     def claim(self, repository):
         return {**repository.commits[-1], SHARED: {"name": SHARED, "timeout": "1m"}}
 
@@ -169,6 +179,10 @@ class Histories(TestCase):
             repository = self.numbers.choice(repositories)
             self.story.append(f"{repository.name}: {change.__name__}, {way.__name__}")
             way(repository, repository.commit(change(repository)))
+
+        for repository, way in zip(repositories, (self.alone, self.with_killed_leader)):
+            self.story.append(f"{repository.name}: reuse_and_revert, {way.__name__}")
+            way(repository, repository.commit(self.reuse_and_revert(repository)))
 
     def test_histories(self):
         for seed in range(SEED, SEED + SEEDS):

@@ -87,6 +87,71 @@ class Record(SourceCase):
         self.assertEqual(codes(self.review(job("a"), prune=False), "a"), ["possible_rename"])
         self.assertEqual(actions(self.review(job("a"), job("c")))["a"], "create")
 
+    def ids(self):
+        return {name: self.job(name)["id"] for name in self.names()}
+
+    def reach(self, *jobs, **more):
+        """Deploys the plan that a viewer has reviewed. A second plan must be empty."""
+        self.viewer = getattr(self, "viewer", None) or self.token("eye", "viewer")
+        self.deploy(*jobs, **more, stamps=self.review(*jobs, **more, token=self.viewer)["stamps"])
+        self.assertEqual((actions(self.review(*jobs, **more)), self.drift()), ({}, []))
+        return self.ids()
+
+    def test_a_job_that_is_deployed_again_keeps_its_former_names(self):
+        commits = [job("a"), job("b", previous_name="a"), job("c", previous_name="b")]
+        for one in commits:
+            self.deploy(one)
+        for again, reverted in (commits[2], commits[0]), (commits[0], commits[2]), (commits[0], commits[2]):
+            self.call("DELETE", f"jobs/{self.names()[0]}")
+            self.deploy(prune=False)
+            (identifier,) = self.reach(again).values()
+            self.assertEqual(self.reach(reverted), {reverted["name"]: identifier})
+
+    def test_a_new_cluster_follows_a_revert(self):
+        self.assertEqual(self.reach(job("b", previous_name="a"))["b"], self.reach(job("a"))["a"])
+
+    def test_a_finished_job_stays_finished_after_a_revert(self):
+        once = job("a", schedule="@every 10s", max_runs=1, after_last="delete")
+        self.deploy(once)
+        self.deploy({**once, "name": "b", "previous_name": "a"})
+        self.node.clock.step(120)
+        self.assertEqual(self.reach(once), {})
+
+    def test_a_new_job_takes_the_name_of_a_renamed_job(self):
+        old, renamed, new = job("a"), job("b", previous_name="a"), job("a", command="echo new")
+        first = self.reach(old)["a"]
+        for commit in [renamed, new], [new, renamed]:
+            self.assertEqual(self.reach(old), {"a": first})
+            self.assertEqual(self.counted(*commit), 0)
+            both = self.reach(*commit)
+            self.assertEqual((len(both), both["b"]), (2, first))
+        self.call("DELETE", "jobs/b")
+        for commit in [renamed, {**new, "timeout": "7m"}], [new], [renamed, new]:
+            self.assertEqual(self.reach(*commit)["a"], both["a"])
+        self.assertEqual(list(self.reach(renamed)), ["b"])
+
+    def test_names_move_along_a_chain(self):
+        before = [job("live"), job("next", command="echo new"), job("child", depends_on=["live"])]
+        after = [job("live", previous_name="next", command="echo new"), job("old", previous_name="live"), before[2]]
+        ids = self.reach(*before)
+        for _ in range(2):
+            self.assertEqual(self.reach(*after), {"old": ids["live"], "live": ids["next"], "child": ids["child"]})
+            self.assertEqual(self.reach(*before), ids)
+        self.assertEqual([self.apply(jobs=after)["summary"]["done"] for _ in range(2)], [3, 0])
+
+    def test_renames_without_an_order_are_refused(self):
+        ids = self.reach(job("a"), job("b"))
+        for jobs in [job("a", previous_name="b"), job("b", previous_name="a")], [job("c", previous_name="a", depends_on=["a"]), job("a", timeout="7m")]:
+            self.assertIn("apply one rename first", json.dumps(self.deploy(*jobs, status=422)))
+        self.assertEqual(self.ids(), ids)
+
+    def test_a_revert_confirms_no_secret_to_a_viewer(self):
+        right, wrong = (job("a", env={"PASSWORD": guess}) for guess in ("correct-horse", "wrong-horse"))
+        self.deploy(right)
+        self.deploy(job("b", previous_name="a"), job("a", command="echo new"))
+        viewer = self.token("eye", "viewer")
+        self.assertEqual(self.review(right, token=viewer), self.review(wrong, token=viewer))
+
     def test_a_deletion_by_hand_is_drift(self):
         web, data = self.token("web", "editor", tags=WEB), self.token("data", "editor", tags=DATA)
         self.deploy(job("a", tags=WEB), job("b", tags=WEB))
@@ -152,6 +217,15 @@ class Record(SourceCase):
                          [["two", "theirs"], ["theirs"]])
         self.assertEqual({one["after"]["revision"] for one in self.call("GET", "audit?action=source.deploy")["entries"]}, {"one", "two"})
         self.assertEqual(self.out("job", "list", "--source", "git", "-o", "name").split(), ["a", "b"])
+
+    def test_each_version_has_its_revision(self):
+        self.deploy(job("a"), revision="one")
+        self.call("POST", "jobs/a/disable")
+        for revision in "two", "three":
+            self.deploy(job("a", timeout="7m"), revision=revision)
+        self.call("PATCH", "jobs/a", {"timeout": "8m"})
+        self.assertEqual([one.get("revision") for one in self.call("GET", "jobs/a/versions")["versions"]], [None, "two", None, "one"])
+        self.assertRegex(self.out("job", "versions", "a"), r"(?s)REVISION.* two +timeout.* one +created")
 
 
 class FinalState(SourceCase):

@@ -47,21 +47,33 @@ static void cell_changes(struct cell *cell)
         buffer_append_string(cell->text, "created");
 }
 
+static bool has_revision(const cJSON *versions)
+{
+    const cJSON *version;
+    cJSON_ArrayForEach(version, versions) {
+        if (json_get(version, "revision") != NULL)
+            return true;
+    }
+    return false;
+}
+
 static int run_job_versions(struct invocation *invocation)
 {
     static const struct column columns[] = {
         {"VERSION", .member = "version", .write = cell_count},
         {"CHANGED", .member = "updated_at", .write = cell_time},
         {"BY", .member = "updated_by"},
+        {"REVISION", .member = "revision", .shown = SHOWN_IF_WANTED},
         {"CHANGES", .write = cell_changes},
         END_OF_COLUMNS,
     };
-    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX};
+    struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX};
     char reference[REFERENCE_SIZE];
     cJSON *answer;
     int code = get_versions(invocation, reference, &answer);
     if (code != EXIT_CODE_OK)
         return code;
+    layout.wants_optional = has_revision(json_get(answer, "versions"));
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         code = invocation_show(invocation, answer);
     else

@@ -90,8 +90,20 @@ static void copy_sorted(const struct manifest *manifest, struct job_graph *graph
     }
 }
 
+static bool has_only_independent_jobs(const struct manifest *manifest)
+{
+    for (size_t i = 0; i < manifest->count; i++) {
+        if (manifest->items[i].kind != KIND_JOB || json_get(manifest->items[i].json, "depends_on") != NULL)
+            return false;
+    }
+    return true;
+}
+
 enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, void *arg, struct error *err)
 {
+    if (has_only_independent_jobs(manifest))
+        return STATUS_OK;
+
     struct manifest_item *sorted = calloc(manifest->count + 1, sizeof *sorted);
     struct job_graph graph;
     job_graph_init(&graph);

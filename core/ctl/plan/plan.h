@@ -12,8 +12,9 @@ struct plan {
     cJSON *request;                  /* the caller adds options */
 
     cJSON *answer;
-    cJSON *json;         /* the plan in it; NULL: the server has sent none */
-    const char *stopped; /* why the server has not applied all of it; NULL: it has, or was not asked to */
+    struct json_arena *arena; /* holds a large answer, so no part of that outlives it; or NULL */
+    cJSON *json;              /* the plan in it; NULL: the server has sent none */
+    const char *stopped;      /* why the server has not applied all of it; NULL: it has, or was not asked to */
     struct plan_entry {
         cJSON *json;
         const struct manifest_item *item; /* NULL: no file has it */

@@ -9,11 +9,14 @@
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/messages/cause.h"
+#include "model/files/json.h"
 
 enum {
     BODY_BYTES_MAX = 1 << 30,
-    TRIES_MAX = 3,      /* of an apply that the loss of a leader stops */
-    BYTES_PER_MS = 100, /* the time that a large plan gets beyond --request-timeout */
+    ARENA_BYTES_MIN = 1 << 20, /* of an answer that gets an arena */
+    BYTES_PER_VALUE = 16,      /* an estimate; further values come from malloc */
+    TRIES_MAX = 3,             /* of an apply that the loss of a leader stops */
+    BYTES_PER_MS = 100,        /* the time that a large plan gets beyond --request-timeout */
 };
 
 int plan_init(struct plan *plan, struct invocation *invocation, const struct manifest *manifest)
@@ -25,6 +28,8 @@ int plan_init(struct plan *plan, struct invocation *invocation, const struct man
 static void forget_answer(struct plan *plan)
 {
     cJSON_Delete(plan->answer);
+    if (plan->arena != NULL)
+        (void)json_arena_free(plan->arena); /* it has no older arena */
     free(plan->entries);
     *plan = (struct plan){.invocation = plan->invocation, .manifest = plan->manifest, .request = plan->request};
 }
@@ -151,6 +156,18 @@ static int read_entries(struct plan *plan)
     return EXIT_CODE_OK;
 }
 
+static int parse_answer(struct plan *plan, struct response *response)
+{
+    const size_t size = response->body.size;
+    if (size < ARENA_BYTES_MIN)
+        return rest_parse(plan->invocation, NULL, response, &plan->answer);
+
+    plan->arena = json_arena_begin(NULL, size / BYTES_PER_VALUE, size);
+    const int code = rest_parse(plan->invocation, NULL, response, &plan->answer);
+    json_arena_end();
+    return code;
+}
+
 static int read_answer(struct plan *plan, struct response *response)
 {
     struct invocation *invocation = plan->invocation;
@@ -158,7 +175,7 @@ static int read_answer(struct plan *plan, struct response *response)
     struct error ignored; /* problem_report shows the text */
     int code = EXIT_CODE_OK;
     if (response->status == 200) {
-        code = rest_parse(invocation, NULL, response, &plan->answer);
+        code = parse_answer(plan, response);
         plan->json = plan->answer;
     } else if (response->is_problem &&
                json_parse(response->body.data, response->body.size, &plan->answer, &ignored) == STATUS_OK) {

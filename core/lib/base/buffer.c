@@ -16,7 +16,8 @@ void buffer_init(struct buffer *b, size_t limit_bytes)
 
 void buffer_deinit(struct buffer *b)
 {
-    free(b->data);
+    if (b->data != NULL) /* Most buffers of a request stay empty, and the call costs more than this test. */
+        free(b->data);
     *b = (struct buffer){.limit = b->limit};
 }
 

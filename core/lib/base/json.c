@@ -341,7 +341,7 @@ static must_use enum status has_before(const cJSON *object, cJSON *member, struc
         return status;
     }
     const cJSON *before = object->child;
-    while (before != member && strcmp(before->string, member->string) != 0)
+    while (before != member && (before->string[0] != member->string[0] || strcmp(before->string, member->string) != 0))
         before = before->next;
     *ret = before != member;
     return STATUS_OK;
@@ -378,10 +378,10 @@ static must_use enum status check_array(const cJSON *array, struct key_check *ch
 /* The scanner has limited the depth of the recursion. */
 static enum status check_tree(const cJSON *value, struct key_check *check)
 {
+    if (value->child == NULL)
+        return STATUS_OK;
     if (cJSON_IsArray(value))
         return check_array(value, check);
-    if (!cJSON_IsObject(value))
-        return STATUS_OK;
     if (is_small(value))
         return check_object(value, NULL, check);
     struct map seen;

@@ -6,6 +6,18 @@
 
 static const double exact_max = 9e15; /* about 2^53 */
 
+/* Most names differ in their first byte. cJSON's own search calls strcmp for each member. */
+cJSON *json_get(const cJSON *object, const char *name)
+{
+    if (object == NULL || name == NULL)
+        return NULL;
+    for (cJSON *member = object->child; member != NULL && member->string != NULL; member = member->next) {
+        if (member->string[0] == name[0] && strcmp(member->string, name) == 0)
+            return member;
+    }
+    return NULL;
+}
+
 cJSON *json_get_given(const cJSON *object, const char *name)
 {
     cJSON *member = json_get(object, name);

@@ -9,10 +9,7 @@
 #include <cjson/cJSON.h>
 
 /* NULL: there is no such member. */
-static inline cJSON *json_get(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
+cJSON *json_get(const cJSON *object, const char *name);
 cJSON *json_get_given(const cJSON *object, const char *name); /* NULL also if the member is null */
 
 /* For these functions, a member of another type counts as missing. */

@@ -2,6 +2,7 @@
 
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include <cjson/cJSON.h>
 
@@ -33,11 +34,21 @@ static void give(void *memory)
     free(memory);
 }
 
+/* Page faults take a fifth of the time to read a large file. */
+static void prefer_huge_pages(char *memory, size_t size)
+{
+    enum { HUGE_PAGE_SIZE = 2 << 20 };
+    const size_t skipped = -(uintptr_t)memory % HUGE_PAGE_SIZE;
+    if (size > skipped + HUGE_PAGE_SIZE)
+        (void)madvise(memory + skipped, size - skipped, MADV_HUGEPAGE); /* without them, it is only slower */
+}
+
 struct json_arena *json_arena_begin(struct json_arena *older, size_t values, size_t size)
 {
     size += values * sizeof(cJSON);
     if ((current = malloc(sizeof *current + size)) == NULL)
         return NULL;
+    prefer_huge_pages((char *)current, size);
     *current = (struct json_arena){.next = arenas, .older = older, .size = size, .high = size};
     cJSON_InitHooks(&(cJSON_Hooks){.malloc_fn = take, .free_fn = give});
     return arenas = current;

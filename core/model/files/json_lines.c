@@ -30,6 +30,14 @@ bool json_lines_detect(const char *text, size_t size)
     return !is_blank(text + at + line, size - at - line) && json_size_of_text(text + at, line).is_closed;
 }
 
+/* The parser limits the depth. */
+static void set_line(cJSON *value, uint32_t line)
+{
+    yaml_set_line(value, line);
+    for (cJSON *member = value->child; member != NULL; member = member->next)
+        set_line(member, line);
+}
+
 static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t line, const char *label,
                             struct error *err)
 {
@@ -40,7 +48,7 @@ static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t 
         memmove(err->message, err->message + skip, strlen(err->message + skip) + 1);
         return error_wrap(err, "%s:%u", label, line);
     }
-    json_set_lines(json, at, size, line);
+    set_line(json, line);
     if (cJSON_AddItemToArray(lines, json))
         return STATUS_OK;
     cJSON_Delete(json);

@@ -22,7 +22,9 @@ enum status version_read(const struct plugin_registry *registry, enum plugin_rea
     *ret = (struct version){.row = *row};
     if (row->updated_by.size > 0 && row->updated_by.size <= sizeof ret->updated_by)
         memcpy(ret->updated_by, row->updated_by.data, row->updated_by.size);
-    ret->row.document = ret->row.updated_by = (struct bytes){NULL, 0};
+    if (row->revision.size > 0 && row->revision.size <= sizeof ret->revision)
+        memcpy(ret->revision, row->revision.data, row->revision.size);
+    ret->row.document = ret->row.updated_by = ret->row.revision = (struct bytes){NULL, 0};
     enum status status = json_parse(row->document.data, row->document.size, &ret->document, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored job");
@@ -97,6 +99,8 @@ void version_write(struct json_writer *w, const struct version *before, const st
     json_member_int(w, "version", version->row.version);
     json_member_time(w, "updated_at", version->row.updated_ms);
     json_member_string(w, "updated_by", version->updated_by[0] != '\0' ? version->updated_by : NULL);
+    if (version->revision[0] != '\0')
+        json_member_string(w, "revision", version->revision);
     json_key(w, "changes");
     if (before->document == NULL && version->row.version > 1) {
         json_null(w);

@@ -11,6 +11,7 @@
 struct version {
     struct job_row row; /* without its document */
     char updated_by[PRINCIPAL_TEXT_SIZE];
+    char revision[SOURCE_NAME_MAX + 1];
     cJSON *document, *shown;
 };
 

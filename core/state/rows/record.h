@@ -285,6 +285,8 @@ struct job_row {
     struct bytes updated_by;              /* a text: name of the token; empty: none, or not known; borrowed */
     enum disabled_reason disabled_reason; /* NONE: it is enabled, or a user disabled it at level 1 */
     int64_t disabled_ms;                  /* when the job disabled itself, which makes no new version; 0: it did not */
+    /* Feature level 5 */
+    struct bytes revision; /* a text: that of the deployment that made this version; empty: none; borrowed */
 };
 void job_row_encode(const struct job_row *row, struct buffer *out);
 must_use enum status job_row_decode(struct bytes row, struct job_row *ret, struct error *err);

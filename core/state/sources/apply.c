@@ -4,6 +4,7 @@
 #include "lib/base/cleanup.h"
 #include "state/apply/apply_internal.h"
 #include "state/jobs/selection.h"
+#include "state/rows/members.h"
 #include "state/sources/record.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
@@ -22,6 +23,19 @@ static struct place place_of(unsigned kind, const char *name)
     return (struct place){kind, name};
 }
 
+static struct bytes take_former_names(struct reader *r)
+{
+    const struct bytes names = take_blob(r);
+    r->failed |= names.size == 0 || ((const char *)names.data)[names.size - 1] != '\0';
+    if (r->failed)
+        return names;
+
+    r->failed |= texts_count(names) > SOURCE_FORMER_NAMES_MAX;
+    for (const char *name = texts_next(names, NULL); name != NULL; name = texts_next(names, name))
+        r->failed |= name[0] == '\0' || strlen(name) > JOB_NAME_MAX;
+    return names;
+}
+
 static void take_source(const struct apply *a, struct reader *r, struct source_row *ret)
 {
     *ret = (struct source_row){.writer = deployment_of(a).writer};
@@ -35,6 +49,8 @@ static void take_source(const struct apply *a, struct reader *r, struct source_r
     ret->declares = (flags & SOURCE_DECLARES) != 0;
     if ((flags & SOURCE_HAS_FINGERPRINT) != 0)
         ret->fingerprint = take_i64(r);
+    if ((flags & SOURCE_HAS_FORMER_NAMES) != 0)
+        ret->former_names = take_former_names(r);
 }
 
 /* --- the stored document --- */
@@ -72,8 +88,8 @@ static enum status read_stored(struct apply *a, struct place place, struct store
     return STATUS_OK;
 }
 
-/* The document is still in the state. */
-static enum status note_absence(struct apply *a, struct place place, const struct source_row *of,
+/* The document is in the state, at `place`. The absence gets `name`. */
+static enum status note_absence(struct apply *a, struct place place, const char *name, const struct source_row *of,
                                 enum absence_reason reason)
 {
     struct stored stored;
@@ -96,7 +112,63 @@ static enum status note_absence(struct apply *a, struct place place, const struc
     if (tags.size > 0)
         TRY(apply_keep(a, &kept, tags));
     absence.tags = buffer_bytes(&kept);
-    return absence_put(a, place.kind, place.name, &absence);
+    return absence_put(a, place.kind, name, &absence);
+}
+
+/* --- former names --- */
+
+/* Zero: the name is no former name of a job that exists. */
+static enum status find_former_bearer(struct apply *a, const char *source, struct place place, struct id *ret)
+{
+    struct source_absence absence;
+    bool exists = false;
+    TRY(apply_get_or_zeros(a, KEY(&absences_table, source_hash(source), place.kind, place.name), &absence));
+    if (absence.reason == ABSENCE_RENAMED)
+        TRY(apply_exists(a, KEY(&jobs_table, &absence.job), &exists));
+
+    *ret = exists ? absence.job : (struct id){{0}};
+    return STATUS_OK;
+}
+
+/* The source gets a document of this name. Another job keeps it as a former name, because a revert gives it back. */
+static enum status end_absence(struct apply *a, const char *source, struct place place)
+{
+    struct id bearer;
+    TRY(find_former_bearer(a, source, place, &bearer));
+    if (!id_is_zero(&bearer))
+        return STATUS_OK;
+    return absence_drop(a, source, place.kind, place.name);
+}
+
+static enum status note_rename(struct apply *a, struct place before, struct place after,
+                               const struct source_row *source)
+{
+    struct stored stored;
+    struct id bearer;
+    TRY(read_stored(a, before, &stored));
+    TRY(find_former_bearer(a, source->source, after, &bearer));
+
+    if (id_compare(&bearer, &stored.job) == 0) {
+        TRY(absence_drop(a, source->source, after.kind, after.name));
+
+        /* The same revert may return the freed name to another job, and must still do so after an interruption. */
+        TRY(find_former_bearer(a, source->source, before, &bearer));
+        if (!id_is_zero(&bearer))
+            return STATUS_OK;
+    }
+    return note_absence(a, before, before.name, source, ABSENCE_RENAMED);
+}
+
+static enum status note_former_names(struct apply *a, struct place place, struct source_row source)
+{
+    const struct bytes names = source.former_names;
+    for (const char *name = texts_next(names, NULL); name != NULL; name = texts_next(names, name)) {
+        struct source_absence earlier;
+        TRY(apply_get_or_zeros(a, KEY(&absences_table, source_hash(source.source), place.kind, name), &earlier));
+        source.fingerprint = earlier.fingerprint;
+        TRY(note_absence(a, place, name, &source, ABSENCE_RENAMED));
+    }
+    return STATUS_OK;
 }
 
 /* --- another source --- */
@@ -154,7 +226,7 @@ static enum status note_move(struct apply *a, struct place place, const char *to
     TRY(audit_move(a, place, present.source, to));
     if (to[0] == '\0')
         return STATUS_OK;
-    return note_absence(a, place, &present, ABSENCE_TAKEN);
+    return note_absence(a, place, place.name, &present, ABSENCE_TAKEN);
 }
 
 /* --- puts, renames and deletions --- */
@@ -174,9 +246,10 @@ static enum status record(struct apply *a, struct place place, struct source_row
         struct source_row present;
         TRY(apply_get_or_zeros(a, KEY_AT(&sources_table, place), &present));
         if (strcmp(present.source, source.source) != 0)
-            TRY(absence_drop(a, source.source, place.kind, place.name));
+            TRY(end_absence(a, source.source, place));
         else if (source.writer == 0) /* An administrator deploys for a team. */
             source.writer = present.writer;
+        TRY(note_former_names(a, place, source));
     }
     TRY(apply_drop(a, KEY_AT(&drift_table, place)));
     return apply_put(a, KEY_AT(&sources_table, place), &source);
@@ -186,6 +259,18 @@ static struct bytes source_field(const struct apply *a, unsigned kind)
 {
     const int tag = kind == MANAGED_JOB ? COMMAND_FIELD_JOB_SOURCE : COMMAND_FIELD_SOURCE;
     return a->own.values[tag - COMMAND_FIELD_OWN];
+}
+
+struct source_row source_of_job_put(const struct apply *a)
+{
+    struct source_row source = {.source = ""};
+    const struct bytes field = source_field(a, MANAGED_JOB);
+    if (!has_rule(a, RULE_SOURCE_RECORDS) || field.data == NULL)
+        return source;
+
+    struct reader r = reader_of(field.data, field.size);
+    take_source(a, &r, &source); /* source_follow_put reports a malformed field */
+    return source;
 }
 
 enum status source_prepare_put(struct apply *a, unsigned kind, const char *name, struct bytes document, bool *is_edit)
@@ -243,7 +328,7 @@ enum status source_follow_rename(struct apply *a, const char *before, const char
         return STATUS_OK;
 
     if (has_rule(a, RULE_SOURCE_RECORDS))
-        TRY(note_absence(a, place_of(MANAGED_JOB, before), &source, ABSENCE_RENAMED));
+        TRY(note_rename(a, place_of(MANAGED_JOB, before), place_of(MANAGED_JOB, after), &source));
     TRY(erase(a, place_of(MANAGED_JOB, before)));
     return record(a, place_of(MANAGED_JOB, after), source);
 }
@@ -260,7 +345,7 @@ enum status source_forget(struct apply *a, unsigned kind, const char *name)
 
     const struct deployment deployment = deployment_of(a);
     if (has_rule(a, RULE_SOURCE_RECORDS) && strcmp(source.source, deployment.source) != 0)
-        TRY(note_absence(a, place, &source, ABSENCE_DELETED));
+        TRY(note_absence(a, place, place.name, &source, ABSENCE_DELETED));
     return erase(a, place);
 }
 

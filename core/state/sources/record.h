@@ -5,7 +5,7 @@
  *   absences     documents that the files may still have, although the source has none of that name in the state.
  *   conflicts    the problem about the documents that other sources have taken.
  *
- * A source never has a document and an absence with the same kind and name. */
+ * A source has a document and an absence with the same kind and name only if a job has the former name of another. */
 #ifndef CHRONOS_STATE_SOURCES_RECORD_H
 #define CHRONOS_STATE_SOURCES_RECORD_H
 

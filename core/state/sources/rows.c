@@ -39,16 +39,19 @@ static void put_source(struct buffer *out, const struct source_row *source)
     put_string(out, source->source);
     put_string(out, source->revision);
     put_u8(out, (source->disables ? SOURCE_DISABLES : 0) | (source->declares ? SOURCE_DECLARES : 0) |
-                    (source->fingerprint != 0 ? SOURCE_HAS_FINGERPRINT : 0));
+                    (source->fingerprint != 0 ? SOURCE_HAS_FINGERPRINT : 0) |
+                    (source->former_names.size > 0 ? SOURCE_HAS_FORMER_NAMES : 0));
     if (source->fingerprint != 0)
         put_i64(out, source->fingerprint);
+    if (source->former_names.size > 0)
+        put_blob(out, source->former_names.data, source->former_names.size);
 }
 
 void source_add_field(struct buffer *command, const struct source_row *source)
 {
     const bool is_job = command_type_of(buffer_bytes(command)) == COMMAND_JOB_PUT;
     struct buffer value;
-    buffer_init(&value, sizeof *source + 16);
+    buffer_init(&value, sizeof *source + 16 + source->former_names.size);
     put_source(&value, source);
     command_add_field(command, is_job ? COMMAND_FIELD_JOB_SOURCE : COMMAND_FIELD_SOURCE, buffer_bytes(&value));
     if (value.failed)

@@ -9,16 +9,20 @@
 enum { MANAGED_JOB = 0 };
 #define MANAGED_RESOURCE(kind) (1u + (unsigned)(kind))
 
+enum { SOURCE_FORMER_NAMES_MAX = 64 }; /* in one command */
+
 struct source_row {
     char source[SOURCE_NAME_MAX + 1]; /* in a command, "": the document has no source any more */
     char revision[SOURCE_NAME_MAX + 1];
     int64_t disables; /* the file has `enabled: false`, so no person has disabled the job */
     /* Feature level 5: */
-    int64_t declares;    /* the file has a secret variable without its value */
-    int64_t fingerprint; /* of the document as the file had it; 0: unknown */
-    int64_t writer;      /* source_writer of the token that has deployed it */
+    int64_t declares;          /* the file has a secret variable without its value */
+    int64_t fingerprint;       /* of the document as the file had it; 0: unknown */
+    int64_t writer;            /* source_writer of the token that has deployed it */
+    struct bytes former_names; /* only in a JOB_PUT: texts that become former names of the job; borrowed */
 };
-enum { SOURCE_DISABLES = 1, SOURCE_DECLARES = 2, SOURCE_HAS_FINGERPRINT = 4 }; /* flags in commands */
+/* Flags in commands. */
+enum { SOURCE_DISABLES = 1, SOURCE_DECLARES = 2, SOURCE_HAS_FINGERPRINT = 4, SOURCE_HAS_FORMER_NAMES = 8 };
 struct drift_row {
     char by[PRINCIPAL_TEXT_SIZE]; /* of the newest edit; "": authentication was off */
     int64_t at_ms;
@@ -39,6 +43,8 @@ void source_command_end(struct buffer *out);
 /* --- apply.c. `name`: as in the key, or that of a notifier's job --- */
 
 struct apply;
+/* All zeros unless the command is the JOB_PUT of a deployment. */
+struct source_row source_of_job_put(const struct apply *a);
 /* Before a put replaces a document with `document`. May clear *is_edit. */
 must_use enum status source_prepare_put(struct apply *a, unsigned kind, const char *name, struct bytes document,
                                         bool *is_edit);

@@ -22,7 +22,7 @@ enum {
     RETRY_MS = 100,
     WAITING_MAX = 4096,
     WAITING_BYTES_MAX = 256 << 20,
-    STORING_MAX = SUBREQUESTS_MAX / 4, /* Imports and plans need subrequests too. */
+    STORING_MAX = SUBREQUESTS_MAX / 8, /* Imports and plans need subrequests too. */
     LANES = 1024,                      /* Jobs that share a lane only wait for each other. */
 };
 

@@ -279,6 +279,9 @@ static enum status check_name_free(const struct edit *edit, const struct job_cur
 {
     struct state_view view;
     struct id other;
+    const bool has_plan_looked = present == NULL && edit->is_brief && change_is_drafted(&edit->change);
+    if (has_plan_looked && scope_is_all(&edit->change.caller->scope))
+        return STATUS_OK;
     enum status status = state_view_begin(edit_state(edit), &view, err);
     if (status)
         return status;

@@ -1688,6 +1688,7 @@ types:
     version: integer
     updated_at: time
     updated_by: text or null
+    revision?: text - of the deployment that made this version
     changes: list of Change or null - null if retention has deleted the previous version
   Change:
     field: text - JSON pointer

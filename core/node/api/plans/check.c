@@ -25,28 +25,20 @@ static bool begin_view(struct plan *plan, struct state_view *ret)
 
 /* --- what the state has --- */
 
-/* A job that the caller cannot see counts as absent. */
-static enum status find_job(const struct plan *plan, struct state_view *view, const char *name, struct id *ret_id,
-                            struct job_row *ret, struct error *err)
-{
-    enum status status =
-        job_name_is_hidden(name) ? STATUS_NOT_FOUND : state_find_job(view, name, strlen(name), ret_id, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, ret_id, ret, err);
-    if (status == STATUS_OK && !scope_has_job(view, ret->serial, &plan_caller(plan)->scope))
-        return STATUS_NOT_FOUND;
-    return status;
-}
-
 static enum status read_stored_job(const struct plan *plan, struct plan_item *item, struct state_view *view,
                                    struct error *err)
 {
     struct managed managed;
     struct job_row row, old_row;
     struct id id, old_id;
-    enum status status = find_job(plan, view, item->name, &id, &row, err);
+    enum status status = plan_find_job(plan, view, item->name, &id, &row, err);
+    const struct plan_item *renamed = plan_find_renamed(plan, item->name);
+    const bool waits_for_name = status == STATUS_OK && renamed != NULL && renamed->action != ACTION_SKIP;
+    if (waits_for_name) /* The rename is refused, or another node has checked it. */
+        return error_set_field(err, STATUS_CONFLICT, "/name", "is in use until the rename to \"%s\" is applied",
+                               renamed->name);
     const enum status of_old = item->previous_name != NULL && or_absent(status) == STATUS_OK
-                                   ? find_job(plan, view, item->previous_name, &old_id, &old_row, err)
+                                   ? plan_find_job(plan, view, item->previous_name, &old_id, &old_row, err)
                                    : STATUS_NOT_FOUND;
     if (of_old == STATUS_OK && status == STATUS_OK)
         return error_set_field(err, STATUS_CONFLICT, "/previous_name",
@@ -194,9 +186,7 @@ static const struct plan_item *find_missed(const struct plan *plan, const cJSON 
         return NULL;
     for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT; kind++)
         if (strcmp(noun, plan_kinds[kind].noun) == 0)
-            return kind == PLAN_JOB && plan_find(plan, kind, name) == NULL
-                       ? map_get(&plan->previous_names, name, strlen(name))
-                       : plan_find(plan, kind, name);
+            return plan_find_named(plan, kind, name);
     return NULL;
 }
 
@@ -329,6 +319,7 @@ static enum plan_action judge(struct plan_step *step, struct state_view *view, c
     return item->has_other_secret ? ACTION_UPDATE : ACTION_UNCHANGED;
 }
 
+/* `view` is NULL for a prepared job, which depends on nothing in the state. */
 static void take_success(struct plan_step *step, struct state_view *view, const struct http_response *response,
                          const cJSON *answer, const struct warnings *old)
 {
@@ -341,7 +332,7 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     item->action = judge(step, view, response, answer);
     item->gets_tags = step->part.gets_tags;
     if (plan->has_record && item->text.size > 0 && (item->declares || !is_secret(item, response->body)))
-        item->fingerprint = (int64_t)(hash64(0, item->text.data, item->text.size) >> 1);
+        item->fingerprint = plan_fingerprint(item);
     if (item->action == ACTION_CREATE && item->finished_times != 0 &&
         item->finished_times == source_hash_times(written)) {
         item->action = ACTION_SKIP;
@@ -360,7 +351,6 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     }
     if (is_put || plan->rechecks)
         plan_take_warnings(plan, item, answer, old);
-    plan_prepare(step);
     if (item->prepared != NULL) { /* It has no lock and no URL, and the plan deletes no job that it could resemble. */
         plan_draft_change(step, view);
         plan_compare_deployed(plan, item, response->body);
@@ -399,7 +389,10 @@ void plan_check_end(struct plan_step *step, const struct http_response *response
         take_problem(step, response, answer);
     } else {
         plan_find_old_warnings(step->plan, step->item, answer, &old);
-        if (begin_view(step->plan, &view)) {
+        plan_prepare(step);
+        if (step->item->prepared != NULL) {
+            take_success(step, NULL, response, answer, &old);
+        } else if (begin_view(step->plan, &view)) {
             take_success(step, &view, response, answer, &old);
             state_view_end(&view);
         }

@@ -24,8 +24,7 @@ static const struct calendar *find_calendar(const struct job_set *set, const cha
 static bool has_job(const struct job_set *set, const char *name)
 {
     const struct plan *plan = (const struct plan *)set;
-    return plan->on_conflict != CONFLICT_SKIP &&
-           (plan_find(plan, PLAN_JOB, name) != NULL || map_get(&plan->previous_names, name, strlen(name)) != NULL);
+    return plan->on_conflict != CONFLICT_SKIP && plan_find_named(plan, PLAN_JOB, name) != NULL;
 }
 
 void plan_draft_init(struct plan *plan)
@@ -264,7 +263,7 @@ static enum status change_job(struct plan_step *step, struct state_view *view, s
         make_up_job(step);
     if (item->action != ACTION_CREATE) {
         status = state_get_job(view, &item->job, &row, err);
-        row.updated_by = (struct bytes){NULL, 0};
+        row.updated_by = row.revision = (struct bytes){NULL, 0};
     } else if (item->kind == PLAN_JOB && !item->is_linked && !plan->prunes_resources) {
         return STATUS_OK; /* nobody looks for it, and a large plan has many of these */
     }

@@ -7,6 +7,7 @@
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/problem.h"
+#include "state/jobs/selection.h"
 
 enum { PROBLEM_BYTES_MAX = 16 * 1024, DETAILS_BYTES_MAX = API_ANSWER_MAX / 2 };
 
@@ -62,6 +63,33 @@ struct plan_item *plan_find(const struct plan *plan, enum plan_kind kind, const 
     return map_get(&plan->names[kind], name, strlen(name));
 }
 
+struct plan_item *plan_find_renamed(const struct plan *plan, const char *previous_name)
+{
+    return map_get(&plan->previous_names, previous_name, strlen(previous_name));
+}
+
+struct plan_item *plan_find_named(const struct plan *plan, enum plan_kind kind, const char *name)
+{
+    struct plan_item *item = plan_find(plan, kind, name);
+    return item == NULL && kind == PLAN_JOB ? plan_find_renamed(plan, name) : item;
+}
+
+enum status plan_find_job(const struct plan *plan, struct state_view *view, const char *name, struct id *ret_id,
+                          struct job_row *ret, struct error *err)
+{
+    if (job_name_is_hidden(name))
+        return STATUS_NOT_FOUND;
+
+    TRY(state_find_job(view, name, strlen(name), ret_id, err));
+    TRY(state_get_job(view, ret_id, ret, err));
+    return scope_has_job(view, ret->serial, &plan_caller(plan)->scope) ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+int64_t plan_fingerprint(const struct plan_item *item)
+{
+    return (int64_t)(hash64(0, item->text.data, item->text.size) >> 1);
+}
+
 /* Of two items with one name, the map keeps the first. */
 struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *name)
 {
@@ -71,6 +99,7 @@ struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *n
         plan->items[plan->count++] = item;
         item->kind = kind;
         item->name = strdup(name);
+        buffer_init(&item->former_names, ENTRY_SIZE_MAX);
         warnings_init(&item->warnings);
         warnings_init(&item->standing);
     }
@@ -89,6 +118,7 @@ void plan_free_items(struct plan *plan)
         free(item->own_text);
         free(item->name);
         free(item->previous_name);
+        buffer_deinit(&item->former_names);
         free(item->executor);
         free(item->fields);
         free(item->problem);

@@ -223,7 +223,8 @@ static enum status take_share(struct plan *plan, struct error *err)
     const int64_t size = (int64_t)plan->size, most = CHANGE_BYTES_MAX / SCOPE_SHARES_OF_NODE / 4;
     if (size > api->config.config->server.max_body_bytes || size > most)
         return share_take(api, &api->caller, SHARE_IMPORTS, 1, &plan->hold, err);
-    return share_take(api, &api->caller, SHARE_REQUEST_BYTES, size + (int64_t)sizeof *plan, &plan->hold, err);
+    const int64_t overhead = sizeof *plan + PLAN_AT_ONCE * sizeof(struct plan_step);
+    return share_take(api, &api->caller, SHARE_REQUEST_BYTES, size + overhead, &plan->hold, err);
 }
 
 static void handle_plan(void *arg, const struct http_request *request, const struct route_match *match)

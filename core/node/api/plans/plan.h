@@ -2,7 +2,7 @@
  *
  *   read.c            pool   makes the items
  *   lock.c            loop   only to apply it: takes the lock of the source, until the answer
- *   record.c, prune.c pool   add renames and deletions; read.c finds an order in which the node accepts the items
+ *   record.c, prune.c pool   add renames (renames.h) and deletions; read.c finds an order that the node accepts
  *   check.c           loop   makes a dry run of each item's request, on a draft that has the items before it
  *                            warnings.c adds what one item shows
  *   review.c          pool   looks at the finished draft; slips.c seeks slips, and effects.c asks the forecast
@@ -48,14 +48,16 @@ struct plan_item {
     struct bytes text; /* borrowed from the request; empty: the item is pruned */
     char *own_text;    /* holds `text` for retire.c */
     char *name, *previous_name;
-    char *executor; /* NULL: the job has a short form, which names one that this node has */
+    struct buffer former_names; /* see source_row */
+    char *executor;             /* NULL: the job has a short form, which names one that this node has */
     const struct job_node *node;
     bool has_enabled, disables; /* the document says `enabled`; it says false */
     bool is_linked;             /* checks of other jobs may read this one */
     bool stays_disabled;        /* although the document does not say so */
     bool is_renamed, is_read_only;
-    bool is_denied_to_editors;                    /* in the plan of a blind caller */
-    bool has_tags, declares;                      /* the document says `tags`; it is a variable without `value` */
+    bool frees_name;           /* a deletion that comes before the other jobs, because one of them takes its name */
+    bool is_denied_to_editors; /* in the plan of a blind caller */
+    bool has_tags, declares;   /* the document says `tags`; it is a variable without `value` */
     bool gets_tags, resets_tags, has_team_credit; /* see plan_part */
     bool keeps_tags;                              /* a secret has tags that its file lacks */
     bool stays_unmanaged; /* the caller may change it, but not give it to a source, which could prune it */
@@ -92,12 +94,16 @@ struct plan_item {
 enum plan_conflict { CONFLICT_REPLACE, CONFLICT_SKIP, CONFLICT_FAIL };
 enum plan_show { SHOW_CHANGES, SHOW_ALL, SHOW_DOCUMENTS };
 
-enum { PLAN_AT_ONCE = 192 }; /* requests, which share commits */
+enum {
+    PLAN_AT_ONCE = 192, /* requests, which share commits */
+    PLAN_BATCHES = 4,   /* of that size, for prepared jobs: the loop, the log and apply then work at the same time */
+};
 
 struct plan;
 struct plan_step {
     struct plan *plan;
     struct plan_item *item; /* NULL: the step is free */
+    struct plan_step *next_free;
     struct http_token token;
     bool is_passed; /* this node lacks the job's executor */
     bool is_brief;  /* the dry run answers only with warnings, and the plan lists no fields */
@@ -180,7 +186,8 @@ struct plan {
 
     /* The present phase: */
     const struct plan_phase *phase;
-    struct plan_step steps[PLAN_AT_ONCE];
+    struct plan_step *steps[PLAN_BATCHES * PLAN_AT_ONCE], *free_steps;
+    uint32_t step_count;
     struct plan_item *repeated[PLAN_AT_ONCE]; /* come before `next` */
     uint32_t repeated_count, next, running;
     size_t running_bytes;
@@ -223,6 +230,13 @@ void plan_find_types(const struct api *api, const struct resource_type *ret[PLAN
 void plan_stop(struct plan *plan, enum status code, const char *format, ...) __attribute__((format(printf, 3, 4)));
 struct plan_item *plan_add(struct plan *plan, enum plan_kind kind, const char *name); /* NULL: no memory */
 struct plan_item *plan_find(const struct plan *plan, enum plan_kind kind, const char *name);
+struct plan_item *plan_find_renamed(const struct plan *plan, const char *previous_name);
+/* By its name, or else by its previous_name. */
+struct plan_item *plan_find_named(const struct plan *plan, enum plan_kind kind, const char *name);
+/* NOT_FOUND also if the caller cannot see the job. */
+must_use enum status plan_find_job(const struct plan *plan, struct state_view *view, const char *name,
+                                   struct id *ret_id, struct job_row *ret, struct error *err);
+int64_t plan_fingerprint(const struct plan_item *item); /* of its text */
 void plan_free_items(struct plan *plan);
 char *plan_copy(struct plan *plan, struct bytes text);
 /* As plan_copy, but NULL if the answer has no space for it. */
@@ -257,7 +271,7 @@ must_use enum status plan_propose(struct plan *plan, struct buffer *command, ope
 
 /* --- prepared.c --- */
 
-void plan_prepare(const struct plan_step *step); /* after a successful check; may set `prepared` */
+void plan_prepare(const struct plan_step *step); /* after a successful dry run; may set `prepared` */
 
 /* --- losses.c --- */
 

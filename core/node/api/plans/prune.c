@@ -8,9 +8,7 @@
 
 static bool is_kept(const struct plan *plan, enum plan_kind kind, const char *name)
 {
-    return plan_find(plan, kind, name) != NULL ||
-           (kind == PLAN_JOB &&
-            (job_name_is_hidden(name) || map_get(&plan->previous_names, name, strlen(name)) != NULL));
+    return plan_find_named(plan, kind, name) != NULL || (kind == PLAN_JOB && job_name_is_hidden(name));
 }
 
 static enum status add(struct plan *plan, enum plan_kind kind, const char *name, uint32_t first, struct error *err)

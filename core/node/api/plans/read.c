@@ -8,7 +8,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/text/json_scan.h"
 #include "lib/base/scalar.h"
-#include "node/api/plans/plan.h"
+#include "node/api/plans/renames.h"
 #include "model/dependencies.h"
 
 enum { OPTIONS_BYTES_MAX = 64 * 1024, NAMES_MAX = 4 * PLAN_DOCUMENTS_MAX };
@@ -90,11 +90,7 @@ static enum status read_previous_name(struct plan *plan, struct plan_item *item,
         return STATUS_OK;
     if (map_get(&plan->previous_names, name.data, name.size) != NULL)
         return error_set_field(err, STATUS_INVALID, "/previous_name", "another job of the plan has it, too");
-    item->previous_name = plan_copy(plan, name);
-    if (item->previous_name == NULL ||
-        map_put(&plan->previous_names, item->previous_name, name.size, item, NULL) != STATUS_OK)
-        return error_no_memory(err);
-    return STATUS_OK;
+    return plan_set_previous_name(plan, item, name.data, err);
 }
 
 /* False: out of memory. */
@@ -325,7 +321,7 @@ static enum status read_options(struct plan *plan, const cJSON *json, struct err
 /* The parents that the state has for a job that no document describes. */
 static enum status define_stored(struct plan *plan, struct state_view *view, const char *name, struct error *err)
 {
-    const struct plan_item *renamed = map_get(&plan->previous_names, name, strlen(name));
+    const struct plan_item *renamed = plan_find_renamed(plan, name);
     struct buffer depends;
     struct job_row row;
     struct id id;
@@ -364,6 +360,8 @@ static enum status complete_graph(struct plan *plan, struct state_view *view, st
 /* Deletions come last, and in the opposite order. Each team is checked against those before it. */
 static uint32_t rank_of(const struct plan_item *item)
 {
+    if (item->frees_name)
+        return PLAN_DOCUMENTS_MAX + PLAN_NOTIFIER;
     const uint32_t level = item->node != NULL ? item->node->level : 0;
     const uint32_t rank = item->kind == PLAN_TEAM ? item->index : PLAN_DOCUMENTS_MAX + item->kind + level;
     return item->text.size > 0 ? rank : UINT32_MAX - rank;
@@ -398,16 +396,11 @@ static void sort_items(struct plan *plan)
     const struct job_node *first = job_graph_sort(&plan->graph);
     for (uint32_t i = 0; i < plan->count; i++) {
         struct plan_item *item = plan->items[i];
-        struct error err;
         item->rank = rank_of(item);
         item->position = item->index;
         item->is_linked |= item->previous_name != NULL || (item->node != NULL && item->node->parent_count > 0);
-        if (item->previous_name == NULL || plan_find(plan, PLAN_JOB, item->previous_name) == NULL)
-            continue;
-        (void)error_set_field(&err, STATUS_INVALID, "/previous_name",
-                              "the plan has a job of this name; give that name to a new job after the rename");
-        plan_refuse(plan, item, &err);
     }
+    plan_unlink_reusers(plan);
     rank_jobs(plan, first);
     if (plan->count > 0)
         qsort(plan->items, plan->count, sizeof *plan->items, compare_items);
@@ -437,12 +430,16 @@ enum status plan_arrange(struct plan *plan, struct state_view *view, struct erro
     enum status status = STATUS_OK;
     if (plan->has_record)
         status = plan_read_record(plan, view, err);
+    else
+        status = plan_resolve_reused_names(plan, view, err);
     if (status == STATUS_OK && plan->prunes)
         status = plan_add_pruned(plan, view, err);
     if (status == STATUS_OK && caller_is_jobs_file(plan_caller(plan)))
         status = plan_retire_pruned(plan, view, err);
     if (status == STATUS_OK)
         status = complete_graph(plan, view, err);
+    if (status == STATUS_OK)
+        status = plan_link_reusers(plan, err);
     if (status == STATUS_OK)
         sort_items(plan);
     return status;

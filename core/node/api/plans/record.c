@@ -1,8 +1,8 @@
-/* Compares the documents of a plan with the record of its source (state/sources/record.h), before the checks. It finds
- * jobs by their former names, and lists the absences that the files do not have any more. Thread pool. */
+/* Compares the documents of a plan with the record of its source (state/sources/record.h), before the checks. It lists
+ * the absences that the files have dropped. Thread pool. */
 #include "lib/base/array.h"
 #include "lib/base/cleanup.h"
-#include "node/api/plans/plan.h"
+#include "node/api/plans/renames.h"
 #include "state/jobs/selection.h"
 #include "state/tables.h"
 
@@ -29,15 +29,6 @@ bool scope_has_absence(const struct scope *scope, unsigned kind, const char *nam
     return scope_matches(scope, kind == MANAGED_JOB ? name : "", tags);
 }
 
-/* The item of a file with this name or previous_name; NULL: none. */
-static struct plan_item *find_item(const struct plan *plan, enum plan_kind kind, const char *name)
-{
-    struct plan_item *item = plan_find(plan, kind, name);
-    if (item != NULL || kind != PLAN_JOB)
-        return item;
-    return map_get(&plan->previous_names, name, strlen(name));
-}
-
 static enum status add_settled(struct plan *plan, enum plan_kind kind, const char *name, const char *new_name,
                                struct error *err)
 {
@@ -50,101 +41,53 @@ static enum status add_settled(struct plan *plan, enum plan_kind kind, const cha
     return STATUS_OK;
 }
 
-/* --- former names --- */
-
-static void forget_previous_name(struct plan *plan, struct plan_item *item)
-{
-    if (item->previous_name != NULL)
-        (void)map_remove(&plan->previous_names, item->previous_name, strlen(item->previous_name));
-    free(item->previous_name);
-    item->previous_name = NULL;
-}
-
-/* A previous_name may stay in its file for years. Another source may use that name by then. */
-static enum status drop_outdated_name(struct plan *plan, struct plan_item *item, struct state_view *view,
-                                      struct error *err)
-{
-    struct source_row other;
-    TRY(row_get_or_zeros(view, KEY(&sources_table, MANAGED_JOB, item->previous_name), &other, err));
-    if (other.source[0] == '\0' || strcmp(other.source, plan->source.source) == 0)
-        return STATUS_OK;
-
-    struct source_absence absence;
-    enum status status = row_find(view, KEY(&names_table, item->name), err);
-    if (status == STATUS_NOT_FOUND)
-        status = state_get_absence(view, plan->source.source, MANAGED_JOB, item->name, &absence, err);
-    if (status == STATUS_OK)
-        forget_previous_name(plan, item);
-    return or_absent(status);
-}
-
-static enum status has_stored_job(const struct plan_item *item, struct state_view *view, bool *ret, struct error *err)
-{
-    TRY(row_exists(view, KEY(&names_table, item->name), ret, err));
-    if (*ret || item->previous_name == NULL)
-        return STATUS_OK;
-    return row_exists(view, KEY(&names_table, item->previous_name), ret, err);
-}
-
-/* NOT_FOUND: the source does not have the job any more. */
-static enum status find_present_name(const struct plan *plan, const struct id *job, struct state_view *view,
-                                     char ret[JOB_NAME_TEXT_SIZE], struct error *err)
-{
-    struct job_row row;
-    TRY(state_get_job(view, job, &row, err));
-    if (!resource_name_read(document_member_text(row.document, "name"), ret))
-        return STATUS_NOT_FOUND;
-
-    struct source_row source;
-    TRY(row_get(view, KEY(&sources_table, MANAGED_JOB, ret), &source, err));
-    const bool is_own =
-        strcmp(source.source, plan->source.source) == 0 && scope_has_job(view, row.serial, &plan_caller(plan)->scope);
-    return is_own ? STATUS_OK : STATUS_NOT_FOUND;
-}
-
-static enum status follow_former_name(struct plan *plan, const char *former, const struct source_absence *absence,
-                                      struct state_view *view, struct error *err)
-{
-    char present[JOB_NAME_TEXT_SIZE];
-    const enum status status = find_present_name(plan, &absence->job, view, present, err);
-    if (status == STATUS_NOT_FOUND)
-        return add_settled(plan, PLAN_JOB, former, "", err);
-    TRY(status);
-
-    struct plan_item *item = find_item(plan, PLAN_JOB, former);
-    if (item == NULL || find_item(plan, PLAN_JOB, present) != NULL)
-        return STATUS_OK;
-    bool is_stored = false;
-    TRY(has_stored_job(item, view, &is_stored, err));
-    if (is_stored)
-        return STATUS_OK;
-
-    /* A plan that does not prune may lack the file that has the job under its present name. */
-    const bool has_all_files = plan->prunes && scope_has_absence(&plan->prune_tags, MANAGED_JOB, former, absence);
-    if (!has_all_files && absence->by_source[0] != '\0') {
-        warnings_add_about(&item->warnings, "possible_rename", "", SUBJECT("job", present),
-                           "the job \"%s\" had this name, and keeps running; to rename it back, use --prune", present);
-        return STATUS_OK;
-    }
-
-    forget_previous_name(plan, item);
-    item->previous_name = strdup(present);
-    if (item->previous_name == NULL)
-        return error_no_memory(err);
-    if (map_put(&plan->previous_names, item->previous_name, strlen(present), item, NULL) != STATUS_OK)
-        return error_no_memory(err);
-    return STATUS_OK;
-}
-
 /* --- absences --- */
 
-static enum status judge_absence(struct plan *plan, enum plan_kind kind, const char *name,
-                                 const struct source_absence *absence, struct state_view *view, struct error *err)
-{
-    if (absence->reason == ABSENCE_RENAMED)
-        return follow_former_name(plan, name, absence, view, err);
+struct absences {
+    struct plan_absence *items;
+    uint32_t count, capacity;
+};
 
-    struct plan_item *item = find_item(plan, kind, name);
+static enum status list_absences(const struct plan *plan, unsigned kind, struct state_view *view, struct absences *out,
+                                 struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&absences_table, source_hash(plan->source.source), kind), err);
+    for (struct source_absence row; rows_next(&rows, &row);) {
+        struct plan_absence absence = {.reason = (enum absence_reason)row.reason,
+                                       .job = row.job,
+                                       .fingerprint = row.fingerprint,
+                                       .times = row.times,
+                                       .is_by_hand = row.by_source[0] == '\0'};
+        const bool is_own = resource_name_read(key_value(&rows.key, 2), absence.name) &&
+                            strcmp(row.source, plan->source.source) == 0 &&
+                            scope_has_absence(&plan_caller(plan)->scope, kind, absence.name, &row);
+        if (!is_own)
+            continue;
+
+        absence.is_pruned = plan->prunes && scope_has_absence(&plan->prune_tags, kind, absence.name, &row);
+        if (!ARRAY_RESERVE(&out->items, &out->capacity, out->count + 1))
+            return rows_end(&rows, error_no_memory(err));
+        out->items[out->count++] = absence;
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
+static enum status judge_absence(struct plan *plan, enum plan_kind kind, const struct plan_absence *absence,
+                                 struct error *err)
+{
+    const char *name = absence->name;
+    if (absence->is_former_name)
+        return STATUS_OK;
+
+    /* The write of an item may turn its names into former names of another job, which must stay. */
+    struct plan_item *item = plan_find_named(plan, kind, name);
+    if (absence->reason == ABSENCE_RENAMED && item != NULL)
+        return STATUS_OK;
+    if (absence->reason == ABSENCE_RENAMED)
+        return add_settled(plan, kind, name, "", err);
+
+    if (item == NULL)
+        item = absence->heir;
     const bool has_same_name = item != NULL && strcmp(item->name, name) == 0;
     if (item != NULL && absence->reason == ABSENCE_FINISHED) {
         item->finished_times = absence->times;
@@ -157,28 +100,22 @@ static enum status judge_absence(struct plan *plan, enum plan_kind kind, const c
 
     /* The users of a source that never prunes remove a document from its file, and delete it by hand. */
     const bool is_retired = absence->reason == ABSENCE_DELETED && !plan->has_pruned;
-    const bool is_pruned =
-        plan->prunes && scope_has_absence(&plan->prune_tags, plan_kinds[kind].managed, name, absence);
-    return is_retired || is_pruned ? add_settled(plan, kind, name, "", err) : STATUS_OK;
+    if (!is_retired && !absence->is_pruned)
+        return STATUS_OK;
+    return add_settled(plan, kind, name, "", err);
 }
 
 static enum status judge_absences(struct plan *plan, enum plan_kind kind, struct state_view *view, struct error *err)
 {
-    const unsigned managed = plan_kinds[kind].managed;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    struct rows rows = rows_of(view, KEY(&absences_table, source_hash(plan->source.source), managed), err);
-    rows.kept = &kept;
+    struct absences absences = {.items = NULL};
+    enum status status = list_absences(plan, plan_kinds[kind].managed, view, &absences, err);
+    if (status == STATUS_OK && kind == PLAN_JOB)
+        status = plan_follow_former_names(plan, absences.items, absences.count, view, err);
 
-    enum status status = STATUS_OK;
-    for (struct source_absence absence; status == STATUS_OK && rows_next(&rows, &absence);) {
-        char name[JOB_NAME_TEXT_SIZE];
-        const bool is_own = resource_name_read(key_value(&rows.key, 2), name) &&
-                            strcmp(absence.source, plan->source.source) == 0 &&
-                            scope_has_absence(&plan_caller(plan)->scope, managed, name, &absence);
-        if (is_own)
-            status = judge_absence(plan, kind, name, &absence, view, err);
-    }
-    return rows_end(&rows, status);
+    for (uint32_t i = 0; i < absences.count && status == STATUS_OK; i++)
+        status = judge_absence(plan, kind, &absences.items[i], err);
+    free(absences.items);
+    return status;
 }
 
 enum status plan_read_record(struct plan *plan, struct state_view *view, struct error *err)
@@ -187,8 +124,10 @@ enum status plan_read_record(struct plan *plan, struct state_view *view, struct 
 
     for (uint32_t i = 0; i < plan->count; i++) {
         if (plan->items[i]->previous_name != NULL)
-            TRY(drop_outdated_name(plan, plan->items[i], view, err));
+            TRY(plan_judge_previous_name(plan, plan->items[i], view, err));
     }
+    TRY(plan_resolve_reused_names(plan, view, err));
+
     for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT; kind++)
         TRY(judge_absences(plan, kind, view, err));
     return STATUS_OK;

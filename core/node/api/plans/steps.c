@@ -1,6 +1,8 @@
 /* Sends the requests of a phase to this node, several at a time and in slices of the loop. So each document meets the
  * checks of its own route, and each write is a compare-and-set. */
+#include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/jobs/job_file.h"
@@ -97,11 +99,29 @@ void plan_describe_request(const struct plan_step *step, struct plan_request *re
 
 static void go_on(struct operation *operation);
 
+/* NULL: out of memory. */
+static struct plan_step *take_step(struct plan *plan)
+{
+    struct plan_step *step = plan->free_steps;
+    if (step != NULL) {
+        plan->free_steps = step->next_free;
+        return step;
+    }
+
+    assert(plan->step_count < PLAN_BATCHES * PLAN_AT_ONCE);
+    step = malloc(sizeof *step);
+    if (step != NULL)
+        plan->steps[plan->step_count++] = step;
+    return step;
+}
+
 static void end_step(struct plan_step *step)
 {
     step->plan->running--;
     step->plan->running_bytes -= step->item->text.size;
     step->item = NULL;
+    step->next_free = step->plan->free_steps;
+    step->plan->free_steps = step;
     buffer_deinit(&step->part.document);
     buffer_deinit(&step->part.spec);
     buffer_deinit(&step->part.depends);
@@ -147,10 +167,13 @@ static void send_request(struct plan_step *step, const struct plan_request *what
 
 static void begin_step(struct plan *plan, struct plan_item *item)
 {
-    struct plan_step *step = plan->steps;
+    struct plan_step *step = take_step(plan);
+    if (step == NULL) {
+        plan_stop(plan, STATUS_NO_MEMORY, "out of memory");
+        return;
+    }
+
     struct plan_request request = {.caller = *plan_caller(plan)};
-    while (step->item != NULL)
-        step++;
     *step = (struct plan_step){.plan = plan,
                                .item = item,
                                .part = {.set = &plan->set,
@@ -161,6 +184,8 @@ static void begin_step(struct plan *plan, struct plan_item *item)
                                         .has_team_credit = item->has_team_credit,
                                         .is_by_hand = plan->source.source[0] == '\0' && !plan->disowns,
                                         .is_small = plan->rechecks || plan->count < SMALL_MAX}};
+    if (step->part.source.source[0] != '\0')
+        step->part.source.former_names = buffer_bytes(&item->former_names);
     buffer_init(&step->part.document, ENTRY_SIZE_MAX);
     buffer_init(&step->part.spec, ENTRY_SIZE_MAX);
     buffer_init(&step->part.depends, ENTRY_SIZE_MAX);
@@ -183,9 +208,15 @@ static bool may_begin(const struct plan *plan)
 {
     if (plan->error.code != STATUS_OK || plan->repeated_count > 0 || plan->next == plan->count)
         return plan->error.code == STATUS_OK && plan->repeated_count > 0; /* it takes the place of its first step */
-    return plan->running == 0 ||
-           (plan->items[plan->next]->rank == plan->items[plan->next - 1]->rank &&
-            plan->running_bytes < RUNNING_BYTES_MAX && plan->api->subrequests.used < PLAN_AT_ONCE);
+    if (plan->running == 0)
+        return true;
+
+    /* Several batches could use up the quota of requests that a scope has. */
+    const struct plan_item *item = plan->items[plan->next];
+    const uint32_t batches = item->prepared != NULL && scope_is_all(&plan_caller(plan)->scope) ? PLAN_BATCHES : 1;
+    const bool has_space = plan->running_bytes < (size_t)batches * RUNNING_BYTES_MAX &&
+                           plan->api->subrequests.used < batches * PLAN_AT_ONCE;
+    return has_space && item->rank == plan->items[plan->next - 1]->rank;
 }
 
 static void go_on(struct operation *operation)
@@ -198,9 +229,11 @@ static void go_on(struct operation *operation)
         plan_stop(plan, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
     else if (!plan->has_written && !plan_has_client(plan))
         plan_stop(plan, STATUS_CANCELLED, "the client has left");
+    const uint32_t running_before = plan->running;
     while (may_begin(plan)) {
         begin_step(plan, plan->repeated_count > 0 ? plan->repeated[--plan->repeated_count] : plan->items[plan->next++]);
-        if (turn_slice_is_over(slice)) {
+        const bool is_batch_full = plan->running >= running_before + PLAN_AT_ONCE; /* the log gets it after the turn */
+        if (is_batch_full || turn_slice_is_over(slice)) {
             operation_yield(operation, go_on);
             return;
         }
@@ -219,10 +252,14 @@ void plan_run_phase(struct plan *plan, const struct plan_phase *phase)
 
 void plan_forget_steps(struct plan *plan)
 {
-    for (struct plan_step *step = plan->steps; plan->running > 0; step++) {
-        if (step->item == NULL)
-            continue;
-        subrequest_forget(&plan->api->subrequests, step->token);
-        end_step(step);
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        struct plan_step *step = plan->steps[i];
+        if (step->item != NULL) {
+            subrequest_forget(&plan->api->subrequests, step->token);
+            end_step(step);
+        }
+        free(step);
     }
+    plan->step_count = 0;
+    plan->free_steps = NULL;
 }

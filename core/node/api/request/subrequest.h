@@ -5,7 +5,7 @@
 
 #include "lib/http/http.h"
 
-enum { SUBREQUESTS_MAX = 1024 }; /* at once */
+enum { SUBREQUESTS_MAX = 2048 }; /* at once */
 
 /* `response` is borrowed for the call, which comes from inside of a handler: it must not begin another request. */
 typedef void (*subrequest_answered)(void *arg, const struct http_response *response);

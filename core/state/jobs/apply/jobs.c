@@ -179,12 +179,14 @@ static void reset_mark(const struct apply *a, struct job_marks *marks, struct jo
 
 /* --- feature level 2: who changed it, and what its rules need --- */
 
-static void sign_row(const struct apply *a, struct job_row *row)
+/* The row borrows `revision`. */
+static void sign_row(const struct apply *a, const char *revision, struct job_row *row)
 {
     const char *principal = a->origin.principal;
     if (!has_rule(a, RULE_TAGGED_ROWS))
         return;
     row->updated_by = (struct bytes){principal, principal[0] != '\0' ? strlen(principal) + 1 : 0};
+    row->revision = texts_one(revision);
     row->disabled_reason = row->enabled ? DISABLED_NONE : DISABLED_USER;
     row->disabled_ms = has_rule(a, RULE_HEALTH) && !row->enabled ? a->wall_ms : 0;
 }
@@ -281,7 +283,8 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     put->spec.anchor_ms = a->wall_ms;
     reset_mark(a, &marks, &put->spec, put->mark_ms);
     a->result->version = row.version;
-    sign_row(a, &row);
+    const struct source_row source = source_of_job_put(a);
+    sign_row(a, source.revision, &row);
     follow_tags(a, put, &marks);
     follow_schedule(a, &put->spec, &marks);
     enum status status = settle_edit(a, NULL, &put->spec, &marks);
@@ -441,7 +444,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
                           .updated_ms = a->wall_ms,
                           .document = put->document};
     a->result->version = row.version;
-    sign_row(a, &row);
+    const struct source_row source = source_of_job_put(a);
+    sign_row(a, source.revision, &row);
     keep_disabled(a, &job->row, &row);
     follow_tags(a, put, &job->marks);
     follow_schedule(a, &put->spec, &job->marks);
@@ -773,7 +777,7 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     spec.version = row.version = job->row.version + 1;
     row.updated_ms = a->wall_ms;
     a->result->version = row.version;
-    sign_row(a, &row);
+    sign_row(a, "", &row);
     if (spec.rules.watched && !spec.enabled)
         row.disabled_reason = DISABLED_RETIRED;
     status = store_new_version(a, job, &spec, &row);

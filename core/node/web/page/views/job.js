@@ -211,6 +211,7 @@ function Versions({job, versions, now, asked}) {
           h("p", null,
             h("strong", null, when(Date.parse(one.updated_at), now)),
             `${one.updated_by ? ` by ${one.updated_by}` : ""}, version ${one.version}`,
+            one.revision && `, revision ${one.revision}`,
             returnsTo(versions, i) > 0 && `: back to version ${returnsTo(versions, i)}`,
             one.version !== job.version && h(Action, {needs: "editor", className: "after", onClick: () => setRestored(one)}, "Restore"),
           ),
