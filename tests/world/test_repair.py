@@ -62,6 +62,42 @@ class Repair(RetryCase):
             self.follow_advice()
             self.assertEqual(self.problems(), [])
 
+    def test_a_step_that_counts_lacks_a_skipped_due_time_but_no_skipped_trigger(self):
+        self.node.create(name="export", schedule=EACH_MINUTE, end_at=rfc3339(START + 200), command="sleep 70")
+        self.node.create(name="convert", depends_on=["export"], command="true")
+        self.node.create(name="load", depends_on=["convert"], every_run_counts=True, command=self.command("$CHRONOS_SCHEDULED_TIME"))
+        self.until(65)
+        self.assertEqual(self.node.trigger("export")["status"], "skipped")
+        self.until(260)
+        self.assertEqual([(one["job_name"], one["count"]) for one in self.problems()], [("load", 1)])
+        self.follow_advice()
+        self.until(340)
+        self.assertEqual(([time[14:16] for time in self.did()], self.problems()), (["36", "37", "38"], []))
+
+    def test_a_step_that_counts_lacks_a_result_that_came_too_late(self):
+        self.enterContext(Fleet(self.node)).add("web-1")
+        self.node.create(name="export", schedule=EACH_MINUTE, end_at=rfc3339(START + 100), autonomous=True, placement={"hosts": ["web-1"]}, command="true")
+        self.node.create(name="load", depends_on=["export"], every_run_counts=True, catchup_window="10s", command=self.command("$CHRONOS_SCHEDULED_TIME"))
+        self.until(5)
+        self.node.stop()
+        self.until(200)
+        self.node.start()
+        self.trigger("load")
+        self.until(300)
+        self.did()
+        self.assertEqual([(one["job_name"], one["count"]) for one in self.problems()], [("load", 1)])
+        self.follow_advice()
+        self.assertEqual(([time[14:16] for time in self.did()], self.problems()), (["36"], []))
+
+    def test_a_missed_deadline_does_not_repeat_the_risk_of_later_rounds(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/chat", inbox.notifier("chat", on=["deadline_at_risk", "deadline_missed", "recovered"]))
+        self.node.create(name="export", schedule="36-38 * * * *", deadline="4m", command="true")
+        self.node.create(name="load", depends_on=["export"], command="true")
+        self.node.post("/api/v1/pauses", {"jobs": ["load"]})
+        self.until(480)
+        self.assertRegex(" ".join(notice.event for notice in inbox.accepted), r"^deadline_at_risk (deadline_missed )+recovered$")
+
     def test_a_failed_host_does_not_wait_for_a_slow_one(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command='[ "$CHRONOS_NODE_ID" = web-2 ] && sleep 20')

@@ -3,6 +3,7 @@
 
 #include "lib/base/map.h"
 #include "state/jobs/selection.h"
+#include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/resume.h"
 #include "state/state_internal.h"
@@ -245,8 +246,13 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
     if (was_off && (node->flags & STEP_IS_COLLECTED) == 0 &&
         ((status = lacks_parents(p, node, spec.rules.depends_any != 0, &stays)) || stays))
         return status;
-    if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER ||
-        is_partial(node))
+
+    /* A job that was disabled since, for example at its `end_at`, still owes the work that it had before. */
+    const enum reason reason = (enum reason)node->end.reason;
+    const bool was_dropped =
+        reason == REASON_USER || reason_is_overlap(reason) || reason_class(reason) == CLASS_PROBLEM;
+    const bool is_owed = was_dropped || run_status_is_failure((enum run_status)node->status) || is_partial(node);
+    if (spec.enabled || is_owed)
         return plan_run(p, node, repeat);
     return STATUS_OK;
 }

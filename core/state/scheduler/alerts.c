@@ -76,6 +76,18 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 
 /* --- what is owed --- */
 
+/* Whether the last message has not arrived, or is about a trouble that has ended. */
+static bool alert_is_outdated(const struct alert *alert, const struct watched *watched, int64_t reported)
+{
+    if (alert->given_up.event != EVENT_NONE)
+        return true;
+
+    /* Rounds can miss their deadlines one after the other. The known risk of the next round is no news. */
+    if (alert->delivered.event == EVENT_DEADLINE_MISSED && reported == TROUBLE_AT_RISK)
+        return false;
+    return (watched->troubles >> alert->delivered.event & 1) == 0;
+}
+
 /* A job that a person has disabled opens an alert only for unfinished work in the list of problems, whose message a
  * pause may have dropped. An open alert stays while the notifier reports a problem. */
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
@@ -91,8 +103,7 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
     if ((reported & TROUBLE_LATE) != 0)
         owed &= ~TROUBLE_AT_RISK; /* the miss says more */
-    bool is_outdated = alert != NULL &&
-                       (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
+    const bool is_outdated = alert != NULL && alert_is_outdated(alert, watched, reported);
     const bool hides_failure =
         alert != NULL && alert->delivered.event == EVENT_MISSED && (reported >> EVENT_FAILED & 1) != 0;
     if (is_outdated || hides_failure)

@@ -14,19 +14,6 @@ def draw_step(numbers, first):
     return [Job("step", {"concurrency": numbers.choice(("forbid", "allow", "queue", "replace"))}, parent=first)]
 
 
-def time_of_round(story, run):
-    """The steps of a repeated call have its new time, too."""
-    repeated = story.journal.repeated_calls.values() if "calls" in story.first.fields else ()
-    first = (one.time for one in story.journal.attempts if one.time in repeated and one.execution == run.get("round"))
-    return next(first, instant(run["scheduled_time"]))
-
-
-def follow_rounds(story, attempts):
-    for one in attempts:
-        if one.job == "step" and story.journal.repeated_calls and "calls" in story.first.fields:
-            one.time = time_of_round(story, story.api("GET", f"/executions/{one.execution}"))
-
-
 def with_key(story, key):
     return [work for work in story.ledger.work if work.key == key]
 
@@ -41,7 +28,7 @@ def note_newer(story, key):
 
 def note_repeat(story, failed):
     """A newer call that is repeated with it, or that still waits, may end it when it starts."""
-    times = [story.journal.repeated_calls[call["idempotency_key"]] for call in failed]
+    times = [story.repeated_calls.setdefault(call["idempotency_key"], instant(call["at"])) for call in failed]
     for work in story.ledger.work:
         newer = [other for other in with_key(story, work.key) if other.time > work.time] if work.key and work.time in times else []
         if any(other.time in times or other in story.in_progress for other in newer):

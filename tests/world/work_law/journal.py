@@ -7,7 +7,7 @@ from harness import instant
 SLOW_S = 25
 SCRIPT = """
 region=${CHRONOS_PARAM_REGION:-eu}
-say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_IDEMPOTENCY_KEY $INPUT" >>journal; }
+say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $INPUT" >>journal; }
 read -r fault seconds <"plan-$job"
 say start
 [ "$seconds" = 0 ] || sleep "$seconds"
@@ -51,7 +51,6 @@ class Journal:
     def __init__(self, folder, now):
         self.folder, self.read_at = folder, now
         self.attempts, self.unended = [], {}
-        self.repeated_calls = {}  # their first times, by idempotency key
         (folder / "script").write_text(SCRIPT)
         self.file = open(folder / "journal", "a+")
 
@@ -65,9 +64,9 @@ class Journal:
     def read(self, now):
         span, self.read_at = Span(self.read_at, now), now
         for line in self.file.readlines():
-            word, job, time, region, machine, execution, number, key, *given = line.split()
+            word, job, time, region, machine, execution, number, *given = line.split()
             if word == "start":
-                self.attempts.append(Attempt(job, self.repeated_calls.get(key) or instant(time), region, machine, execution, span))
+                self.attempts.append(Attempt(job, instant(time), region, machine, execution, span))
                 self.unended[execution, number, machine] = self.attempts[-1]
                 self.attempts[-1].has_foreign_input = given not in ([], [f"{time}/{region}"])
             else:

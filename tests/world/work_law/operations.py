@@ -122,7 +122,7 @@ def cancel(story):
     if not story.api("POST", f"/executions/{run['id']}/cancel", may_refuse=(409,)):  # it has ended since the list
         return None
     for work in story.ledger.work:
-        if (work.job.id, work.time, work.region) == (run["job_id"], story.time_of(run), run.get("params", {}).get("region", "eu")):
+        if (work.job.id, work.time, work.region) == (run["job_id"], instant(run["scheduled_time"]), run.get("params", {}).get("region", "eu")):
             attempts = story.ledger.attempts(work)
             is_plain = len(attempts) == 1 and attempts[0].execution == run["id"] and run["trigger"] != "replay" and not story.agents
             work.withdrawn = max(work.withdrawn, (YES if is_plain and not attempts[0].result else MAYBE) if work in story.in_progress else NO)
@@ -170,8 +170,6 @@ def retry(story, includes_lost=None):
     if not (problem := a_problem(story)):
         return None
     failed = story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ()
-    for one in failed:
-        story.journal.repeated_calls.setdefault(one["idempotency_key"], instant(one["at"]))
     calls.note_repeat(story, failed)
     body = {"force": True, "include_lost": includes_lost or story.numbers.random() < 0.5}
     answer = story.api("POST", f"/problems/{problem['id']}/retry", body, may_refuse=(409,))

@@ -1,6 +1,4 @@
 """Stories that end with a repair. Retention keeps few runs, a step gets an input from its parent, and a person types the advice of each problem."""
-from harness import instant
-
 from work_law import calls, operations
 from work_law.law import ABOUT_WORK
 from work_law.ledger import Job
@@ -49,8 +47,6 @@ def type_advice(story, problem):
     _, verb, target, *flags = problem["command"].split()
     assert verb == "retry", f"the advice is no retry: {problem['subject']}: {problem.get('retry_refusal')}"
     failed = story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ()
-    for one in failed:
-        story.journal.repeated_calls.setdefault(one["idempotency_key"], instant(one["at"]))
     calls.note_repeat(story, failed)
     answer = story.api("POST", f"/problems/{target}/retry", {flag[2:].replace("-", "_"): True for flag in flags}, may_refuse=(409,))
     assert answer, f"the advice is refused: {problem['command']}"

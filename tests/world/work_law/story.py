@@ -80,6 +80,7 @@ class Story(contextlib.ExitStack):
         after.draw(self)
         self.keeps_names = False  # a step refers to its parent by name
         self.settings = ""  # of the node
+        self.repeated_calls = {}  # their first times, by idempotency key
         self.announced = None  # the next run of `@after`
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
@@ -154,9 +155,7 @@ class Story(contextlib.ExitStack):
 
     def look(self):
         """Notes the due times that have passed, and what the commands did."""
-        known = len(self.journal.attempts)
         self.journal.read(self.now)
-        calls.follow_rounds(self, self.journal.attempts[known:])
         if after.applies(self):
             return after.follow(self)
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:
@@ -179,14 +178,10 @@ class Story(contextlib.ExitStack):
     def read_problems(self):
         return self.api("GET", "/problems?limit=1000")["problems"]
 
-    def time_of(self, run):
-        """A call that is repeated gets a new time; the test knows it by its first one."""
-        return self.journal.repeated_calls.get(run.get("idempotency_key")) or calls.time_of_round(self, run)
-
     def find_work_in_progress(self):
         """The law judges work when no run, call or backfill is open for it. The end of the story shows that none stays open."""
         self.runs = [run for run in self.api("GET", "/executions?status=pending,running&limit=1000")["executions"] if run["trigger"] != "notification"]
-        times = [(run["job_id"], self.time_of(run)) for run in self.runs]
+        times = [(run["job_id"], instant(run["scheduled_time"])) for run in self.runs]
         origins = {work.origin for work in self.ledger.work}
         queued = {"call": "call" in origins and self.api("GET", f"/jobs/{self.first.id}").get("call_counts", {}).get("waiting"),
                   "backfill": "backfill" in origins and self.api("GET", f"/jobs/{self.first.id}/backfills")["backfills"]}
