@@ -80,6 +80,18 @@ class Advice(AdviceCase):
         self.node.clock.step(20)
         self.assertEqual((self.did(), self.problems()), (["web-2"] * 2, []))
 
+    def test_that_repair_leaves_out_a_host_that_has_succeeded_since(self):
+        self.hosts("web-1", "web-2", "web-3").agents["web-3"].stop()
+        self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command=self.command())
+        self.fail_for("web-1", "web-2")
+        run = self.node.trigger("job")["id"]
+        self.node.clock.step(7)
+        self.fail_for()
+        self.trigger("job", hosts=["web-1"])
+        self.did()
+        self.follow_advice()
+        self.assertEqual((self.did(), [(one["kind"], one["execution"]) for one in self.problems()]), (["web-2"], [("slow", run)]))
+
     def test_a_run_does_not_await_a_time_that_its_agent_never_got(self):
         agent = self.hosts("web-1", "web-2").agents["web-2"]
         agent.stop()

@@ -85,8 +85,8 @@ static const struct member_field rollout_fields[] = {
     INT(95, rollout_row, has_former_hosts),
     INT(96, rollout_row, last_work_ms),
     INT(110, rollout_row, listed_failures),
-    INT(112, rollout_row, is_repairing),
     INT(111, rollout_row, declined),
+    INT(112, rollout_row, is_repairing),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

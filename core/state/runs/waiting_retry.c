@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "state/hosts/keys_internal.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
+#include "state/problems/identity.h"
 #include "state/rounds/rows.h"
 #include "state/rows/members.h"
 #include "state/state_internal.h"
@@ -112,6 +114,44 @@ enum status waiting_retry_judge_failed(struct state_view *view, const struct id 
 
     *ret = WAITING_RETRY_STARTS;
     return judge_version(view, &run, ret, err);
+}
+
+static enum status find_newer_run(struct state_view *view, const struct host_run *run, bool *ret, struct error *err)
+{
+    struct rollout_row rollout;
+    TRY(state_get_rollout(view, &run->execution, &rollout, err));
+
+    struct row_key key;
+    struct problem_time time;
+    const struct work_key work = {(uint64_t)rollout.serial, (uint64_t)rollout.values, rollout.scheduled_ms};
+    const enum status status = state_find_problem_time(view, &work, &key, &time, err);
+    if (status != STATUS_NOT_FOUND)
+        return status; /* The due time needs a success of its own. */
+
+    struct host_health health;
+    key = work.values == 0 ? *KEY(&host_health_table, work.serial, run->host)
+                           : *KEY(&owing_hosts_table, work.serial, work.values, run->host);
+    TRY(row_get_or_zeros(view, &key, &health, err));
+    *ret = health.ran_ms > work.due_ms;
+    return STATUS_OK;
+}
+
+enum status host_run_may_restart(struct state_view *view, const struct host_run *run, bool *ret, struct error *err)
+{
+    const bool has_failed = run->phase == HOST_ENDED && (run->outcome == RUN_FAILED || run->outcome == RUN_TIMEOUT);
+    *ret = false;
+    if (!has_failed || run->attempt >= 2 * ATTEMPTS_MAX)
+        return STATUS_OK;
+
+    struct host_row host;
+    const enum status status = state_get_host(view, run->host, &host, err);
+    if (status || host_obstacle(&host) != REASON_NONE)
+        return or_absent(status);
+
+    bool has_newer_run = false;
+    TRY(find_newer_run(view, run, &has_newer_run, err));
+    *ret = !has_newer_run;
+    return STATUS_OK;
 }
 
 void retry_now_encode(const struct id *execution, uint32_t job_version, bool with_failed_hosts, struct buffer *out)

@@ -5,6 +5,8 @@
 
 #include "state/state.h"
 
+struct host_run;
+
 enum waiting_retry {
     WAITING_RETRY_NONE,       /* the run waits for no retry */
     WAITING_RETRY_STARTS,     /* with the present version of its job */
@@ -18,6 +20,10 @@ must_use enum status waiting_retry_judge(struct state_view *view, const struct i
 /* The same for the hosts that have failed for good, in a run that is still open on other hosts. */
 must_use enum status waiting_retry_judge_failed(struct state_view *view, const struct id *execution,
                                                 enum waiting_retry *ret, struct error *err);
+/* Whether that attempt goes to this host: it has failed, takes runs now, and has run no newer work that replaces this.
+ */
+must_use enum status host_run_may_restart(struct state_view *view, const struct host_run *run, bool *ret,
+                                          struct error *err);
 
 /* Whether a person has chosen the run's config or version, so that no edit replaces it. */
 bool run_has_own_version(const struct open_run *run);

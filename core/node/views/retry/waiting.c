@@ -111,18 +111,15 @@ static enum status plan_run(struct retry_planner *p, const struct id *execution,
     return add_attempt(p, &run, retry, false);
 }
 
-/* Leaves out drained and removed hosts, which get no attempt. */
 static enum status name_failed_hosts(struct retry_planner *p, const struct id *execution, struct host_names *ret)
 {
     struct rows rows = rows_of(p->view, KEY(&host_runs_table, execution), p->err);
     struct host_run run;
     enum status status = STATUS_OK;
     while (!status && !ret->is_full && rows_next(&rows, &run)) {
-        const bool has_failed = run.phase == HOST_ENDED && (run.outcome == RUN_FAILED || run.outcome == RUN_TIMEOUT);
-        struct host_row host = {.is_draining = 1};
-        if (has_failed)
-            status = or_absent(state_get_host(p->view, run.host, &host, p->err));
-        if (!host.is_draining)
+        bool may_restart = false;
+        status = host_run_may_restart(p->view, &run, &may_restart, p->err);
+        if (may_restart)
             host_names_add(ret, run.name);
     }
     return rows_end(&rows, status);

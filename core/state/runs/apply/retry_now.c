@@ -19,9 +19,15 @@ static enum status wake_host(struct rollout *r, uint32_t host, uint32_t *woken)
     return write_host_run(r, &before, &after);
 }
 
-/* The host run takes its turn anew, but as one that waits already, so that `concurrency` does not skip it. */
+/* The host run takes its turn anew, but as one that waits already, so that `concurrency` does not skip it.
+ * NOT_FOUND: it keeps its result. */
 static enum status restart_host(struct rollout *r, const struct host_run *before)
 {
+    bool may_restart = false;
+    TRY(host_run_may_restart(&r->a->view, before, &may_restart, r->a->err));
+    if (!may_restart)
+        return STATUS_NOT_FOUND;
+
     struct host_row host;
     TRY(load_host(r->a, before->host, &host));
 
@@ -34,7 +40,7 @@ static enum status restart_host(struct rollout *r, const struct host_run *before
     host_run_move(&after, HOST_DELAYED, REASON_RETRY);
     host_run_move(&after, HOST_WAITING, REASON_WAITING);
     TRY(host_run_follow(r, &after, &host, false));
-    if (after.phase == HOST_ENDED) /* the host is drained or has left the job, so its failure stands */
+    if (after.phase == HOST_ENDED) /* the host has left the job, so its failure stands */
         return STATUS_NOT_FOUND;
 
     r->row.is_repairing = 1;
@@ -48,10 +54,6 @@ static enum status restart_failed_hosts(struct rollout *r, uint32_t *woken)
     struct host_run run;
     enum status status = STATUS_OK;
     while (!status && *woken < WOKEN_HOSTS_MAX && rows_next(&rows, &run)) {
-        const bool has_failed = run.phase == HOST_ENDED && (run.outcome == RUN_FAILED || run.outcome == RUN_TIMEOUT);
-        if (!has_failed || run.attempt >= 2 * ATTEMPTS_MAX)
-            continue;
-
         status = restart_host(r, &run);
         *woken += status == STATUS_OK;
         status = or_absent(status);
