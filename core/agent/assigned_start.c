@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/autonomous/trials.h"
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
@@ -13,6 +14,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "state/restore/strays.h"
+#include "state/trials/names.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
 enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * PROTOCOL_OPEN_MAX };
@@ -140,14 +142,19 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
     if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
         return err->code;
     TEXT_COPY(assigned->record.job, assignment.job_name);
+    assigned->record.counts_for = id_is_zero(&assignment.saved_job) ? assignment.job_id : assignment.saved_job;
     assigned->record.work = stray_work_digest(run_values_of(assignment.values).params, assignment.overrides);
     if (assignment.trigger == TRIGGER_SCHEDULE || assignment.trigger == TRIGGER_CATCHUP)
         assigned->record.due_ms = assignment.scheduled_ms;
     assigned->is_plain = assignment.trigger != TRIGGER_BACKFILL && assignment.overrides.size == 0 &&
-                         run_values_of(assignment.values).params.size == 0;
+                         run_values_of(assignment.values).params.size == 0 && !job_name_is_trial(assignment.job_name);
     const char *cause = give_back_cause(keeper, assign);
     if (cause != NULL)
         return error_set(err, STATUS_CANCELLED, "%s", cause);
+    if (trials_would_overlap(keeper, &assigned->record)) {
+        assigned->record.reason = REASON_OVERLAP;
+        return error_set(err, STATUS_CANCELLED, "a trial and another run of its job wait for each other");
+    }
     if (check(keeper, assign, &assignment, err) != STATUS_OK ||
         find_slot(&keeper->assigned, &assigned->record.slot, err) != STATUS_OK ||
         journal_add(&keeper->journal, &assigned->record, &assigned->index, err) != STATUS_OK)
@@ -197,6 +204,8 @@ void assigned_assign(struct keeper *keeper, const struct protocol_assign *assign
                  LOG_U64("attempt", assigned->record.attempt));
         return;
     }
-    LOG_WARN("run not started", LOG_STRING("job", assigned->record.job), LOG_STRING("run", run), LOG_ERROR_FIELD(&err));
+    const enum log_level level = assigned->record.reason == REASON_OVERLAP ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN;
+    LOG_EVENT(level, "run not started", LOG_STRING("job", assigned->record.job), LOG_STRING("run", run),
+              LOG_ERROR_FIELD(&err));
     record_not_started(keeper, assigned, &err);
 }

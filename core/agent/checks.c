@@ -3,15 +3,18 @@
 
 #include <unistd.h>
 
+#include "agent/autonomous/line_checks.h"
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/takeover/launch.h"
 #include "agent/text.h"
 #include "exec/attempt/check/check.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/codec.h"
 #include "lib/base/system_clock.h"
 
 enum { FIRST_SLOT = 900000, SLOT_COUNT = 4, WAITING_BYTES_MAX = 2 << 20, WAITING_MAX = 256, MARGIN_MS = 2000 };
+enum { OWN_CHECKS_APART_MS = 1000 };
 
 struct waiting_check {
     struct waiting_check *next;
@@ -19,18 +22,23 @@ struct waiting_check {
     char assignment[];
 };
 
-static void respond(struct keeper *keeper, const struct id *id, struct check_result result)
+static void send_result(struct keeper *keeper, struct protocol_checked checked, struct check_result result)
 {
     if (keeper->connection.stage != CONNECTION_UP)
         return;
 
-    struct protocol_checked checked = {.id = *id, .verdict = result.verdict};
+    checked.verdict = result.verdict;
     TEXT_COPY(checked.text, result.text);
     uplink_send(&keeper->connection.uplink, PROTOCOL_CHECKED, &checked);
     uplink_flush(&keeper->connection.uplink);
 }
 
-void checks_take(struct keeper *keeper, const struct protocol_check *check)
+static void respond(struct keeper *keeper, const struct id *id, struct check_result result)
+{
+    send_result(keeper, (struct protocol_checked){.id = *id}, result);
+}
+
+static void enqueue(struct keeper *keeper, const struct protocol_check *check)
 {
     struct checks *checks = &keeper->checks;
     struct waiting_check **place = &checks->waiting;
@@ -57,6 +65,26 @@ void checks_take(struct keeper *keeper, const struct protocol_check *check)
         place = &checks->waiting;
     waiting->next = *place;
     *place = waiting;
+}
+
+void checks_take(struct keeper *keeper, const struct protocol_message *message)
+{
+    if (message->type == PROTOCOL_WELCOME) {
+        const bool takes_results = message->welcome.level >= PROTOCOL_LEVEL_CHECKS;
+        keeper->checks.own_from_ms = takes_results ? clock_boot_ms() + LINE_CHECK_SETTLE_MS : INT64_MAX;
+    }
+    if (keeper->connection.stage != CONNECTION_UP)
+        return;
+
+    if (message->type == PROTOCOL_EXEMPT)
+        line_checks_plan(keeper->takeover.lines, &message->order.job, LINE_CHECK_EXEMPT_MS);
+    if (message->type != PROTOCOL_CHECK)
+        return;
+
+    /* An automatic check replaces the agent's own check, and ends an exemption. */
+    if ((message->check.flags & (CHECK_EXPLICIT | CHECK_SCRIPT_TIME)) == 0)
+        line_checks_plan(keeper->takeover.lines, &message->check.line, LINE_CHECK_EVERY_MS);
+    enqueue(keeper, &message->check);
 }
 
 static void drop_first(struct checks *checks)
@@ -102,6 +130,7 @@ static enum status start(struct keeper *keeper, const struct protocol_check *che
 
     checks->is_running = true;
     checks->id = check->id;
+    checks->own_line = (struct id){{0}};
     checks->slot = slot.number;
     checks->deadline_ms = clock_boot_ms() + CHECK_TIMEOUT_MS + MARGIN_MS;
     return STATUS_OK;
@@ -117,10 +146,39 @@ static void follow(struct keeper *keeper)
     if (!has_ended && clock_boot_ms() < checks->deadline_ms)
         return;
 
-    respond(keeper, &checks->id, check_result_of(has_ended ? &state.report : &(struct run_report){.attempt = 1}));
+    const struct check_result result = check_result_of(has_ended ? &state.report : &(struct run_report){.attempt = 1});
+    if (id_is_zero(&checks->own_line)) {
+        respond(keeper, &checks->id, result);
+    } else if (result.verdict == CHECK_CANNOT_START) {
+        send_result(keeper, (struct protocol_checked){.line = checks->own_line}, result);
+        line_checks_plan(keeper->takeover.lines, &checks->own_line, LINE_CHECK_UNHEARD_MS);
+    }
+
     supervisor_slot_clear(slot);
     (void)close(checks->watch);
     checks->is_running = false;
+}
+
+/* Returns when to look again. Without a link, nobody would learn the result. */
+static int64_t start_own(struct keeper *keeper)
+{
+    struct checks *checks = &keeper->checks;
+    if (keeper->takeover.lines == NULL || keeper->connection.stage != CONNECTION_UP)
+        return INT64_MAX;
+    if (clock_boot_ms() < checks->own_from_ms)
+        return checks->own_from_ms;
+
+    struct protocol_check check = {.flags = CHECK_LOCAL};
+    int64_t next_ms;
+    if (!line_checks_take_due(keeper->takeover.lines, &check.line, &next_ms))
+        return next_ms;
+
+    struct error ignored; /* the result is "unknown" */
+    store_be64(check.id.bytes, (uint64_t)clock_wall_ms() << 16);
+    checks->own_from_ms = clock_boot_ms() + OWN_CHECKS_APART_MS;
+    if (start(keeper, &check, &ignored) == STATUS_OK)
+        checks->own_line = check.line;
+    return checks->own_from_ms;
 }
 
 int64_t checks_work(struct keeper *keeper)
@@ -139,7 +197,9 @@ int64_t checks_work(struct keeper *keeper)
                     check_result_make(is_refused ? CHECK_CANNOT_START : CHECK_UNANSWERED, err.message));
         drop_first(checks);
     }
-    return checks->is_running ? checks->deadline_ms : INT64_MAX;
+    if (checks->is_running)
+        return checks->deadline_ms;
+    return start_own(keeper);
 }
 
 struct pollfd checks_pollfd(const struct checks *checks)

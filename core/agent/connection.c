@@ -312,6 +312,7 @@ static void take_message(struct keeper *keeper, const struct protocol_message *m
         autonomy_take(keeper, message);
     if (message->type == PROTOCOL_WELCOME || message->type == PROTOCOL_UPDATE)
         takeover_welcome(&keeper->takeover, message);
+    checks_take(keeper, message);
     if (message->type == PROTOCOL_REFUSAL)
         take_refusal(keeper, &message->refusal);
     else if (keeper->connection.stage != CONNECTION_UP && message->type == PROTOCOL_WELCOME)
@@ -326,8 +327,6 @@ static void take_message(struct keeper *keeper, const struct protocol_message *m
         take_lease(keeper, &message->lease);
     else if (message->type == PROTOCOL_ASSIGN)
         assigned_assign(keeper, &message->assign);
-    else if (message->type == PROTOCOL_CHECK)
-        checks_take(keeper, &message->check);
     else if (message->type == PROTOCOL_CANCEL)
         assigned_cancel(&keeper->assigned, &message->cancel);
     else if (message->type == PROTOCOL_RESEND)

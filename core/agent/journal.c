@@ -128,6 +128,7 @@ static enum status record_write(struct journal *journal, int index, uint64_t seq
     put_i64(&content, record->due_ms);
     put_i64(&content, record->closed_ms);
     put_i64(&content, record->duration_ms);
+    buffer_append(&content, &record->counts_for, sizeof record->counts_for);
     if (block_write(journal, index, &content, err) != STATUS_OK)
         return err->code;
     journal->entries[index] = (struct journal_entry){sequence, record->execution, record->attempt, record->is_open};
@@ -159,6 +160,7 @@ static enum block record_read(const struct journal *journal, int index, uint64_t
     ret->due_ms = take_i64(&reader);
     ret->closed_ms = take_i64(&reader);
     ret->duration_ms = take_i64(&reader);
+    take_raw(&reader, &ret->counts_for, sizeof ret->counts_for);
     return reader.failed ? BLOCK_DAMAGED : BLOCK_VALID;
 }
 

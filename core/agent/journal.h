@@ -15,7 +15,7 @@
 enum {
     JOURNAL_BLOCK_SIZE = 512,
     JOURNAL_RECORDS = 1024,
-    JOURNAL_JOB_SIZE = 160,
+    JOURNAL_JOB_SIZE = 144,
     JOURNAL_REFUSAL_SIZE = 256,
 };
 
@@ -33,6 +33,7 @@ struct journal_record {
     uint64_t work;                      /* stray_work_digest; 0: an agent of 0.3.0 has written the record */
     int64_t due_ms;                     /* 0: likewise, or no schedule has caused the run */
     int64_t closed_ms, duration_ms;     /* the first by the cluster's clock; 0: likewise, or it is open */
+    struct id counts_for; /* the job whose `concurrency` it counts for; zero: an older agent has written the record */
 };
 
 struct journal_entry {

@@ -28,15 +28,10 @@ bool job_is_notifier(struct bytes document)
     return document.size >= sizeof front - 1 && memcmp(document.data, front, sizeof front - 1) == 0;
 }
 
-static bool has_trial_infix(struct bytes name)
-{
-    return name.size > 0 && memmem(name.data, name.size, TRIAL_INFIX, strlen(TRIAL_INFIX)) != NULL;
-}
-
 static bool job_is_trial(struct bytes document)
 {
     return document.size > 0 &&
-           has_trial_infix((struct bytes){document.data, document.size - document_behind_name(document).size});
+           text_names_trial((struct bytes){document.data, document.size - document_behind_name(document).size});
 }
 
 bool job_is_hidden(struct bytes document)
@@ -100,7 +95,7 @@ static enum status find(struct state_view *view, struct bytes text, bool with_no
     bool is_notifier = is_id ? status == STATUS_OK && job_is_notifier(row.document)
                              : text.size >= sizeof NOTIFIER_PREFIX &&
                                    memcmp(text.data, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0;
-    const bool is_trial = is_id ? job_is_trial(row.document) : has_trial_infix(text);
+    const bool is_trial = is_id ? job_is_trial(row.document) : text_names_trial(text);
     if (status == STATUS_NOT_FOUND || ((is_notifier || is_trial) && !with_notifiers))
         return job_missing(text, err);
     if (status == STATUS_OK)

@@ -113,6 +113,7 @@ struct state_change {
     bool was_open;      /* CLOSED: the run was in `open` */
     bool is_new;        /* JOB: created */
     bool is_new_status; /* OPEN: created, or its status (pending, running) was another one */
+    bool is_trial;      /* CLOSED, HOST_RUN: statistics leave the run out */
     struct bytes row;
 };
 struct state_changes {

@@ -23,6 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     obstacles_describe_packaged(&obstacles, &out);
     CHECK(out.failed == STATUS_OK);
     probe_write(&(struct probe_subject){.command = text, .is_strict = size % 2 == 0}, &out);
+    probe_add_to_screening(&(struct probe_subject){.command = text}, 0, &out);
     buffer_deinit(&out);
     sandbox_deinit(&sandbox);
     free(text);

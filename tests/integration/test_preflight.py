@@ -15,7 +15,7 @@ from pathlib import Path
 from agents import LISTENS, Agent, token
 from ctl import RUN_FAILED, CtlCase
 from harness import Node, TestCase, wait_for
-from members import Cluster
+from members import Cluster, QuickCluster
 
 SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 1))
 ABSOLUTE = re.compile(r"""(?<![\w/.:*~})])/(?!dev/null)""")
@@ -158,6 +158,21 @@ class Elsewhere(TestCase):
             for query, placement, names in (("on=chronos-2", "any", "2"), ("all=false", "all", "1"), ("all=true", "all", "123")):
                 runs = node.post(f"/api/v1/jobs:try?{query}", {**job, "placement": placement}).json["executions"]
                 self.assertEqual([node.ended(run)["node_id"] for run in runs], [f"chronos-{name}" for name in names])
+
+    def test_the_leader_ends_the_warning_of_a_dead_node(self):
+        with QuickCluster(extra="  lease_timeout: 1h") as cluster:
+            def warns_of_running_nodes(step_s):
+                cluster.step(step_s)
+                check(cluster.leader(), command="true")  # it ends after the automatic checks, which further steps would time out
+                warnings = cluster.leader().get("/api/v1/attention").json.get("early_warnings", [])
+                return {warning["node_id"] for warning in warnings} == {node.name for node in cluster.running()}
+
+            cluster.leader().create(name="backup", schedule="0 0 29 2 *", command="/no/such")
+            wait_for(lambda: warns_of_running_nodes(4), "three warnings")
+            cluster.followers()[0].kill9()
+            wait_for(lambda: cluster.leader().metric("chronos_raft_peers_reachable") == 2, "the end of its link")
+            wait_for(lambda: warns_of_running_nodes(30), "two warnings")
+            self.assertEqual(check(cluster.leader(), command="true")["counts"], {"ok": 2, "cannot_start": 0, "unknown": 1})
 
     def test_a_host_checks_as_the_user_of_the_job(self):
         with Node(LISTENS) as node, tempfile.TemporaryDirectory() as private:

@@ -1,6 +1,7 @@
 # ctest: once
 """What an agent in place of cron tells people. It reads a folder of its own; replace_cron.py has a real cron."""
 import json
+import os
 import unittest
 
 from agents import LISTENS, USER, Agent, token
@@ -43,13 +44,19 @@ class Words(TestCase):
                     all(cause in json.dumps(problems) for cause in causes))
         wait_for(holds, f"{jobs} jobs and the problems {causes}")
 
+    def early_warnings(self):
+        """The agent makes one check at a time. So this waits for a running check, which steps of the clock would time out."""
+        for job in [job for job in self.jobs() if job["enabled"] and job.get("preflight", True)][:1]:
+            self.node.post("/api/v1/jobs:check", job)
+        return self.node.get("/api/v1/attention").json.get("early_warnings", [])
+
     def test_a_line_that_cannot_start_gets_an_early_warning_without_its_secret(self):
         self.tab.write_text(f"0 0 1 6 * {USER} /no/backup --password=hunter2hunter2\n0 0 1 6 * {USER} touch {self.host.work}/ran\n")
         self.assertEqual(self.node.patch("/api/v1/hosts/web-1", {"draining": True}).status, 200)  # which stops no line
 
         def warnings():
-            return [one for one in self.node.get("/api/v1/attention").json.get("early_warnings", []) if "/no/backup does not exist" in one["cause"]]
-        self.clock.step_until(warnings, "the early warning", 2)
+            return [one for one in self.early_warnings() if "/no/backup does not exist" in one["cause"]]
+        self.clock.step_until(warnings, "the early warning", 4)
         self.assertNotIn("hunter2", json.dumps(warnings()))
         self.assertFalse((self.host.work / "ran").exists())
 
@@ -59,6 +66,26 @@ class Words(TestCase):
         self.tab.write_text(f'SHELL=/bin/bash\nMAILTO=""\n* * * * * {USER} exit 3\n')
         self.clock.step_until(lambda: hook.received, "the alert", 2)
         self.assertEqual(json.loads(hook.received[0][-1])["events"][0]["line_command"], "exit 3")
+
+    def test_the_agent_checks_its_lines_every_hour_unless_they_opt_out(self):
+        checked, exempt = self.host.work / "checked", self.host.work / "exempt"
+        for script in (checked, exempt):
+            script.write_text("#!/bin/sh\n")
+            script.chmod(0o755)
+        self.tab.write_text(LINES + f"0 0 1 6 * {USER} {checked}\n0 0 1 6 * {USER} {exempt}\n")
+        self.expect([], jobs=4)
+        job, = (job for job in self.jobs() if job["name"].startswith("exempt"))
+        self.assertEqual(self.node.patch(f"/api/v1/jobs/{job['id']}", {"preflight": False}).status, 200)
+
+        def warned():
+            return {one["job_name"].partition("-")[0] for one in self.early_warnings()}
+        self.clock.step_until(lambda: warned() == {"one", "two"}, "the first warnings", 4)
+        checked.unlink()
+        exempt.write_text("#!/no/shell\n")
+        os.utime(exempt, (0, 1))
+        self.clock.step(3600)
+        self.clock.step_until(lambda: "checked" in warned(), "the warning of the next hour", 4)
+        self.assertEqual(("exempt" in warned(), exempt.stat().st_atime), (False, 0))
 
     def test_a_file_that_cron_ignores_is_one_problem(self):
         for job in self.jobs():  # so a deleted line is a problem

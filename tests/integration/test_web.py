@@ -291,6 +291,16 @@ class Page(PageCase):
             page = show("more", "yes $(printf %0999d 0) | head -n 6000")
             page.sees(r"The run wrote 6.0 MB. Chronos has only 4.2 MB of it")
 
+    def test_the_trial_of_a_step_asks_for_outputs(self):
+        with Node() as node:
+            node.create(name="dump", schedule="@manually", outputs=["file"], command="true")
+            node.create(name="load", depends_on=["dump"], env={"FILE": "${output:dump.file}"}, command='echo "loaded $FILE"')
+            page = self.show(node, "jobs/load/edit")
+            page.press("Try it now, without saving")
+            page.write("Output dump.file", "old.csv")
+            page.press("Start the trial")
+            page.sees(r"It succeeded, after [\s\S]*loaded old.csv")
+
     def test_editor(self):
         with Node() as node:
             page = self.show(node, "new")

@@ -1,11 +1,15 @@
 """Early warnings, trials, and what a failure says about its cause. integration/test_preflight.py has users, TLS and several nodes."""
+import json
 import os
+import random
+import re
 import shutil
 import unittest
 from pathlib import Path
 
 from world import CtlCase, Fleet, Node, listens
 
+from harness import wait_for
 from test_differences import Hosts
 from test_problems import HOUR_S, MINUTE_S, ONCE
 
@@ -100,6 +104,59 @@ class Warnings(Hosts):
         self.assertIn(event["summary"], summaries)
         self.assertEqual(self.warnings(), [])
 
+    def test_similar_jobs_share_a_check_which_finds_each_broken_one(self):
+        def job(number):
+            home = self.folder / str(number)
+            forms = ({"command": f"{script(home / 'run')} >>{home}/log 2>&1"}, {"command": "./run", "cwd": str(home), "env": {"N": str(number)}},
+                     {"executor": "shell", "config": {"argv": [f"{home}/run", "a b"]}}, {"command": f"cd {home} && ./run", **ON_HOST}, {"command": f"{home}/run || true"},
+                     {"webhook": {"url": f"{self.hook.url}/{number}", "headers": {"X-Key": f"${{file:{self.notes}}}"}}})
+            return {"name": f"job-{number}", "schedule": "0 3 * * *", **forms[number % len(forms)]}
+
+        self.notes.write_text("key")
+        lines = "\n".join(json.dumps(job(number)) for number in range(540))
+        self.node.request("POST", "/api/v1/jobs:import", lines.encode(), {"Content-Type": "application/x-ndjson"})
+        self.assertEqual(self.node.metric("chronos_jobs"), 540)
+        broken = [0, 1, 2, 3, 300, 301, 302, 303, 537]
+        for number in (*broken, 304):
+            (self.folder / str(number) / "run").unlink()
+        for name, command in (("quote", "true 'a"), ("pipe", "true |"), ("if", "if true; then true")):
+            self.nightly(name, command)
+        self.node.stop()  # so only the hourly pass checks the jobs
+        self.node.start()
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual(self.warnings(), [f"job-{number}" for number in broken] + ["quote", "pipe", "if"])
+        self.assertEqual(re.findall(r"visited all jobs.* checks=(\d+)", self.node.log()), ["11"])
+
+    def test_a_shared_check_finds_what_single_checks_find(self):
+        seed = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        draw, expected = random.Random(seed), []
+        script(self.folder / "sub/good", f"#!/bin/sh\necho ran >>{self.notes}\n")
+        parts = ["sub/good", "./good", "./gone", "cd sub", "cd gone", "true >gone/log", "true <gone", "set -e", "sh -c 'cd sub && ./gone'", "exit 1",
+                 "if true", "fi", "(true)", "echo 'a", "echo $(date", "$PROGRAM", "true >"]
+        for number in range(40):
+            command = "".join(draw.choice(parts) + draw.choice(["; ", "\n", " && ", " || ", " | "]) for _ in range(draw.randrange(3))) + draw.choice(parts)
+            job = {"name": f"job-{number}", "schedule": "0 3 * * *", "command": command, "cwd": str(self.folder / draw.choice([".", ".", "sub"]))}
+            self.node.create(**job)
+            if self.api("POST", "/jobs:check", job)["result"] == "cannot_start":
+                expected.append((job["name"], command))
+
+        self.node.stop()  # so only the hourly pass checks the jobs
+        self.node.start()
+        self.node.clock.step(3 * MINUTE_S)
+        found = [(name, self.api("GET", f"/jobs/{name}")["config"]["command"]) for name in self.warnings()]
+        self.assertEqual((found, self.starts()), (expected, []), f"seed {seed}")
+        self.assertGreater(len(found), 10)
+
+    def test_a_lost_host_and_a_drained_node_keep_no_warning(self):
+        self.nightly("on-hosts", "/no/such", **ON_ALL)
+        self.nightly("on-node", "/no/such")
+        self.node.clock.step(65)
+        self.assertEqual(len(self.warnings()), 3)
+        self.fleet.agents["web-1"].stop()
+        self.node.patch(f"/api/v1/cluster/nodes/{self.node.name}", {"drained": True})
+        self.node.clock.step(5 * MINUTE_S)
+        self.assertEqual(self.warnings("host"), ["web-2"])
+
     def test_reports_list_the_warnings_of_their_jobs(self):
         self.notifier("daily", on=["report"], report_at="01:00")
         self.notifier("team", on=["report"], report_at="01:00", tags={"team": "a"})
@@ -140,6 +197,18 @@ class Status(CtlCase):
             line, = (line for line in self.out("status", "--check").splitlines() if "cannot start" in line)
             self.assertRegex(line, r"on web-1: /no/such does not exist.* \(also on web-2, web-3\)$")
 
+    def test_a_step_is_tried_before_and_after_its_pipeline_is_saved(self):
+        steps = [{"name": "dump", "schedule": "@daily", "params": {"region": "eu"}, "outputs": ["file"], "command": "false"},
+                 {"name": "load", "depends_on": ["dump"], "params": ["who"], "env": {"FILE": "${output:dump.file}"},
+                  "command": 'test "$FILE $CHRONOS_PARAM_REGION $CHRONOS_PARAM_WHO $CHRONOS_JOB_NAME" = "a&b eu ann load"'}]
+        words, file = ("job", "try", "-f", "-", "--job", "load", "-o", "json"), json.dumps(steps)
+        for _ in range(2):
+            advice = self.err(*words, stdin=file, code=2)
+            self.assertIn("-p who=VALUE", advice)
+            self.assertIn("--with-output dump.file=VALUE", advice)
+            self.assertEqual(json.loads(self.out(*words, "-p", "who=ann", "--with-output", "dump.file=a&b", stdin=file))["status"], "success")
+            self.ctl("job", "apply", "-f", "-", stdin=file)
+
 
 class Trials(Hosts):
     def definition(self, rest="true", **fields):
@@ -168,6 +237,55 @@ class Trials(Hosts):
         self.assertEqual((self.api("GET", "/jobs"), self.api("GET", "/jobs/job/trends")), before)
         self.assertEqual(([start[0] for start in self.starts()], self.problems(), self.told()), (["trial"] * 6, [], []))
         self.assert_removed(runs[0])
+
+    def test_a_failed_host_of_an_open_trial_is_no_problem(self):
+        run = self.trial('[ "$CHRONOS_NODE_ID" = web-1 ] && sleep 20', "?all=true", **ON_ALL)
+        self.node.clock.step(10)
+        self.assertEqual((self.statuses(run), self.problems(), self.told()), (["running"], [], []))
+
+    def test_a_trial_is_in_no_statistics(self):
+        def figures():
+            series = ("chronos_runs_total", "chronos_host_runs_total", "chronos_run_duration", "chronos_job")
+            timeline = self.api("GET", "/timeline?from=2035-01-01T00:00:00Z&until=2035-01-01T01:00:00Z&step_ms=3600000")
+            return [line for line in self.node.get("/metrics").body.decode().splitlines() if line.startswith(series)], timeline["buckets"]
+
+        before = figures()
+        for place in ({}, ON_HOST):
+            self.trial("sleep 5; false", **place)
+        self.assertEqual(figures(), before)
+        self.node.clock.step(10)
+        self.assertEqual(figures(), before)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(figures(), before)
+
+    def test_a_step_gets_the_values_of_earlier_steps(self):
+        self.noting("top", params={"region": {"choices": ["eu", "us"]}, "days": {"type": "number", "default": 7}}, each=[{"region": "us"}, {"region": "eu"}])
+        self.noting("dump", depends_on=["top"], outputs=["file", "note?"])
+        step = {"depends_on": ["dump"], "env": {"IN": "${output:dump.file} ${output:dump.note:-none} ${param:days}"}, **ON_HOST}
+        self.assertEqual(self.api("POST", "/jobs:try?dry_run=true", self.definition(**step))["needs"], ["output.dump.file"])
+        for query in ("", "output.dump.file=a&param.region=moon", "output.dump.file=a&param.typo=1", "output.dump.file=a&output.dump.typo=1"):
+            self.api("POST", f"/jobs:try?{query}", self.definition(**step), 422)
+
+        for query in ("output.dump.file=a", "output.dump.file=$%7Bvar:KEY%7D&output.dump.note=b&param.REGION=eu&param.days=9007199254740993"):
+            self.trial(f'echo "$IN" $CHRONOS_PARAM_REGION >>{self.notes}', f"?{query}", **step)
+        self.assertEqual(self.starts()[1::2], [["a", "none", "7", "us"], ["${var:KEY}", "b", "9007199254740993", "eu"]])
+
+    def test_a_trial_and_an_autonomous_job_wait_for_each_other(self):
+        def words():
+            return [start[0] for start in self.starts()]
+
+        self.noting("job", f"sleep 10; echo end >>{self.notes}", schedule="* * * * *", autonomous=True)
+        wait_for(self.starts, "a run")
+        trial = self.trial(f"sleep 70; echo end >>{self.notes}", "?job=job", name="renamed", autonomous=True, **ON_HOST)
+        self.node.clock.step(20)
+        self.assertEqual(words(), ["job", "end", "trial"])
+        self.fleet.agents["web-1"].stop()
+        self.fleet.agents["web-1"].start()
+        triggered = self.trigger("job")
+        self.node.clock.step(90)
+        self.assertEqual(words(), ["job", "end", "trial", "end", "job", "end", "job", "end"])
+        self.assertEqual((self.statuses(trial, triggered), self.problems()), (["success"] * 2, []))
 
     def test_it_runs_on_one_host_unless_more_are_confirmed(self):
         self.assertEqual(self.api("POST", "/jobs:try?dry_run=true", self.definition(**ON_ALL))["on"], "web-1")
@@ -221,6 +339,11 @@ class Rights(unittest.TestCase):
             for route in ("check", "try"):
                 for fields, status in (({"tags": {}}, 403), ({"user": "root"}, 403), ({"name": "guarded"}, 403), ({"name": "foreign"}, 404)):
                     self.assertEqual(node.post(f"/api/v1/jobs:{route}", job | fields, headers=headers).status, status, fields)
+
+            node.create(**job | {"name": "maker", "schedule": "@manually", "outputs": ["file"]})
+            reader = job | {"name": "reader", "schedule": "@manually", "depends_on": ["maker"], "user": "root", "env": {"IN": "${output:maker.file}"}}
+            node.create(**reader)
+            self.assertEqual(node.post("/api/v1/jobs:try?output.maker.file=x", reader, headers=headers).status, 403)
 
             run = node.post("/api/v1/jobs:try", job, headers=headers).json["id"]
             node.clock.step(70)

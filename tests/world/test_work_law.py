@@ -7,7 +7,7 @@ import unittest
 import world  # noqa: F401 (it comes before the harness)
 
 import simulation
-from work_law import after, operations, quiet, repairs
+from work_law import after, operations, quiet, repairs, trials
 from work_law.story import Story
 
 SEEDS = 80
@@ -37,7 +37,7 @@ class WorkLaw(unittest.TestCase):
     def test_missing_work_is_a_problem_and_nothing_else_is(self):
         first = os.environ.get("CHRONOS_TEST_SEED")
         seeds = range(int(first or 1), int(first or 1) + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS)))
-        for seed in (*seeds, *(() if first else (*KEPT_SEEDS, *SEEDS_WITH_SETS, *MOVES_SEEDS, *after.SEEDS[:8], *quiet.SEEDS[:8], *repairs.SEEDS[:16]))):
+        for seed in (*seeds, *(() if first else (*KEPT_SEEDS, *SEEDS_WITH_SETS, *MOVES_SEEDS, *after.SEEDS[:8], *quiet.SEEDS[:8], *trials.SEEDS[:8], *trials.KEPT_SEEDS, *repairs.SEEDS[:16]))):
             if failure := failure_of(seed):
                 self.fail(failure)
         print(f"seeds {seeds.start} to {seeds.stop - 1}: {dict(operations.performed.most_common())}")

@@ -33,9 +33,17 @@ static uint32_t places(void *arg)
     return keeper->settings.max_runs > taken ? keeper->settings.max_runs - taken : 0;
 }
 
-static bool runs_job(const struct assigned *assigned, const char *job)
+/* The attempt has another name if it is a trial, or if the job was renamed. */
+static bool runs_job(const struct keeper *keeper, const struct assigned *assigned, const char *job)
 {
-    return assigned->watch >= 0 && strcmp(assigned->record.job, job) == 0;
+    if (assigned->watch < 0)
+        return false;
+    if (strcmp(assigned->record.job, job) == 0)
+        return true;
+
+    const struct kept_copy *kept = copies_find(keeper->autonomy.copies, &assigned->record.counts_for);
+    const bool has_copy = kept != NULL && kept->job != NULL;
+    return has_copy && strcmp(kept->job->spec.name, job) == 0;
 }
 
 static uint32_t count_assigned(void *arg, const char *job)
@@ -43,7 +51,7 @@ static uint32_t count_assigned(void *arg, const char *job)
     const struct keeper *keeper = arg;
     uint32_t count = 0;
     for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
-        count += runs_job(assigned, job);
+        count += runs_job(keeper, assigned, job);
     return count;
 }
 
@@ -51,7 +59,7 @@ static bool runs_other_work(void *arg, const char *job)
 {
     const struct keeper *keeper = arg;
     for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
-        if (runs_job(assigned, job) && !assigned->is_plain)
+        if (runs_job(keeper, assigned, job) && !assigned->is_plain)
             return true;
     return false;
 }
@@ -60,7 +68,7 @@ static void replace_assigned(void *arg, const char *job)
 {
     const struct keeper *keeper = arg;
     for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
-        if (runs_job(assigned, job))
+        if (runs_job(keeper, assigned, job))
             supervisor_cancel(assigned->watch, REASON_REPLACED);
 }
 

@@ -83,7 +83,8 @@ struct line {
     uint32_t twins, found; /* how many equal lines the files have; while lines_put counts them */
     /* Why an active line that the files lack does not run; NONE: they have it. `doubt`: while lines_put decides. */
     enum reason absence, doubt;
-    uint64_t work, place; /* hashes of its user with its command, and with its place */
+    uint64_t work, place;  /* hashes of its user with its command, and with its place */
+    int64_t check_boot_ms; /* see line_checks.h; 0: no check is planned */
     /* Its last run since the agent started: */
     uint32_t ended_minute; /* the due time, in minutes since 1970; 0: none */
     int16_t exit_code;

@@ -146,6 +146,7 @@ static const struct field check_fields[] = {FIELD(RAW, protocol_check, id),
 static const struct field checked_fields[] = {FIELD(RAW, protocol_checked, id),
                                               FIELD(NUMBER, protocol_checked, verdict),
                                               FIELD(TEXT, protocol_checked, text),
+                                              FIELD(RAW, protocol_checked, line),
                                               {0}};
 static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
@@ -233,6 +234,7 @@ static struct form form_of(unsigned type)
     case PROTOCOL_DROP:
     case PROTOCOL_FORGET:
     case PROTOCOL_KEEP:
+    case PROTOCOL_EXEMPT:
         return FORM(order);
     case PROTOCOL_INVENTORY:
     case PROTOCOL_PIECE:

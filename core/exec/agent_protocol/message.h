@@ -79,6 +79,7 @@ enum protocol_type {
     PROTOCOL_KEEP = 78,     /* order, with only `job` */
     PROTOCOL_COMPARED = 79, /* no body: each listed copy has had its JOB or DROP, if it needs one */
     PROTOCOL_CHECK = 90,    /* check */
+    PROTOCOL_EXEMPT = 91,   /* order, with only `job`: the agent leaves that line unchecked for three hours */
 };
 
 struct protocol_attempt {
@@ -294,6 +295,7 @@ struct protocol_checked {
     struct id id;
     uint32_t verdict; /* enum check_verdict */
     char text[ERROR_TEXT_SIZE];
+    struct id line; /* the agent has checked this line by itself; zero: it responds to the CHECK with `id` */
 };
 
 struct protocol_message {

@@ -4,7 +4,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/limits.h"
 
-enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2, CHECK_SHIFT = 4 };
+enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2, FLAG_SAVED_JOB = 4, CHECK_SHIFT = 4 };
 
 /* In nanoseconds, these fit into 64 bits. */
 static const int64_t TIME_MAX_MS = INT64_MAX / 1000000;
@@ -22,13 +22,13 @@ bool executor_takes_team_user(const char *executor)
     return strcmp(executor, "shell") != 0 && strcmp(executor, "container") != 0;
 }
 
+static bool has_facts(const struct run_facts *facts)
+{
+    return facts->timezone[0] != '\0' || facts->last_success_ms != 0 || facts->failed_step[0] != '\0';
+}
+
 static void put_facts(struct buffer *out, const struct run_facts *facts)
 {
-    /* Without facts, an assignment has the same bytes as in 0.4.0. */
-    const bool has_facts = facts->timezone[0] != '\0' || facts->last_success_ms != 0 || facts->failed_step[0] != '\0';
-    if (!has_facts)
-        return;
-
     put_string(out, facts->timezone);
     put_u32(out, (uint32_t)facts->utc_offset_s);
     put_i64(out, facts->last_success_ms);
@@ -54,7 +54,7 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     put_u32(out, a->job_version);
     put_u8(out, (uint8_t)a->trigger);
     put_u8(out, (uint8_t)((a->is_on_all ? FLAG_ON_ALL : 0) | (a->outlives_lease ? FLAG_OUTLIVES_LEASE : 0) |
-                          a->check << CHECK_SHIFT));
+                          (id_is_zero(&a->saved_job) ? 0 : FLAG_SAVED_JOB) | a->check << CHECK_SHIFT));
     put_i64(out, a->scheduled_ms);
     put_u64(out, a->fencing_number);
     if (a->trigger == TRIGGER_CALL || a->trigger == TRIGGER_REPLAY)
@@ -74,7 +74,12 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     put_blob(out, a->variables.data, a->variables.size);
     put_blob(out, a->values.data, a->values.size);
     buffer_append(out, a->round.bytes, sizeof a->round.bytes);
-    put_facts(out, &a->facts);
+
+    /* Without these, an assignment has the same bytes as in 0.4.0. */
+    if (has_facts(&a->facts) || !id_is_zero(&a->saved_job))
+        put_facts(out, &a->facts);
+    if (!id_is_zero(&a->saved_job))
+        buffer_append(out, a->saved_job.bytes, sizeof a->saved_job.bytes);
 }
 
 static bool are_variables(struct bytes variables)
@@ -136,6 +141,8 @@ enum status run_assignment_decode(struct bytes encoded, struct run_assignment *r
     take_raw(&r, a.round.bytes, sizeof a.round.bytes);
     if (!reader_done(&r))
         take_facts(&r, &a.facts);
+    if ((flags & FLAG_SAVED_JOB) != 0)
+        take_raw(&r, a.saved_job.bytes, sizeof a.saved_job.bytes);
     if (r.failed || encoded.size > RUN_ASSIGNMENT_MAX || !is_valid(&a))
         return error_set(err, STATUS_INVALID, "the assignment of a run is damaged");
     *ret = a;

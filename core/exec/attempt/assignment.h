@@ -35,6 +35,7 @@ struct run_assignment {
     uint32_t trace_sample_rate; /* see trace_is_sampled */
     struct run_facts facts;     /* zeroed if the node is older than 0.5.0 */
     uint32_t check;             /* enum check_flags; 0: a real run. Only the agent sets it */
+    struct id saved_job;        /* of a trial: the job whose runs it must not overlap; otherwise zero */
     /* Borrowed. */
     struct bytes config;    /* a JSON object */
     struct bytes overrides; /* a JSON merge patch; size 0: none */

@@ -13,6 +13,7 @@
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
 #include "state/calls/calls.h"
+#include "state/trials/names.h"
 
 /* --- overrides --- */
 
@@ -283,6 +284,7 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
 {
     id_format(JOB_ID_PREFIX, &attempt->job_id, ret->job_id);
     id_format(EXECUTION_ID_PREFIX, &attempt->execution, ret->execution_id);
+    *(char *)mempcpy(ret->job_name, attempt->job_name, job_name_plain_size(attempt->job_name)) = '\0';
     write_idempotency_key(ret, attempt, node_id);
     const struct id *round = id_is_zero(&attempt->round) ? &attempt->execution : &attempt->round;
     trace_parent_write(round, &attempt->execution, attempt->number, trace_is_sampled(round, sample_rate),
@@ -297,7 +299,7 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .timeout_ns = time_left_ns(attempt),
         .job_version = attempt->job_version,
         .job_id = ret->job_id,
-        .job_name = attempt->job_name,
+        .job_name = ret->job_name,
         .execution_id = ret->execution_id,
         .node_id = node_id,
         .trigger = run_trigger_name(attempt->trigger),

@@ -27,6 +27,7 @@ enum { RUN_DIGEST_TEXT_SIZE = 18 }; /* a colon and 16 hex digits */
 struct run_environment {
     struct chronos_run run;
     char job_id[ID_TEXT_SIZE], execution_id[ID_TEXT_SIZE];
+    char job_name[JOB_NAME_TEXT_SIZE]; /* without the suffix of a trial, because scripts make paths of it */
     char idempotency_key[ID_TEXT_SIZE + TIME_TEXT_SIZE + RUN_PLACE_NAME_MAX + 2 + RUN_DIGEST_TEXT_SIZE];
     char traceparent[TRACEPARENT_SIZE];
 };

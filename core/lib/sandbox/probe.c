@@ -3,6 +3,7 @@
  * the script in single quotes. */
 #include "lib/sandbox/probe.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -48,7 +49,7 @@ static const char functions[] =
     "  say \"$1 needs $2, which is missing; install it, or correct the #! line\"\n"
     "}\n"
     "interpreter() {\n"
-    "  line=; [ -r \"$1\" ] && IFS= read -r line <\"$1\"\n"
+    "  line=; [ -f \"$1\" ] && [ -r \"$1\" ] && IFS= read -r line <\"$1\"\n"
     "  case $line in '#!'*) stamp \"$1\"; set -- \"$1\" ${line#??} ;; *) return ;; esac\n"
     "  [ $# = 1 ] || [ -x \"$2\" ] || lacks \"$1\" \"$2\"\n"
     "  case $#:$2:$3 in *=*) ;; 3:*/env:[!-]*) search -x \"$3\" || lacks \"$1\" \"$3\" ;;\n"
@@ -69,6 +70,11 @@ static const char functions[] =
 
 static const char stamp_function[] = "stamp() { command -p stat -L -c '%.3Y %n' \"$1\" 2>/dev/null; }\n"
                                      "say() { exit 0; }\n";
+
+/* As in a probe, only the first finding about a command counts. */
+static const char screening_functions[] = "say() { [ $code = 10 ] && printf %s \"$number\"; number=; }\n"
+                                          "start=$PWD\n";
+static_assert(PROBE_EXIT_CERTAIN == 10, "the script above has this number");
 
 static const char shells[] = " sh bash dash ash ";
 static const char keywords[] = " if for while until case select function coproc time { ! [[ ";
@@ -607,17 +613,51 @@ static void drop_editor_marks(const char *text, struct buffer *out)
     }
 }
 
-void probe_write(const struct probe_subject *subject, struct buffer *out)
+/* Whether the text has only words, and operators between them. */
+static bool is_plain_list(const char *text)
+{
+    struct command_words words = {.at = text, .end = text + strlen(text)};
+    struct command_word word;
+    bool needs_command = false, has_command = false;
+    for (int i = 0; i < LOOKAHEAD_WORDS_MAX; i++) {
+        command_words_next(&words, &word);
+        if (word.kind == WORD_END)
+            return !needs_command && !words.is_unsure;
+        if (words.unclosed != NULL)
+            return false;
+        const bool is_redirection = word.kind == WORD_INPUT || word.kind == WORD_OUTPUT;
+        const bool is_empty = word.text[0] == '\0' && !word.is_cut;
+        if (word.kind == WORD_GROUP || (is_redirection && is_empty))
+            return false;
+
+        const bool is_choice = word.kind == WORD_THEN || word.kind == WORD_ELSE;
+        if (is_choice || word.kind == WORD_PIPE) {
+            if (!has_command && word.begin[0] != '\n')
+                return false;
+            needs_command |= word.begin[0] == '|' || begins_with(word.begin, "&&");
+            has_command = false;
+            continue;
+        }
+
+        const bool is_reserved =
+            command_is_among(word.text, keywords) || command_is_among(word.text, " then else elif fi do done esac } ");
+        if (is_reserved && !has_command)
+            return false;
+        has_command = true;
+        needs_command = false;
+    }
+    return false;
+}
+
+static void write_calls(const struct probe_subject *subject, bool is_screening, struct buffer *out)
 {
     struct reading r = {.subject = subject,
                         .out = out,
                         .stops_at_error = subject->is_strict,
                         .has_pipefail = subject->is_strict,
                         .is_blind = subject->files_may_appear};
-    buffer_append_string(out, functions);
-    buffer_append_string(out, subject->wants_script_time ? stamp_function : "");
     if (subject->cwd != NULL)
-        write_call(&r, "enter", false, subject->cwd);
+        write_call(&r, "enter", !r.is_blind, subject->cwd);
 
     auto_buffer struct buffer cleaned = {.limit = strlen(subject->command) + 1};
     char shell[COMMAND_WORD_SIZE] = "/bin/sh";
@@ -636,8 +676,29 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
         r.is_own_shell = strcmp(shell, "/bin/sh") == 0 && !subject->is_strict;
         r.words =
             (struct command_words){.at = text, .end = text + strlen(text), .substitution = on_substitution, .arg = &r};
-        look_at_syntax(&r, text, strcmp(shell, "/bin/sh") == 0);
+        if (!is_screening || !is_plain_list(text))
+            look_at_syntax(&r, text, strcmp(shell, "/bin/sh") == 0);
         follow_commands(&r);
     }
+}
+
+void probe_write(const struct probe_subject *subject, struct buffer *out)
+{
+    buffer_append_string(out, functions);
+    buffer_append_string(out, subject->wants_script_time ? stamp_function : "");
+    write_calls(subject, false, out);
     buffer_append_string(out, "exit 0\n");
+}
+
+void probe_begin_screening(struct buffer *out)
+{
+    buffer_append_string(out, functions);
+    buffer_append_string(out, screening_functions);
+}
+
+void probe_add_to_screening(const struct probe_subject *subject, unsigned number, struct buffer *out)
+{
+    buffer_appendf(out, "number='%u '\n", number);
+    write_calls(subject, true, out);
+    buffer_append_string(out, "[ \"$PWD\" = \"$start\" ] || cd \"$start\"\n");
 }

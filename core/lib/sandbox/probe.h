@@ -22,7 +22,13 @@ struct probe_subject {
     bool wants_script_time; /* the probe only prints "SECONDS PATH" for each script: its modification time */
 };
 
-/* Appends to `out`; check out->failed. Commands that differ only in plain arguments get the same script. */
+/* Appends to `out`; check out->failed. */
 void probe_write(const struct probe_subject *subject, struct buffer *out);
+
+/* A screening looks at many commands in one process. It prints the number of each command whose own probe would
+ * probably exit with PROBE_EXIT_CERTAIN, each with a space after it, and exits with 0. To save a process, it checks the
+ * syntax only of commands that are more than lists and pipelines. */
+void probe_begin_screening(struct buffer *out);
+void probe_add_to_screening(const struct probe_subject *subject, unsigned number, struct buffer *out);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "exec/attempt/assignment.h"
 #include "node/agent_server/server_internal.h"
+#include "state/trials/trials.h"
 
 enum {
     WALKED_MAX = 4 * PROTOCOL_OPEN_MAX,         /* open host runs of one host, with those that wait */
@@ -105,16 +106,20 @@ static enum status load_assignment(struct agent_server *server, const struct pro
     struct open_run run;
     struct run_assignment assignment;
     struct buffer memory;
+    struct id saved_job = {{0}};
     if (cached->bytes.size > 0 && is_same(&cached->id, id))
         return STATUS_OK;
     attempts_forget_assignment(server);
     enum status status = state_get_rollout(&server->view, &id->run, &rollout, err);
+    if (status == STATUS_OK)
+        status = or_absent(state_find_saved_job(&server->view, (uint64_t)rollout.serial, &saved_job, err));
     if (status == STATUS_OK)
         status = state_get_open(&server->view, &id->run, &run, err);
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_STALE : status;
     status = runner_assignment(server->config.runner, &run, id->number, &assignment, &memory, err);
     if (status == STATUS_OK) {
+        assignment.saved_job = saved_job;
         assignment.is_on_all = rollout.is_all != 0;
         if (assignment.lease_grace_ms > LEASE_GRACE_MAX_MS)
             assignment.lease_grace_ms = LEASE_GRACE_MAX_MS;

@@ -1,9 +1,11 @@
-/* An agent can respond only to a check that this node has sent to it. */
+/* An agent can respond only to a check that this node has sent to it. A fault that it reports by itself only
+ * makes the node ask, so no agent decides how much enters the log. */
 #include "node/agent_server/checks.h"
 
 #include <stdlib.h>
 
 #include "node/agent_server/server_internal.h"
+#include "node/runner/checks.h"
 
 enum { PATIENCE_MS = 60 * 1000, EXPLICIT_PATIENCE_MS = 15 * 1000, OPEN_BYTES_OF_HOST_MAX = 256 << 10 };
 
@@ -17,11 +19,48 @@ struct sent_check {
     void *arg;
 };
 
+/* NULL: the host has no link to this node. */
+static struct agent *find_agent(const struct agent_server *server, uint32_t host)
+{
+    struct agent *agent = server->is_stopped ? NULL : map_get(&server->by_serial, &host, sizeof host);
+    return agent != NULL && agent->stage == AGENT_SERVED ? agent : NULL;
+}
+
+/* --- watched lines --- */
+
+void agent_server_listen_for_faults(struct agent_server *server, line_fault_listener listener, void *arg)
+{
+    server->on_line_fault = listener;
+    server->line_fault_arg = arg;
+}
+
+void agent_server_exempt_line(struct agent_server *server, uint32_t host, const struct id *line)
+{
+    struct agent *agent = find_agent(server, host);
+    if (agent == NULL || agent->level < PROTOCOL_LEVEL_CHECKS)
+        return;
+
+    agent_send(server, agent, PROTOCOL_EXEMPT, &(struct protocol_order){.job = *line});
+    agent_server_wake(server);
+}
+
+void agent_checks_follow_line(struct agent_server *server, uint32_t host, const struct id *line)
+{
+    struct job_row job;
+    struct error ignored; /* the line has no job */
+    if (state_get_job(&server->view, line, &job, &ignored) != STATUS_OK)
+        return;
+    if (check_is_turned_off(job.document))
+        agent_server_exempt_line(server, host, line);
+}
+
+/* --- checks that this node asks for --- */
+
 enum status agent_server_check(struct agent_server *server, uint32_t host, const struct protocol_check *check,
                                check_done done, void *arg, struct error *err)
 {
-    struct agent *agent = server->is_stopped ? NULL : map_get(&server->by_serial, &host, sizeof host);
-    if (agent == NULL || agent->stage != AGENT_SERVED)
+    struct agent *agent = find_agent(server, host);
+    if (agent == NULL)
         return error_set(err, STATUS_NOT_READY, "the host is not connected");
     if (agent->level < PROTOCOL_LEVEL_CHECKS)
         return error_set(err, STATUS_NOT_IMPLEMENTED, "the agent needs version 0.5.0 for checks");
@@ -61,6 +100,12 @@ static void finish(struct sent_check **place, struct check_result result)
 void agent_checks_take(struct agent_server *server, uint32_t host, const struct protocol_checked *checked)
 {
     const enum check_verdict verdict = checked->verdict < CHECK_VERDICT_COUNT ? checked->verdict : CHECK_UNKNOWN;
+    if (verdict == CHECK_CANNOT_START && !id_is_zero(&checked->line)) {
+        if (server->on_line_fault != NULL)
+            server->on_line_fault(server->line_fault_arg, &checked->line, host);
+        return;
+    }
+
     for (struct sent_check **place = &server->checks; *place != NULL; place = &(*place)->next) {
         if ((*place)->host == host && id_compare(&(*place)->id, &checked->id) == 0) {
             finish(place, check_result_make(verdict, checked->text));

@@ -5,6 +5,7 @@
 
 #include "lib/base/logging.h"
 #include "lib/crontab/entry.h"
+#include "node/agent_server/checks.h"
 #include "node/agent_server/server_internal.h"
 #include "state/copies/read.h"
 #include "state/watched/watched.h"
@@ -166,6 +167,8 @@ void lines_work(struct agent_server *server, struct agent *agent)
         line_free(line);
         if (is_over)
             agent_send(server, agent, PROTOCOL_FORGET, &forget);
+        else
+            agent_checks_follow_line(server, agent->serial, &forget.job);
     }
     agent_wake(server, agent); /* also for the results that have waited */
 }

@@ -225,7 +225,9 @@ struct agent_server {
     int64_t lease_until_ms;   /* of this node; 0: none */
     int64_t started_stamp_ms; /* links of earlier sessions have sent no attempt that was assigned later */
 
-    struct sent_check *checks; /* checks.c; the oldest first */
+    struct sent_check *checks;                                              /* checks.c; the oldest first */
+    void (*on_line_fault)(void *arg, const struct id *line, uint32_t host); /* NULL: nobody listens */
+    void *line_fault_arg;
 
     /* copies.c */
     struct map copied_jobs;

@@ -8,6 +8,7 @@
 #include "lib/base/turn.h"
 #include "node/index/problem_list.h"
 #include "state/tables.h"
+#include "state/trials/names.h"
 
 struct figures {
     uint64_t serial;
@@ -176,7 +177,8 @@ enum status job_metrics_load(struct job_metrics *metrics, struct state_view *vie
 
 static bool is_hidden(const struct job_spec *spec)
 {
-    return strncmp(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || spec->rules.watched;
+    return strncmp(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || spec->rules.watched ||
+           job_name_is_trial(spec->name);
 }
 
 /* False: all jobs that are shown have the tag. */

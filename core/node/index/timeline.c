@@ -73,7 +73,7 @@ static void index_change(struct indexes *indexes, const struct state_change *cha
         .index = change->index, .due_time_ms = change->scheduled_ms, .last_ms = change->scheduled_ms, .count = 1};
     (void)slice;
     timeline->resource_edits += change->kind == CHANGE_RESOURCE && moves_due_times(change->row);
-    if (timeline->past == NULL && timeline->reading == 0)
+    if (change->is_trial || (timeline->past == NULL && timeline->reading == 0))
         return;
     if (change->kind == CHANGE_DROPPED && timeline_is_missed(change->reason)) {
         ended.what = MINUTE_MISSED;

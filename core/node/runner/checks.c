@@ -7,13 +7,13 @@
 
 #include "exec/attempt/run_values.h"
 #include "lib/base/cleanup.h"
-#include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "lib/options/value_places.h"
 #include "lib/sandbox/command_uses.h"
-#include "lib/sandbox/probe.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
+#include "state/jobs/selection.h"
+#include "state/rows/members.h"
 
 enum { OUTPUT_BYTES = 4096 };
 
@@ -46,6 +46,8 @@ uint32_t check_job_flags(const struct job_spec *spec, const struct job *job)
     const cJSON *env = json_get(job->config, "env");
     bool is_open = spec->rules.depends_count > 0;
     is_open |= has_values(json_get(env, "PATH")) || has_values(json_get(env, "HOME"));
+    if (spec->rules.watched) /* the agent does not know the settings of a line */
+        is_open |= check_faults_are_accepted(buffer_bytes(&job->skip_exit_codes));
 
     const cJSON *option;
     cJSON_ArrayForEach(option, job->config)
@@ -54,30 +56,16 @@ uint32_t check_job_flags(const struct job_spec *spec, const struct job *job)
     return CHECK_LOCAL | (is_open ? CHECK_FILES_MAY_APPEAR : 0);
 }
 
-uint64_t check_job_digest(const struct job *job, const char *team)
+bool check_is_turned_off(struct bytes document)
 {
-    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
-    buffer_appendf(&text, "%s %s ", job->executor, team);
-    if (job->variables.size > 0 && job->tags != NULL)
-        json_print(&text, job->tags);
-
-    const bool is_shell = strcmp(job->executor, "shell") == 0;
-    const cJSON *option;
-    cJSON_ArrayForEach(option, job->config) {
-        const bool is_command = strcmp(option->string, "command") == 0 && cJSON_IsString(option);
-        buffer_append_string(&text, option->string);
-        if (is_shell && is_command)
-            probe_write(&(struct probe_subject){.command = option->valuestring}, &text);
-        else
-            json_print(&text, option);
-    }
-    return text.failed ? 0 : hash64(0, text.data, text.size);
+    return texts_equal(document_member(document, "preflight"), (struct bytes){"false", strlen("false")});
 }
 
-static void write_values(const struct job *job, struct buffer *out)
+static void write_values(const struct job_check *check, struct buffer *out)
 {
-    const struct run_values values = {.skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
-                                      .is_guarded = job->is_guarded};
+    const struct job *job = check->job;
+    const struct run_values values = {
+        .used = check->screened, .skip_exit_codes = buffer_bytes(&job->skip_exit_codes), .is_guarded = job->is_guarded};
     run_values_encode(&values, out);
 }
 
@@ -99,7 +87,7 @@ enum status runner_check(struct runner *runner, const struct job_check *check, c
                          struct error *err)
 {
     auto_buffer struct buffer values = {.limit = RUN_VALUES_MAX};
-    write_values(check->job, &values);
+    write_values(check, &values);
     if (values.failed)
         return error_no_memory(err);
     struct trial trial = {.id = check->id,
@@ -155,7 +143,7 @@ enum status runner_check_encode(struct runner *runner, const struct job_check *c
     auto_buffer struct buffer values = {.limit = RUN_VALUES_MAX};
     json_print(&config, job->config != NULL ? job->config : &(cJSON){.type = cJSON_Object});
     variables_assign(&(struct variables){.rows = buffer_bytes(&rows), .keys = runner->config.keys}, &variables);
-    write_values(job, &values);
+    write_values(check, &values);
     assignment.config = buffer_bytes(&config);
     assignment.variables = buffer_bytes(&variables);
     assignment.values = buffer_bytes(&values);

@@ -12,13 +12,13 @@ must_use enum status check_job_new(const struct job_spec *spec, struct bytes doc
                                    struct error *err);
 /* The enum check_flags that follow from the job itself. */
 uint32_t check_job_flags(const struct job_spec *spec, const struct job *job);
-/* The same for jobs whose local checks must have the same result on one machine. `team` may be "". 0: unknown. */
-uint64_t check_job_digest(const struct job *job, const char *team);
+bool check_is_turned_off(struct bytes document); /* by `preflight: false` */
 
 struct job_check {
     struct id id, job_id;
     struct job *job;
     uint32_t flags;
+    struct bytes screened; /* see check_screening_add; empty: the check is for the job's own command */
 };
 /* Checks the job on this node. After OK, `done` is called once, and not during this call. */
 must_use enum status runner_check(struct runner *runner, const struct job_check *check, check_done done, void *arg,

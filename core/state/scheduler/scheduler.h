@@ -212,6 +212,7 @@ void scheduler_count_runs(const struct scheduler *scheduler, uint64_t serial, st
 
 /* Notifiers do not count as jobs. */
 struct scheduler_stats {
+    uint32_t trials; /* their temporary jobs, which `jobs` leaves out */
     uint32_t jobs, jobs_enabled, jobs_held, open_runs, ready, running, backoff, decisions_in_flight;
     uint64_t decided_due_times, stale_decisions;
 };

@@ -126,6 +126,7 @@ struct job {
     bool asks : 1;             /* runs wait for approval; `active` and `waiting` leave them out */
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
     bool is_in_line : 1;
+    bool is_trial : 1;
 };
 static_assert(JOB_CONCURRENT_MAX < 1 << 10 && CONCURRENCY_COUNT <= 8 && MISSED_POLICY_COUNT <= 4, "bits of struct job");
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");

@@ -4,6 +4,7 @@
 
 #include "lib/base/cleanup.h"
 #include "state/apply/apply_internal.h"
+#include "state/hosts/match.h"
 #include "state/policy/policy.h"
 #include "state/sets/sets.h"
 #include "state/trials/trials.h"
@@ -78,6 +79,12 @@ static enum status give_lock_to_runs(struct apply *a, uint64_t saved)
 static enum status share_lock(struct apply *a, uint64_t saved, uint64_t trial)
 {
     TRY(apply_insert_key(a, KEY(&trials_table, saved, trial)));
+
+    struct job_spec spec;
+    TRY(glance_spec(a, saved, &spec));
+    if (spec.rules.is_autonomous)
+        return STATUS_OK;
+
     TRY(set_lock(a, saved, lock_of(saved), true));
     TRY(set_lock(a, trial, lock_of(saved), true));
     return give_lock_to_runs(a, saved);
@@ -109,7 +116,15 @@ enum status trials_forget_job(struct apply *a, const struct job_spec *spec)
 
 /* --- the command --- */
 
-/* Clears `trial_of` unless the jobs need the lock. May refuse the entry. */
+/* Whether the runs that the trial must not overlap are on its own host, and their agent decides them. */
+static bool shares_agent(const struct job_spec *saved, const struct job_spec *trial)
+{
+    if (!saved->rules.is_autonomous || !job_runs_on_hosts(&trial->rules))
+        return false;
+    return saved->rules.on_all_hosts || texts_equal(saved->rules.hosts, trial->rules.hosts);
+}
+
+/* Clears `trial_of` unless the lock or an agent keeps the jobs apart. May refuse the entry. */
 static enum status judge_saved_job(struct apply *a, struct job_spec *trial)
 {
     struct job_spec saved;
@@ -130,6 +145,9 @@ static enum status judge_saved_job(struct apply *a, struct job_spec *trial)
     const uint32_t places = own_places < saved_places ? own_places : saved_places;
     const bool can_lock = !saved.rules.is_autonomous && saved.rules.ping_grace_ms == 0;
     if (places == 1 && can_lock)
+        return STATUS_OK;
+
+    if (places == saved_places && shares_agent(&saved, trial))
         return STATUS_OK;
 
     trial->rules.trial_of = 0;

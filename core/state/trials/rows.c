@@ -12,6 +12,18 @@ const struct row_table trials_table = {
     .needs = {&sched_table, {1}, NULL},
 };
 
+enum status state_find_saved_job(struct state_view *view, uint64_t serial, struct id *ret, struct error *err)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(view, serial, &spec, err));
+    if (spec.rules.trial_of == 0)
+        return STATUS_NOT_FOUND;
+
+    TRY(state_get_spec(view, (uint64_t)spec.rules.trial_of, &spec, err));
+    *ret = spec.id;
+    return STATUS_OK;
+}
+
 void trial_encode(const struct job_spec *spec, struct bytes document, struct bytes nodes, struct buffer *out)
 {
     auto_buffer struct buffer row = {.limit = ENTRY_SIZE_MAX};

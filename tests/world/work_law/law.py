@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from harness import instant, rfc3339
 
-from work_law import after, calls, moves, quiet
+from work_law import after, calls, moves, quiet, trials
 from work_law.ledger import MAYBE, YES
 
 ABOUT_WORK = ("work", "times", "calls")
@@ -80,6 +80,7 @@ def violations(story, problems):
     yield from calls.violations(story)
     yield from moves.violations(story)
     yield from quiet.violations(story)
+    yield from trials.violations(story) if trials.applies(story) else ()
     yield from after.violations(story) if after.applies(story) else ()
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
     for one in story.journal.attempts:

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from harness import instant, rfc3339
 
-from work_law import after, calls, moves, quiet
+from work_law import after, calls, moves, quiet, trials
 from work_law.journal import Span
 from work_law.law import ABOUT_WORK, MOMENT_S, is_about, shows
 from work_law.ledger import MAYBE, NO, YES, Work
@@ -319,7 +319,7 @@ def disturb(story):
         count = story.numbers.choice((0, 1, 1, 2, 2))
         while count:
             count -= perform(story, *story.numbers.choices(list(WEIGHTS), WEIGHTS.values()))
-        for function in moves.draw(story):
+        for function in moves.draw(story) + trials.draw(story):
             perform(story, function)
         if text := quiet.mute(story):
             story.note(text)

@@ -8,7 +8,7 @@ from world import START, Agent, Node, listens
 from agents import token
 from harness import instant, rfc3339, wait_for
 from laws.inbox import Inbox
-from work_law import after, calls, law, quiet
+from work_law import after, calls, law, quiet, trials
 from work_law.journal import Journal, Span
 from work_law.ledger import Job, Ledger, Work
 
@@ -91,6 +91,7 @@ class Story(contextlib.ExitStack):
         self.journal = Journal(self.node.work, self.now)
         self.callback(self.journal.file.close)
         self.ledger = Ledger(self.journal)
+        trials.prepare(self)
         if has_hosts:
             wait_for(lambda: self.api("GET", "/host-key")["digest"], "the key of the cluster")
             word = token(self.node, tags=EACH_HOST["tags"])
@@ -156,6 +157,7 @@ class Story(contextlib.ExitStack):
     def look(self):
         """Notes the due times that have passed, and what the commands did."""
         self.journal.read(self.now)
+        self.trial_journal.read(self.now)
         if after.applies(self):
             return after.follow(self)
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:

@@ -222,7 +222,8 @@ static void read_check(const cJSON *check, bool is_on_hosts, cJSON *result)
     if (is_on_hosts)
         add(result, "problems", "its hosts are drained, or lack its line; see chronosctl host list");
     else
-        add(result, "problems", "no node has its executor and the tags of its placement; see chronosctl node list");
+        add(result, "problems",
+            "no node has its executor and the tags of its placement, or these nodes are drained; see chronosctl node list");
 }
 
 /* Returns the HTTP status, and the body in *ret. 0: there was no response, which it has reported. */

@@ -1,4 +1,5 @@
 /* job try: runs an unsaved definition once. The node owns the trial, so this command only starts and watches it. */
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -6,24 +7,93 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/try_alone.h"
 #include "ctl/terminal/terminal.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "model/trial/outputs.h"
+#include "state/rows/members.h"
 
-/* `on` may be NULL. */
-static int send_trial(struct invocation *invocation, const struct manifest_item *item, const char *on, bool is_dry_run,
-                      cJSON **ret)
+/* `values` has an object of texts for each prefix of query parameters. `on` may be NULL. */
+static void write_path(const struct invocation *invocation, const cJSON *values, const char *on, bool is_dry_run,
+                       struct buffer *path)
+{
+    api_path(path, "jobs:try", NULL, is_dry_run ? "?dry_run=true" : NULL);
+    if (on != NULL)
+        query_append(path, "on", on);
+    if (arguments_switch(&invocation->arguments, "all", false))
+        query_append(path, "all", "true");
+
+    const cJSON *kind, *value;
+    cJSON_ArrayForEach(kind, values) {
+        cJSON_ArrayForEach(value, kind) {
+            char name[HTTP_TARGET_MAX];
+            (void)snprintf(name, sizeof name, "%s%s", kind->string, value->string);
+            query_append(path, name, cJSON_IsString(value) ? value->valuestring : "");
+        }
+    }
+}
+
+static int send_trial(struct invocation *invocation, const struct manifest_item *item, const cJSON *values,
+                      const char *on, bool is_dry_run, cJSON **ret)
 {
     auto_buffer struct buffer path = {.size = 0};
-    api_path(&path, "jobs:try", NULL, is_dry_run ? "?dry_run=true" : NULL);
-    if (on != NULL)
-        query_append(&path, "on", on);
-    if (arguments_switch(&invocation->arguments, "all", false))
-        query_append(&path, "all", "true");
+    write_path(invocation, values, on, is_dry_run, &path);
+    if (path.failed || path.size > HTTP_TARGET_MAX)
+        return complain_usage("the values of a trial must fit into a URL of %d KiB", HTTP_TARGET_MAX / 1024);
 
     const struct request request = {.method = "POST", .path = path.data, .repeatable = is_dry_run, .once = !is_dry_run};
     return send_job(invocation, item->label, &request, item->json, ret, NULL);
+}
+
+/* `needs`: texts, the names of query parameters. */
+static int ask_for_values(struct bytes needs)
+{
+    auto_buffer struct buffer flags = {.limit = JOB_DOCUMENT_MAX};
+    for (const char *need = texts_next(needs, NULL); need != NULL; need = texts_next(needs, need)) {
+        const bool is_param = strncmp(need, TRIAL_PARAM_PREFIX, strlen(TRIAL_PARAM_PREFIX)) == 0;
+        const char *dot = strchr(need, '.');
+        buffer_appendf(&flags, " %s %s=VALUE", is_param ? "-p" : "--with-output", dot != NULL ? dot + 1 : need);
+    }
+    return complain_usage("the trial lacks values; add%s", flags.size > 0 ? flags.data : "");
+}
+
+/* The next request reports any failure. */
+static bool is_invalid_on_server(struct invocation *invocation, const cJSON *job)
+{
+    auto_buffer struct buffer body = {.limit = 4 * JOB_DOCUMENT_MAX};
+    json_print(&body, job);
+
+    struct response response;
+    struct error ignored;
+    const struct request request = {
+        .method = "POST", .path = "/api/v1/jobs:try?dry_run=true", .body = body.data, .repeatable = true};
+    if (client_call(invocation->client, &request, &response, &ignored) != STATUS_OK)
+        return false;
+
+    const bool is_invalid = response.status == 422;
+    response_deinit(&response);
+    return is_invalid;
+}
+
+/* Fills `values` from the flags. May change the job, if it needs other documents of the files. */
+static enum status prepare(struct invocation *invocation, const struct manifest *manifest, cJSON *job, cJSON *values,
+                           struct buffer *needs, struct error *err)
+{
+    TRY(job_flags_pairs(&invocation->arguments, "param", values, TRIAL_PARAM_PREFIX, err));
+    TRY(job_flags_pairs(&invocation->arguments, "with-output", values, TRIAL_OUTPUT_PREFIX, err));
+    if (manifest->count == 1)
+        return STATUS_OK;
+    if (!is_invalid_on_server(invocation, job))
+        return STATUS_OK;
+
+    bool took_outputs = false;
+    TRY(try_alone(manifest, job, json_get(values, TRIAL_OUTPUT_PREFIX), needs, &took_outputs, err));
+    if (took_outputs)
+        cJSON_DeleteItemFromObjectCaseSensitive(values, TRIAL_OUTPUT_PREFIX);
+    return STATUS_OK;
 }
 
 static int confirm(const struct invocation *invocation, const cJSON *preview)
@@ -84,13 +154,26 @@ static int watch_runs(struct invocation *invocation, const cJSON *first)
     return worst;
 }
 
-static int try_item(struct invocation *invocation, const struct manifest_item *item)
+static int try_item(struct invocation *invocation, const struct manifest *manifest, const struct manifest_item *item)
 {
     const struct arguments *arguments = &invocation->arguments;
+    auto_json cJSON *values = cJSON_CreateObject();
+    auto_buffer struct buffer needs = {.limit = JOB_DOCUMENT_MAX};
+    struct error err;
+    if (prepare(invocation, manifest, item->json, values, &needs, &err) != STATUS_OK)
+        return complain_usage("%s%s%s", err.field, err.field[0] != '\0' ? ": " : "", err.message);
+
     auto_json cJSON *preview = NULL;
-    int code = send_trial(invocation, item, arguments_text(arguments, "on"), true, &preview);
+    int code = send_trial(invocation, item, values, arguments_text(arguments, "on"), true, &preview);
     if (code != EXIT_CODE_OK)
         return code;
+
+    const cJSON *need;
+    cJSON_ArrayForEach(need, json_get(preview, "needs"))
+        if (cJSON_IsString(need))
+            texts_add(&needs, need->valuestring);
+    if (needs.size > 0 && !needs.failed)
+        return ask_for_values(buffer_bytes(&needs));
 
     const bool leaves_out = json_has_true(preview, "has_all") && !arguments_switch(arguments, "all", false);
     complain(NULL, "%s%s", json_get_text(preview, "summary"), leaves_out ? " With --all, it runs on all of them." : "");
@@ -101,7 +184,7 @@ static int try_item(struct invocation *invocation, const struct manifest_item *i
         return code;
 
     auto_json cJSON *run = NULL;
-    code = send_trial(invocation, item, json_get_string(preview, "on"), false, &run);
+    code = send_trial(invocation, item, values, json_get_string(preview, "on"), false, &run);
     if (code != EXIT_CODE_OK)
         return code;
     return watch_runs(invocation, run);
@@ -123,7 +206,7 @@ static int try_chosen(struct invocation *invocation, const struct manifest *mani
 
     if (chosen == NULL)
         return complain_usage("the file has no job%s%s", name != NULL ? " named " : "", name != NULL ? name : "");
-    return try_item(invocation, chosen);
+    return try_item(invocation, manifest, chosen);
 }
 
 static int run_job_try(struct invocation *invocation)
@@ -147,6 +230,8 @@ static int run_job_try(struct invocation *invocation)
 static const struct flag job_try_flags[] = {
     JOB_FILES_FLAG,
     {"job", 0, FLAG_TEXT, "JOB", "the job to try, if the file has several"},
+    PARAM_FLAG,
+    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "an output of an earlier step that the job uses; repeatable"},
     {"on", 0, FLAG_TEXT, "NAME", "run on this host or node of the job's placement"},
     {"all", 0, FLAG_SWITCH, NULL, "if the job runs on all hosts or nodes, try it on all of them; asks first"},
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask for confirmation"},
@@ -162,7 +247,8 @@ const struct command command_job_try = {
     .flags = job_try_flags,
     .run = run_job_try,
     .summary = "Run the job of a file once, without saving it",
-    .examples = "chronosctl job try -f backup.yaml\n",
+    .examples =
+        "chronosctl job try -f backup.yaml\nchronosctl job try -f etl.yaml --job load --with-output extract.file=/srv/old.csv\n",
     .details =
         "A trial is a real run, with the job's placement, user, locks, overlap rule and approval. It changes no health\n"
         "and starts no dependent job. The exit code is 4 unless it succeeds.\n",

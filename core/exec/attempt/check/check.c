@@ -11,6 +11,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/sandbox/command_uses.h"
 #include "lib/sandbox/probe.h"
+#include "state/rounds/values.h"
 
 enum { PROBE_ARGUMENTS = 3 };
 
@@ -61,6 +62,49 @@ void check_judge(struct attempt *attempt)
     copy_text(buffer_bytes(&output), attempt->message);
 }
 
+/* --- a screening --- */
+
+/* The names are in the order that a list of values needs. */
+void check_screening_add(struct buffer *list, uint32_t index, const char *cwd, const char *command)
+{
+    char name[sizeof "4294967295.run"];
+    (void)snprintf(name, sizeof name, "%02u.cwd", index);
+    values_append(list, name, VALUE_TEXT, cwd != NULL ? cwd : "");
+    (void)snprintf(name, sizeof name, "%02u.run", index);
+    values_append(list, name, VALUE_TEXT, command);
+}
+
+static void write_screening(struct probe_subject subject, struct bytes list, struct buffer *out)
+{
+    struct value value = {.name = NULL};
+    subject.shell = NULL;
+    probe_begin_screening(out);
+    for (unsigned index = 0; index < CHECK_SCREENED_MAX && values_next(list, &value); index++) {
+        subject.cwd = value.text[0] != '\0' ? value.text : NULL;
+        if (!values_next(list, &value))
+            return;
+        subject.command = value.text;
+        probe_add_to_screening(&subject, index, out);
+    }
+}
+
+uint64_t check_screening_suspects(const struct check_result *result)
+{
+    if (result->verdict != CHECK_OK || strlen(result->text) == sizeof result->text - 1)
+        return UINT64_MAX;
+
+    uint64_t suspects = 0;
+    for (const char *at = result->text; *at != '\0'; at += strspn(at, " ")) {
+        char *end;
+        const unsigned long index = strtoul(at, &end, 10);
+        if (end == at || index >= CHECK_SCREENED_MAX)
+            return UINT64_MAX; /* the mask of a secret has replaced a number */
+        suspects |= UINT64_C(1) << index;
+        at = end;
+    }
+    return suspects;
+}
+
 /* --- the probe of a command --- */
 
 static void accept_exit_code(struct probe_subject *subject, long code)
@@ -70,6 +114,14 @@ static void accept_exit_code(struct probe_subject *subject, long code)
     subject->accepts_no_start |= is_no_start || code == EXIT_OF_FLOCK;
     subject->accepts_errors |= is_no_start;
     subject->accepts_errors |= code == EXIT_FAILURE || code == EXIT_SYNTAX;
+}
+
+bool check_faults_are_accepted(struct bytes skip_exit_codes)
+{
+    struct probe_subject subject = {.command = NULL};
+    for (size_t i = 0; i < skip_exit_codes.size; i++)
+        accept_exit_code(&subject, ((const uint8_t *)skip_exit_codes.data)[i]);
+    return subject.accepts_no_start;
 }
 
 /* `text` gets the arguments as a command. */
@@ -143,7 +195,10 @@ bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, 
         read_arguments(run, &subject, &arguments);
 
     buffer_init(&probe->script, PROBE_BYTES_MAX);
-    probe_write(&subject, &probe->script);
+    if (values.used.size > 0)
+        write_screening(subject, values.used, &probe->script);
+    else
+        probe_write(&subject, &probe->script);
     if (arguments.failed || probe->script.failed)
         return false;
 

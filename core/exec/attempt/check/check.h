@@ -30,6 +30,17 @@ typedef void (*check_done)(void *arg, const struct check_result *result);
 struct check_result check_result_make(enum check_verdict verdict, const char *text);
 struct check_result check_result_of(const struct run_report *report);
 
+/* Whether one of these exit codes, a byte for each, stands for a program that does not start. */
+bool check_faults_are_accepted(struct bytes skip_exit_codes);
+
+/* --- a screening: one check for the commands of several jobs, with the user and the environment of the first --- */
+
+enum { CHECK_SCREENED_MAX = 64 };
+/* Appends a command to a list for run_values.used, which a check needs for nothing else. `cwd` may be NULL. */
+void check_screening_add(struct buffer *list, uint32_t index, const char *cwd, const char *command);
+/* A bit for each command that needs a check of its own. */
+uint64_t check_screening_suspects(const struct check_result *result);
+
 /* --- for the dispatcher and the verdict --- */
 
 struct attempt;

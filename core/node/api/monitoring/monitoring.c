@@ -24,6 +24,8 @@ void monitoring_changes(struct api *api, const struct state_changes *changes)
 {
     for (uint32_t i = 0; i < changes->count; i++) {
         const struct state_change *change = &changes->items[i];
+        if (change->is_trial)
+            continue;
         if (change->kind == CHANGE_CLOSED)
             count_run(api, change);
         else if (change->kind == CHANGE_HOST_RUN)

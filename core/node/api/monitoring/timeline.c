@@ -14,7 +14,9 @@
 #include "node/forecast/forecast.h"
 #include "node/index/minutes.h"
 #include "node/index/timeline.h"
+#include "state/jobs/selection.h"
 #include "state/tables.h"
+#include "state/trials/names.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -85,7 +87,7 @@ static enum status read_ended(struct timeline_query *query, const struct id *fir
     enum minute_count what;
     while (rows_next(&rows, &row))
         if (row.trigger != TRIGGER_NOTIFICATION && timeline_count_of(row.status, &what) &&
-            is_in_scope(query, row.serial))
+            !text_names_trial(document_member_text(row.json, "job_name")) && is_in_scope(query, row.serial))
             minutes_add(query->past, row.scheduled_ms, what, 1);
     return rows_end(&rows, STATUS_OK);
 }
@@ -106,7 +108,8 @@ static enum status read_open(struct timeline_query *query)
     struct open_run open;
     struct rows rows = rows_of(query->view, KEY(&open_table), query->err);
     while (rows_next(&rows, &open))
-        if (open.trigger != TRIGGER_NOTIFICATION && is_in_scope(query, open.serial))
+        if (open.trigger != TRIGGER_NOTIFICATION && !job_name_is_trial(open.job_name) &&
+            is_in_scope(query, open.serial))
             minutes_add(query->open, open.scheduled_ms, open.phase == PHASE_RUNNING ? MINUTE_RUNNING : MINUTE_DUE, 1);
     return rows_end(&rows, STATUS_OK);
 }

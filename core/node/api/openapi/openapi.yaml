@@ -438,6 +438,8 @@ routes:
       job: text - the saved job that it would replace; by default the one with its name
       "on": text - the host or node
       all: boolean - if the job runs on all hosts or nodes, true runs the trial on all of them too
+      param.KEY: map 0..64 of text - the value of a parameter, such as param.region=us
+      output.KEY: map 0..64 of text - an output of an earlier step, such as output.dump.file=/srv/a.csv
     body: NewJob
     "200": TrialPreview - with dry_run
     "202": StartedRun
@@ -2936,6 +2938,7 @@ types:
     runs: integer - on how many machines
     on?: text - the chosen host or node; pass it to the request that starts the trial
     has_all: boolean - the job is for all hosts or nodes
+    needs: list of text - the query parameters that the trial lacks, such as output.dump.file
   EarlyWarning:
     job_id: JobId
     job_name: text

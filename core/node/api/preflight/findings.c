@@ -54,7 +54,9 @@ enum status finding_settle(struct api *api, struct state_view *view, const struc
     memcpy(warning.place, finding->place.name, sizeof warning.place);
     TRY(row_get_or_zeros(view, KEY(&early_warnings_table, finding->job, early_warning_place(&warning)), &stored, err));
     const bool is_open = stored.cause[0] != '\0';
-    *ret = is_open ? SEQUEL_WATCH : SEQUEL_NONE;
+    *ret = SEQUEL_NONE;
+    if (stored.job_version > finding->job_version)
+        return STATUS_OK;
 
     if (result->verdict != CHECK_CANNOT_START) {
         if (!is_open || result->verdict == CHECK_UNANSWERED)
@@ -66,7 +68,8 @@ enum status finding_settle(struct api *api, struct state_view *view, const struc
     TRY(rows_count(view, KEY(&early_warnings_table, finding->job), EARLY_WARNINGS_OF_JOB_MAX, &count, err));
     if (!is_open && count == EARLY_WARNINGS_OF_JOB_MAX)
         return STATUS_OK;
-    *ret = is_open || finding->is_second ? SEQUEL_WATCH : SEQUEL_CONFIRM;
+    if (!is_open)
+        *ret = finding->is_second ? SEQUEL_WATCH : SEQUEL_CONFIRM;
     if (*ret == SEQUEL_CONFIRM)
         return STATUS_OK;
 
@@ -78,6 +81,15 @@ enum status finding_settle(struct api *api, struct state_view *view, const struc
     if (is_same_run && strcmp(stored.cause, warning.cause) == 0)
         return STATUS_OK;
     return propose_warning(api, finding->job, &warning, err);
+}
+
+enum status finding_find_room(struct state_view *view, uint64_t job, uint32_t host, struct error *err)
+{
+    bool is_open = false;
+    uint32_t count = 0;
+    TRY(row_exists(view, KEY(&early_warnings_table, job, host), &is_open, err));
+    TRY(rows_count(view, KEY(&early_warnings_table, job), EARLY_WARNINGS_OF_JOB_MAX, &count, err));
+    return is_open || count == EARLY_WARNINGS_OF_JOB_MAX ? STATUS_TOO_MANY : STATUS_OK;
 }
 
 enum status findings_prune(struct api *api, struct state_view *view, uint64_t job, const struct checked_job *checked,
@@ -93,7 +105,8 @@ enum status findings_prune(struct api *api, struct state_view *view, uint64_t jo
             status = place_read(api, view, checked, &place, err);
 
         warning.cause[0] = '\0';
-        if (status == STATUS_OK && !place.may_get_job)
+        const bool is_obsolete = !place.may_get_job || place.is_lost;
+        if (status == STATUS_OK && is_obsolete)
             status = propose_warning(api, job, &warning, err);
     }
     return rows_end(&rows, status);

@@ -12,13 +12,16 @@ struct finding {
     bool is_second; /* the check before it had found that the job cannot start */
 };
 
+/* WATCH: a new warning is proposed. */
 enum finding_sequel { SEQUEL_NONE, SEQUEL_CONFIRM, SEQUEL_WATCH };
 must_use enum status finding_settle(struct api *api, struct state_view *view, const struct finding *finding,
                                     const struct check_result *result, enum finding_sequel *ret, struct error *err);
+/* TOO_MANY: a fault on this host would add no warning. */
+must_use enum status finding_find_room(struct state_view *view, uint64_t job, uint32_t host, struct error *err);
 /* `times`: the text of a check with CHECK_SCRIPT_TIME. */
 must_use enum status finding_note_script(struct api *api, struct state_view *view, uint64_t job, const char *times,
                                          struct error *err);
-/* Ends the warnings about places that do not get the job any more. `checked` NULL: all of them. */
+/* Ends the warnings about places that are lost or do not get the job. `checked` NULL: all of them. */
 must_use enum status findings_prune(struct api *api, struct state_view *view, uint64_t job,
                                     const struct checked_job *checked, struct error *err);
 

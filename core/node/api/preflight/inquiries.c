@@ -252,7 +252,8 @@ static enum status walk(struct inquiry *inquiry, struct error *err)
         else if (inquiry->asker == 0 && place->node[0] != '\0')
             ask_node(inquiry, place->node);
         else if (inquiry->asker == 0)
-            add_result(inquiry, place, CHECK_UNKNOWN, "the host is not connected");
+            add_result(inquiry, place, CHECK_UNKNOWN,
+                       place->host != 0 ? "the host is not connected" : "the node is not reachable");
     }
     wake(inquiry->owner, 1);
     return STATUS_OK;

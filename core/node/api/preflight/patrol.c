@@ -1,14 +1,20 @@
-/* Decides when this node checks which job. A pass visits all jobs once an hour, and appointments visit single ones in
- * between. Each tick does a fixed amount of work, which limits the CPU time with any number of jobs and hosts. All of
- * this is in memory: after a restart, the first pass finds the same results again. */
+/* Decides when this node checks which job. A pass visits all jobs once an hour, and appointments visit single jobs in
+ * between. Each tick does a fixed amount of work, and ticks come faster only if the pass would miss its hour. Agents
+ * check their watched lines by themselves, so the node only follows up their faults. All of this is in memory: after a
+ * restart, the first pass finds the same results again. */
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "lib/schedule/rare.h"
 #include "model/document.h"
+#include "node/agent_server/checks.h"
 #include "node/api/preflight/findings.h"
+#include "node/api/preflight/groups.h"
 #include "node/api/preflight/preflight.h"
+#include "state/copies/read.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/preflight/preflight.h"
@@ -19,6 +25,8 @@ enum {
     SETTLE_MS = 30 * 1000,         /* after an edit, and between the two checks; a deployment may be under way */
     WATCH_MS = 5 * 60 * 1000,      /* while a warning is open */
     TICK_MS = 200,
+    HURRIED_TICK_MS = 10,
+    PASS_AIM_MS = 45 * 60 * 1000, /* leaves a reserve, because the last jobs may be the most work */
 
     /* The work of a tick, and the price of each step. */
     TICK_WORK = 512,
@@ -27,13 +35,13 @@ enum {
     WORK_OF_NODE_CHECK = TICK_WORK,
 
     OPEN_CHECKS_MAX = 64,
-    APPOINTMENTS_MAX = 1024, /* the second half is for confirmations, which no pass can replace */
-    DIGESTS_MAX = 8192,
-    GAPS_COMPARED = 8,
+    APPOINTMENTS_MAX = 1024, /* the second half is for what a pass has found */
+    WATCHES_MAX = 256,       /* open warnings that are checked in each WATCH_MS */
+    LOGGED_PASS_JOBS = 500,
     ANCESTORS_MAX = 16,
 };
 
-enum purpose { FOR_PASS, FOR_EDIT, FOR_CONFIRMATION, FOR_WATCH, FOR_FAILURE };
+enum purpose { FOR_PASS, FOR_EDIT, FOR_SUSPICION, FOR_CONFIRMATION, FOR_WATCH, FOR_FAILURE };
 
 struct appointment {
     uint64_t job;
@@ -46,26 +54,35 @@ struct open_check {
     struct patrol *patrol; /* NULL: free */
     struct finding finding;
     enum purpose purpose;
-    uint64_t digest;
+    struct group_members members;
+};
+
+struct pass {
+    bool is_under_way;
+    uint64_t began_ms;
+    uint64_t next_job;
+    uint64_t job_count, check_count; /* so far */
+    struct check_groups groups;
 };
 
 struct patrol {
     struct api *api;
     uv_timer_t timer;
-    uint64_t wakes_ms, ticked_ms;
+    uint64_t wakes_ms, next_tick_ms;
     int work_left;
 
-    uint64_t pass_ms;              /* when the next pass begins */
-    uint64_t next_job;             /* of the present pass; 0: there is none */
-    uint64_t healthy[DIGESTS_MAX]; /* check_job_digest of what this pass has found in order */
+    uint64_t pass_ms; /* when the next pass begins */
+    struct pass pass;
+    uint64_t watch_ms, next_watched; /* when it looks at the open warnings, and from which job on */
     struct appointment appointments[APPOINTMENTS_MAX];
     uint32_t appointment_count;
 
-    /* The present visit, if `checked` has a job: */
-    struct checked_job checked;
+    /* The present visit, if `group` has a job: */
+    struct check_group group;
     struct appointment visit;
     struct job_place cursor;
     bool has_nothing_local; /* a check on a node could find nothing */
+    bool is_exempt;         /* a watched line whose agents are told not to check it */
 
     struct open_check checks[OPEN_CHECKS_MAX];
     uint32_t open_count;
@@ -81,8 +98,8 @@ static uint64_t now_of(const struct patrol *patrol)
 
 static void wake_by(struct patrol *patrol, uint64_t at_ms)
 {
-    if (at_ms < patrol->ticked_ms + TICK_MS)
-        at_ms = patrol->ticked_ms + TICK_MS;
+    if (at_ms < patrol->next_tick_ms)
+        at_ms = patrol->next_tick_ms;
     if (at_ms >= patrol->wakes_ms)
         return;
 
@@ -101,7 +118,8 @@ static void begin_pass_soon(struct patrol *patrol)
 
 static void appoint(struct patrol *patrol, uint64_t job, uint32_t host, enum purpose purpose, uint64_t after_ms)
 {
-    if (patrol->appointment_count >= (purpose == FOR_CONFIRMATION ? APPOINTMENTS_MAX : APPOINTMENTS_MAX / 2)) {
+    const bool follows_fault = purpose == FOR_SUSPICION || purpose == FOR_CONFIRMATION;
+    if (patrol->appointment_count >= (follows_fault ? APPOINTMENTS_MAX : APPOINTMENTS_MAX / 2)) {
         if (purpose == FOR_EDIT)
             begin_pass_soon(patrol);
         return;
@@ -150,6 +168,45 @@ void patrol_changes(struct patrol *patrol, const struct state_changes *changes)
     }
 }
 
+static enum status take_line_fault(struct patrol *patrol, const struct id *line, uint32_t host, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct copy_row copy;
+    struct job_row job;
+    TRY(state_view_begin(cluster_state(patrol->api->config.cluster), &view, err));
+    TRY(state_get_copy(&view, line, host, &copy, err));
+    TRY(state_get_job(&view, line, &job, err));
+    TRY(finding_find_room(&view, job.serial, host, err));
+
+    appoint(patrol, job.serial, host, FOR_CONFIRMATION, SETTLE_MS);
+    return STATUS_OK;
+}
+
+static void on_line_fault(void *arg, const struct id *line, uint32_t host)
+{
+    struct patrol *patrol = arg;
+    struct error ignored; /* the agent reports the fault again */
+    if (patrol->appointment_count < APPOINTMENTS_MAX / 2)
+        (void)!take_line_fault(patrol, line, host, &ignored);
+}
+
+/* Each node looks at each warning, because the node that opened it may be down. */
+static enum status watch_warnings(struct patrol *patrol, struct state_view *view, struct error *err)
+{
+    struct rows rows =
+        rows_from(view, KEY(&early_warnings_table), KEY(&early_warnings_table, patrol->next_watched), err);
+    struct early_warning warning;
+    patrol->next_watched = 0;
+    for (int count = 0; rows_next(&rows, &warning); count++) {
+        if (count == WATCHES_MAX) {
+            patrol->next_watched = key_number(&rows.key, 0);
+            break;
+        }
+        appoint(patrol, key_number(&rows.key, 0), (uint32_t)warning.host, FOR_WATCH, 0);
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
 /* --- which jobs --- */
 
 /* A frequent job shows a fault by itself, about as soon as a check would. */
@@ -166,12 +223,9 @@ static bool is_due_rarely(const struct api *api, const struct job_spec *spec)
     if (job_spec_compile(spec, api->config.scheduler, &schedule, &ignored) != STATUS_OK)
         return false;
 
-    int64_t last_ms = due_ms;
-    int gaps = 0;
-    while (gaps < GAPS_COMPARED && schedule_next(schedule, last_ms, &last_ms))
-        gaps++;
+    const bool is_rare = schedule_is_rare(schedule, due_ms);
     schedule_free(schedule);
-    return gaps < GAPS_COMPARED || last_ms - due_ms >= (int64_t)GAPS_COMPARED * HOUR_MS;
+    return is_rare;
 }
 
 /* A step is as frequent as the job above it that has a schedule. NOT_FOUND: the job gets no checks. */
@@ -218,10 +272,16 @@ static enum status load_job(struct patrol *patrol, struct state_view *view, stru
 
     struct job_row row;
     TRY(state_get_job(view, &spec.id, &row, err));
-    if (contains(document_member(row.document, "preflight"), "false"))
+    patrol->is_exempt = check_is_turned_off(row.document);
+    if (patrol->is_exempt && !spec.rules.watched)
         return STATUS_NOT_FOUND;
+
+    TRY(checked_job_init(&patrol->group.first, spec.serial, buffer_bytes(&kept), row.document, err));
     patrol->has_nothing_local = strcmp(spec.executor, "shell") != 0 && !contains(row.document, "${");
-    return checked_job_init(&patrol->checked, spec.serial, buffer_bytes(&kept), row.document, err);
+    patrol->has_nothing_local &= !job_runs_on_hosts(&spec.rules);
+    if (patrol->visit.purpose == FOR_PASS && !patrol->has_nothing_local)
+        patrol->group.key = check_group_key(patrol->api, &patrol->group.first, row.document);
+    return STATUS_OK;
 }
 
 /* --- checks --- */
@@ -235,8 +295,6 @@ static enum status take_result(const struct open_check *check, const struct chec
     if (check->purpose == FOR_FAILURE)
         return finding_note_script(patrol->api, &view, finding->job, result->text, err);
 
-    if (result->verdict == CHECK_OK)
-        patrol->healthy[check->digest % DIGESTS_MAX] = check->digest;
     enum finding_sequel sequel = SEQUEL_NONE;
     const enum status status = finding_settle(patrol->api, &view, finding, result, &sequel, err);
     if (sequel == SEQUEL_CONFIRM)
@@ -246,29 +304,31 @@ static enum status take_result(const struct open_check *check, const struct chec
     return status;
 }
 
-static void on_checked(void *arg, const struct check_result *result)
+static void take_suspects(const struct open_check *check, const struct check_result *result)
 {
-    struct open_check *check = arg;
-    struct patrol *patrol = check->patrol;
-    struct error ignored; /* the next check comes to the same result */
-    if (!patrol->api->draining)
-        (void)!take_result(check, result, &ignored);
+    const uint64_t suspects = check_group_suspects(&check->members, result);
+    for (uint32_t i = 0; i < check->members.count; i++)
+        if ((suspects >> i & 1) != 0)
+            appoint(check->patrol, check->members.serials[i], check->finding.place.host, FOR_SUSPICION, 0);
+}
 
-    patrol->checks_node &= check->finding.place.host != 0;
-    patrol->open_count--;
+static void end_check(struct open_check *check)
+{
+    check->patrol->checks_node &= check->finding.place.host != 0;
+    check->patrol->open_count--;
     check->patrol = NULL;
 }
 
-/* Many jobs call one program with different arguments, so a pass checks that once. */
-static bool is_known_healthy(const struct patrol *patrol, struct open_check *check)
+static void on_checked(void *arg, const struct check_result *result)
 {
-    if (patrol->has_nothing_local || check->purpose != FOR_PASS)
-        return patrol->has_nothing_local;
-
-    const struct job *job = patrol->checked.job;
-    const struct team *team = teams_find(&patrol->api->indexes.teams, job->name, job->tags);
-    check->digest = check_job_digest(job, team != NULL ? team->name : "");
-    return check->digest != 0 && patrol->healthy[check->digest % DIGESTS_MAX] == check->digest;
+    struct open_check *check = arg;
+    struct error ignored; /* the next check comes to the same result */
+    const bool is_wanted = !check->patrol->api->draining;
+    if (is_wanted && check->members.count > 0)
+        take_suspects(check, result);
+    else if (is_wanted)
+        (void)!take_result(check, result, &ignored);
+    end_check(check);
 }
 
 static void start_check(struct patrol *patrol, const struct job_place *place)
@@ -279,22 +339,24 @@ static void start_check(struct patrol *patrol, const struct job_place *place)
         check++;
     *check = (struct open_check){.patrol = patrol,
                                  .purpose = purpose,
-                                 .finding = {.job = patrol->visit.job,
-                                             .job_version = patrol->checked.spec.version,
+                                 .members = patrol->group.members,
+                                 .finding = {.job = patrol->group.first.spec.serial,
+                                             .job_version = patrol->group.first.spec.version,
                                              .place = *place,
                                              .is_second = purpose == FOR_CONFIRMATION}};
     patrol->open_count++;
-    if (place->host == 0 && is_known_healthy(patrol, check)) {
+    if (patrol->has_nothing_local) {
         on_checked(check, &(struct check_result){.verdict = CHECK_OK});
         return;
     }
 
     struct error ignored; /* such as an older agent */
     const uint32_t flags = purpose == FOR_FAILURE ? CHECK_SCRIPT_TIME : 0;
+    patrol->pass.check_count += purpose == FOR_PASS;
     patrol->checks_node = place->host == 0;
     patrol->work_left -= place->host == 0 ? WORK_OF_NODE_CHECK : WORK_OF_HOST_CHECK;
-    if (place_check(patrol->api, &patrol->checked, place, flags, on_checked, check, &ignored) != STATUS_OK)
-        on_checked(check, &(struct check_result){.verdict = CHECK_UNANSWERED});
+    if (place_check(patrol->api, &patrol->group.first, place, flags, on_checked, check, &ignored) != STATUS_OK)
+        end_check(check);
 }
 
 /* --- visits --- */
@@ -304,58 +366,122 @@ static enum status visit_next_place(struct patrol *patrol, struct state_view *vi
 {
     struct job_place *place = &patrol->cursor;
     const bool is_for_all = patrol->visit.purpose == FOR_PASS || patrol->visit.purpose == FOR_EDIT;
-    const bool walks = is_for_all && job_runs_on_hosts(&patrol->checked.spec.rules);
+    const bool walks = is_for_all && job_runs_on_hosts(&patrol->group.first.spec.rules);
     patrol->work_left--;
     if (walks) {
-        TRY(place_next(patrol->api, view, &patrol->checked, place, err));
+        TRY(place_next(patrol->api, view, &patrol->group.first, place, err));
     } else {
         place->host = patrol->visit.host;
         (void)snprintf(place->name, sizeof place->name, "%s", cluster_node_id(patrol->api->config.cluster));
-        TRY(place_read(patrol->api, view, &patrol->checked, place, err));
+        TRY(place_read(patrol->api, view, &patrol->group.first, place, err));
     }
 
-    if (place->may_get_job && place_is_here(patrol->api, place))
+    const bool is_own = place->may_get_job && place_is_here(patrol->api, place);
+    if (is_own && patrol->is_exempt)
+        agent_server_exempt_line(patrol->api->config.agent_server, place->host, &patrol->group.first.spec.id);
+    else if (is_own)
         start_check(patrol, place);
     return walks ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
+/* An edit of a line's settings hides its warnings, and may end its exemption. */
+static bool is_left_to_agents(const struct patrol *patrol)
+{
+    const struct job_spec *spec = &patrol->group.first.spec;
+    if (!spec->rules.watched || patrol->is_exempt)
+        return false;
+
+    const bool is_new = patrol->visit.purpose == FOR_EDIT && spec->version == 1;
+    return is_new || patrol->visit.purpose == FOR_PASS;
+}
+
+/* NOT_FOUND: the visit is over. */
 static enum status begin_visit(struct patrol *patrol, struct state_view *view, struct error *err)
 {
     patrol->work_left -= WORK_OF_JOB;
-    patrol->cursor = (struct job_place){.host = 0};
     const enum status status = load_job(patrol, view, err);
     TRY(or_absent(status));
 
-    if (patrol->visit.purpose != FOR_FAILURE)
-        TRY(findings_prune(patrol->api, view, patrol->visit.job, status == STATUS_OK ? &patrol->checked : NULL, err));
-    return status;
+    const bool is_checked = status == STATUS_OK && !patrol->is_exempt;
+    bool has_warnings = false;
+    TRY(rows_exist(view, KEY(&early_warnings_table, patrol->visit.job), &has_warnings, err));
+    if (has_warnings && patrol->visit.purpose != FOR_FAILURE)
+        TRY(findings_prune(patrol->api, view, patrol->visit.job, is_checked ? &patrol->group.first : NULL, err));
+    if (status != STATUS_OK || is_left_to_agents(patrol))
+        return STATUS_NOT_FOUND;
+
+    if (patrol->group.key != 0 && !has_warnings)
+        check_groups_add(&patrol->pass.groups, &patrol->group);
+    return STATUS_OK;
 }
 
-/* False: nothing is due. */
-static bool choose_visit(struct patrol *patrol, struct state_view *view, struct error *err)
+/* --- the pass --- */
+
+static void end_pass(struct patrol *patrol)
 {
+    struct pass *pass = &patrol->pass;
+    const uint64_t took_ms = now_of(patrol) - pass->began_ms;
+    pass->is_under_way = false;
+    if (took_ms > HOUR_MS)
+        LOG_WARN("preflight took more than an hour; set `preflight: false` on jobs that match many hosts",
+                 LOG_U64("checks", pass->check_count), LOG_U64("seconds", took_ms / 1000));
+    else if (pass->job_count >= LOGGED_PASS_JOBS)
+        LOG_INFO("preflight has visited all jobs", LOG_U64("jobs", pass->job_count),
+                 LOG_U64("checks", pass->check_count), LOG_U64("seconds", took_ms / 1000));
+}
+
+static enum status continue_pass(struct patrol *patrol, struct state_view *view, struct error *err)
+{
+    struct pass *pass = &patrol->pass;
+    struct rows jobs = rows_from(view, KEY(&sched_table), KEY(&sched_table, pass->next_job), err);
+    patrol->visit = (struct appointment){.purpose = FOR_PASS};
+    if (rows_first_key(&jobs) != STATUS_OK) {
+        if (!check_groups_take(&pass->groups, &patrol->group))
+            end_pass(patrol);
+        return STATUS_OK;
+    }
+
+    patrol->visit.job = key_number(&jobs.key, 0);
+    pass->next_job = patrol->visit.job + 1;
+    pass->job_count++;
+    return begin_visit(patrol, view, err);
+}
+
+static bool is_behind(const struct patrol *patrol)
+{
+    const uint64_t spent_ms = now_of(patrol) - patrol->pass.began_ms;
+    if (!patrol->pass.is_under_way || spent_ms < WATCH_MS)
+        return false;
+    return spent_ms > PASS_AIM_MS || spent_ms * patrol->api->indexes.jobs.count > patrol->pass.job_count * PASS_AIM_MS;
+}
+
+/* --- ticks --- */
+
+static enum status begin_next_visit(struct patrol *patrol, struct state_view *view, struct error *err)
+{
+    patrol->cursor = (struct job_place){.host = 0};
+    patrol->has_nothing_local = patrol->is_exempt = false;
+    if (!patrol->pass.is_under_way && now_of(patrol) >= patrol->pass_ms) {
+        patrol->pass = (struct pass){.is_under_way = true, .began_ms = now_of(patrol)};
+        patrol->pass_ms = now_of(patrol) + HOUR_MS;
+    }
+
     struct appointment *first = earliest(patrol);
     if (first != NULL && first->due_ms <= now_of(patrol)) {
         patrol->visit = *first;
         *first = patrol->appointments[--patrol->appointment_count];
-        return true;
+        if (patrol->visit.purpose != FOR_EDIT || now_of(patrol) - patrol->visit.due_ms < WATCH_MS)
+            return begin_visit(patrol, view, err);
+
+        begin_pass_soon(patrol); /* the edits pile up, and a pass checks their jobs in groups */
+        return STATUS_OK;
     }
 
-    if (patrol->next_job == 0 && now_of(patrol) >= patrol->pass_ms) {
-        patrol->next_job = 1;
-        patrol->pass_ms = now_of(patrol) + HOUR_MS;
-        memset(patrol->healthy, 0, sizeof patrol->healthy);
-    }
-    if (patrol->next_job == 0 || patrol->appointment_count + OPEN_CHECKS_MAX >= APPOINTMENTS_MAX)
-        return false;
+    if (patrol->pass.is_under_way && patrol->appointment_count + OPEN_CHECKS_MAX < APPOINTMENTS_MAX)
+        return continue_pass(patrol, view, err);
 
-    struct rows jobs = rows_from(view, KEY(&sched_table), KEY(&sched_table, patrol->next_job), err);
-    patrol->next_job = 0;
-    if (rows_first_key(&jobs) != STATUS_OK)
-        return false;
-    patrol->visit = (struct appointment){.job = key_number(&jobs.key, 0), .purpose = FOR_PASS};
-    patrol->next_job = patrol->visit.job + 1;
-    return true;
+    patrol->work_left = 0;
+    return STATUS_OK;
 }
 
 static bool may_go_on(const struct patrol *patrol)
@@ -370,16 +496,19 @@ static void work(struct patrol *patrol)
     if (state_view_begin(cluster_state(patrol->api->config.cluster), &view, &ignored) != STATUS_OK)
         return;
 
+    if (now_of(patrol) >= patrol->watch_ms) {
+        patrol->watch_ms = now_of(patrol) + WATCH_MS;
+        (void)!watch_warnings(patrol, &view, &ignored);
+    }
+
     for (patrol->work_left = TICK_WORK; may_go_on(patrol);) {
         enum status status;
-        if (patrol->checked.job != NULL)
+        if (patrol->group.first.job != NULL)
             status = visit_next_place(patrol, &view, &ignored);
-        else if (choose_visit(patrol, &view, &ignored))
-            status = begin_visit(patrol, &view, &ignored);
         else
-            break;
+            status = begin_next_visit(patrol, &view, &ignored);
         if (status != STATUS_OK)
-            checked_job_deinit(&patrol->checked);
+            check_group_deinit(&patrol->group);
     }
     state_view_end(&view);
 }
@@ -396,7 +525,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct patrol *patrol = timer->data;
     patrol->wakes_ms = UINT64_MAX;
-    patrol->ticked_ms = now_of(patrol);
+    patrol->next_tick_ms = now_of(patrol) + (is_behind(patrol) ? HURRIED_TICK_MS : TICK_MS);
     if (!may_check(patrol->api)) {
         wake_by(patrol, now_of(patrol) + SETTLE_MS);
         return;
@@ -406,9 +535,10 @@ static void on_timer(uv_timer_t *timer)
     work(patrol);
     turn_switch(before);
 
-    const bool is_under_way = patrol->checked.job != NULL || patrol->next_job != 0;
+    const bool is_under_way = patrol->group.first.job != NULL || patrol->pass.is_under_way;
     const struct appointment *first = earliest(patrol);
     wake_by(patrol, is_under_way ? 0 : patrol->pass_ms);
+    wake_by(patrol, patrol->watch_ms);
     if (first != NULL)
         wake_by(patrol, first->due_ms);
 }
@@ -427,17 +557,24 @@ struct patrol *patrol_new(struct api *api)
     uv_unref((uv_handle_t *)&patrol->timer); /* it is always set, and must not keep the loop alive */
     patrol->wakes_ms = UINT64_MAX;
     patrol->pass_ms = now_of(patrol) + FIRST_PASS_MS;
+    patrol->watch_ms = now_of(patrol) + WATCH_MS;
+    if (api->config.agent_server != NULL)
+        agent_server_listen_for_faults(api->config.agent_server, on_line_fault, patrol);
     wake_by(patrol, patrol->pass_ms);
     return patrol;
 }
 
 void patrol_close(struct patrol *patrol)
 {
+    if (patrol->api->config.agent_server != NULL)
+        agent_server_listen_for_faults(patrol->api->config.agent_server, NULL, NULL);
     uv_close((uv_handle_t *)&patrol->timer, NULL);
 }
 
 void patrol_free(struct patrol *patrol)
 {
-    checked_job_deinit(&patrol->checked);
+    do
+        check_group_deinit(&patrol->group);
+    while (check_groups_take(&patrol->pass.groups, &patrol->group));
     free(patrol);
 }

@@ -8,10 +8,12 @@
 #include "state/copies/read.h"
 #include "state/hosts/read.h"
 
+enum { LOST_AFTER_MS = 2 * 60 * 1000 };
+
 enum status checked_job_init(struct checked_job *ret, uint64_t serial, struct bytes row, struct bytes document,
                              struct error *err)
 {
-    *ret = (struct checked_job){.row = {.limit = ENTRY_SIZE_MAX}};
+    *ret = (struct checked_job){.row = {.limit = ENTRY_SIZE_MAX}, .screened = {.limit = ENTRY_SIZE_MAX}};
     buffer_append(&ret->row, row.data, row.size);
     if (ret->row.failed)
         return error_no_memory(err);
@@ -23,6 +25,7 @@ enum status checked_job_init(struct checked_job *ret, uint64_t serial, struct by
 void checked_job_deinit(struct checked_job *checked)
 {
     buffer_deinit(&checked->row);
+    buffer_deinit(&checked->screened);
     job_unref(checked->job);
     *checked = (struct checked_job){.job = NULL};
 }
@@ -56,8 +59,21 @@ static enum status read_node(const struct api *api, struct state_view *view, con
 {
     struct node_row node;
     TRY(state_get_node(view, place->name, &node, err));
-    memcpy(place->node, node.name, sizeof place->node);
-    place->may_get_job = fits_node(api, checked, &node);
+
+    struct cluster_status cluster;
+    cluster_status_get(api->config.cluster, &cluster);
+    for (uint32_t i = 0; i < cluster.member_count; i++) {
+        const struct cluster_member *member = &cluster.members[i];
+        if (strcmp(member->name, node.name) != 0)
+            continue;
+
+        const bool is_silent = member->last_contact_ms < 0 || member->last_contact_ms > LOST_AFTER_MS;
+        place->may_get_job = node.drained_ms == 0 && fits_node(api, checked, &node);
+        if (member->is_reachable)
+            memcpy(place->node, node.name, sizeof place->node);
+        else
+            place->is_lost = cluster.is_leader && is_silent;
+    }
     return STATUS_OK;
 }
 
@@ -80,14 +96,16 @@ static bool follows_line(const struct job_spec *spec)
     return spec->rules.watched != 0 || spec->rules.cron_entry.size > 0;
 }
 
-static enum status read_host(struct state_view *view, const struct job_spec *spec, struct job_place *place,
-                             struct error *err)
+static enum status read_host(const struct api *api, struct state_view *view, const struct job_spec *spec,
+                             struct job_place *place, struct error *err)
 {
     struct host_row host;
     TRY(state_get_host(view, place->host, &host, err));
     memcpy(place->name, host.name, sizeof place->name);
     if (host.is_up && !host.is_away)
         memcpy(place->node, host.node, sizeof place->node);
+    place->is_lost = !host.is_up && cluster_wall_ms(api->config.cluster) - host.since_ms > LOST_AFTER_MS;
+
     const bool is_drained = host.is_draining && spec->rules.watched == 0; /* no drain stops a watched line */
     if (is_drained || !job_runs_on_hosts(&spec->rules))
         return STATUS_OK;
@@ -134,9 +152,9 @@ enum status place_read(const struct api *api, struct state_view *view, const str
                        struct job_place *place, struct error *err)
 {
     place->node[0] = '\0';
-    place->may_get_job = false;
+    place->may_get_job = place->is_lost = false;
     if (place->host != 0)
-        return or_absent(read_host(view, &checked->spec, place, err));
+        return or_absent(read_host(api, view, &checked->spec, place, err));
     return or_absent(read_node(api, view, checked, place, err));
 }
 
@@ -160,6 +178,7 @@ enum status place_check(struct api *api, const struct checked_job *checked, cons
 {
     struct job_check check = {.job_id = checked->spec.id,
                               .job = checked->job,
+                              .screened = buffer_bytes(&checked->screened),
                               .flags = flags | check_job_flags(&checked->spec, checked->job)};
     store_be64(check.id.bytes, (uint64_t)cluster_wall_ms(api->config.cluster) << 16);
     store_be64(check.id.bytes + sizeof(uint64_t), ++api->check_count);

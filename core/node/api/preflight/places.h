@@ -11,12 +11,14 @@ struct job_place {
     char name[HOST_NAME_TEXT_SIZE];
     char node[NODE_TEXT_SIZE]; /* that can check it; "": none */
     bool may_get_job;
+    bool is_lost; /* for longer than a restart takes; only the leader knows that of a node */
 };
 
 struct checked_job {
     struct job_spec spec;
     struct buffer row; /* that the spec borrows from */
     struct job *job;
+    struct buffer screened; /* as in struct job_check */
 };
 /* Call checked_job_deinit also after an error. */
 must_use enum status checked_job_init(struct checked_job *ret, uint64_t serial, struct bytes row, struct bytes document,

@@ -4,7 +4,8 @@
  *   places.c     which nodes and hosts may get a job, and the check on one of them
  *   inquiries.c  POST /jobs:check
  *   patrol.c     when the node checks a job by itself; findings.c: what follows from the result
- *   trial.c      POST /jobs:try */
+ *   groups.c     which jobs can share an automatic check
+ *   trial.c      POST /jobs:try; trial_values.c: its parameters, and the outputs that it uses */
 #ifndef CHRONOS_NODE_API_PREFLIGHT_PREFLIGHT_H
 #define CHRONOS_NODE_API_PREFLIGHT_PREFLIGHT_H
 

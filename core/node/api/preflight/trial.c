@@ -6,11 +6,14 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/time_order.h"
+#include "model/trial/outputs.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
+#include "node/api/preflight/trial_values.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/runs/answer.h"
+#include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/sets/sets.h"
@@ -22,6 +25,7 @@ struct trial_request {
     struct edit edit;
     bool wants_all;
     char on[HOST_NAME_TEXT_SIZE]; /* "": the node chooses */
+    struct trial_values values;
 };
 
 struct choice {
@@ -30,9 +34,31 @@ struct choice {
     bool is_on_hosts;
     bool has_all;   /* the definition runs on each place */
     bool takes_all; /* and so does the trial */
+    bool needs_agent;
+    bool has_sets;
+    struct buffer missing; /* texts: the values that the request must give */
 };
 
 /* --- where --- */
+
+/* Whether only an agent can keep the trial and the runs of the saved job apart. */
+static bool needs_agent(const struct job_current *saved)
+{
+    if (saved == NULL || !saved->spec.rules.is_autonomous)
+        return false;
+    return saved->spec.concurrency != CONCURRENCY_ALLOW;
+}
+
+static enum status check_agent(struct state_view *view, const struct job_place *place, struct error *err)
+{
+    struct host_row host;
+    TRY(state_get_host(view, place->host, &host, err));
+    if (host.facts.feature_level < LEVEL_EVERYDAY)
+        return error_set(err, STATUS_CONFLICT,
+                         "the agent on %s could start the saved job during the trial; upgrade it to version 0.5.0",
+                         place->name);
+    return STATUS_OK;
+}
 
 static enum status walk_places(const struct trial_request *trial, const struct checked_job *checked,
                                struct choice *choice, struct error *err)
@@ -48,6 +74,8 @@ static enum status walk_places(const struct trial_request *trial, const struct c
         const bool is_usable = place.may_get_job && (place.node[0] != '\0' || choice->takes_all);
         if (!is_wanted || !is_usable)
             continue;
+        if (choice->needs_agent && place.host != 0)
+            TRY(check_agent(&view, &place, err));
         if (choice->count++ < NAMES_MAX)
             texts_add(&choice->names, place.name);
     }
@@ -82,12 +110,6 @@ static enum status check_definition(const struct job_document *job, struct error
     const struct job_rules *rules = &job->spec.rules;
     if (rules->watched || rules->cron_entry.size > 0)
         return error_set(err, STATUS_INVALID, "the job of a crontab line has no trial; use chronosctl job check");
-
-    for (const char *use = texts_next(rules->value_uses, NULL); use != NULL; use = texts_next(rules->value_uses, use))
-        if (rules->depends_count > 0 && !texts_have(rules->param_names, use))
-            return error_set_field(err, STATUS_INVALID, "/config",
-                                   "uses values of earlier steps, which a trial does not run; write the values in "
-                                   "place of the references");
     return STATUS_OK;
 }
 
@@ -104,14 +126,14 @@ static bool narrow_to_host(cJSON *input, const char *host)
 static enum status make_input(const struct job_document *job, const struct choice *choice, cJSON **ret,
                               struct error *err)
 {
-    static const char *const kept[] = {"name",    "tags",        "timezone",       "executor",        "config",
-                                       "timeout", "concurrency", "max_concurrent", "placement",       "rollout",
-                                       "locks",   "params",      "each",           "skip_exit_codes", "outputs",
-                                       "guarded", "approval",    "expect",         "notify",          NULL};
+    static const char *const kept[] = {
+        "name",        "tags",           "timezone",  "executor", "config", "timeout",
+        "concurrency", "max_concurrent", "placement", "rollout",  "locks",  "skip_exit_codes",
+        "outputs",     "guarded",        "approval",  "expect",   "notify", NULL};
     TRY(document_parse_members(buffer_bytes(&job->text), kept, ret, err));
-    cJSON *input = *ret, *sets = json_get(input, "each");
-    while (cJSON_GetArrayItem(sets, 1) != NULL)
-        cJSON_DeleteItemFromArray(sets, 1);
+    cJSON *input = *ret;
+    if (job->spec.concurrency != CONCURRENCY_ALLOW) /* it limits the sets of `each` */
+        cJSON_DeleteItemFromObjectCaseSensitive(input, "max_concurrent");
 
     bool is_whole = cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
     is_whole &= cJSON_AddFalseToObject(input, "enabled") != NULL;
@@ -187,7 +209,7 @@ static void summarize(const struct job_spec *spec, const char *user, const struc
     duration_format(spec->timeout_ms, timeout);
     if (spec->timeout_ms > 0)
         buffer_appendf(out, ", for at most %s", timeout);
-    buffer_append_string(out, spec->rules.set_count > 0 ? ", with the first set of values." : ".");
+    buffer_append_string(out, choice->has_sets ? ", with the first set of values." : ".");
     if (spec->rules.locks.size > 0) {
         buffer_append_string(out, " It waits for its locks: ");
         append_names(out, spec->rules.locks);
@@ -210,6 +232,13 @@ static void write_preview(const struct job_spec *spec, const cJSON *input, const
     if (!choice->takes_all && (choice->is_on_hosts || spec->placement == PLACEMENT_ALL))
         json_member_string(&w, "on", choice->names.data);
     json_member_bool(&w, "has_all", choice->has_all);
+
+    const struct bytes missing = buffer_bytes(&choice->missing);
+    json_key(&w, "needs");
+    json_array_begin(&w);
+    for (const char *name = texts_next(missing, NULL); name != NULL; name = texts_next(missing, name))
+        json_string(&w, name);
+    json_array_end(&w);
     json_object_end(&w);
 }
 
@@ -218,17 +247,26 @@ static void write_preview(const struct job_spec *spec, const cJSON *input, const
 static void choice_deinit(struct choice *choice)
 {
     buffer_deinit(&choice->names);
+    buffer_deinit(&choice->missing);
 }
 
 static enum status build_trial(struct edit *edit, const struct job_current *saved,
                                const struct job_document *definition, struct error *err)
 {
     const struct trial_request *trial = (const struct trial_request *)edit;
-    __attribute__((cleanup(choice_deinit))) struct choice choice = {.names = {.limit = TEXT_BYTES_MAX}};
+    __attribute__((cleanup(choice_deinit))) struct choice choice = {
+        .names = {.limit = TEXT_BYTES_MAX},
+        .missing = {.limit = JOB_DOCUMENT_MAX},
+        .needs_agent = needs_agent(saved),
+        .has_sets = definition->spec.rules.set_count > 0 && cJSON_GetArraySize(trial->values.params) == 0};
     auto_json cJSON *input = NULL;
     TRY(check_definition(definition, err));
     TRY(choose_places(trial, definition, &choice, err));
     TRY(make_input(definition, &choice, &input, err));
+    TRY(trial_values_apply(edit, &trial->values, definition, input, &choice.missing, err));
+    if (choice.missing.size > 0 && !edit->change.is_dry_run)
+        return error_set(err, STATUS_INVALID, "the trial lacks a value; add the query parameter %s",
+                         choice.missing.data);
 
     const struct job_defaults defaults = edit_defaults(edit);
     struct job_document job;
@@ -263,8 +301,15 @@ static enum status read_trial(struct change *change, const struct http_request *
     if (trial->wants_all && trial->on[0] != '\0')
         return error_set(err, STATUS_MALFORMED, "the query parameters all and on exclude each other");
 
+    TRY(trial_values_read(request, &trial->values, err));
     trial->edit.instead = build_trial;
     return edit_read_unsaved(change, request, err);
+}
+
+static void deinit_trial(struct change *change)
+{
+    trial_values_deinit(&((struct trial_request *)change)->values);
+    edit_deinit(change);
 }
 
 static enum status judge_trial(struct change *change, struct state_view *view, struct error *err)
@@ -311,11 +356,16 @@ static enum status answer_trial(struct change *change, struct state_view *unused
 }
 
 static const struct change_type trial_type = {
-    EDIT_TYPE_UNSAVED,      .size = sizeof(struct trial_request),
-    .action = "job.try",    .query = CHANGE_NAMES("dry_run", "job", "on", "all"),
-    .http_status = 202,     .level = LEVEL_EVERYDAY,
-    .read = read_trial,     .deinit = edit_deinit,
-    .applied = judge_trial, .answer = answer_trial,
+    EDIT_TYPE_UNSAVED,
+    .size = sizeof(struct trial_request),
+    .action = "job.try",
+    .query = CHANGE_NAMES("dry_run", "job", "on", "all", TRIAL_PARAM_PREFIX, TRIAL_OUTPUT_PREFIX),
+    .http_status = 202,
+    .level = LEVEL_EVERYDAY,
+    .read = read_trial,
+    .deinit = deinit_trial,
+    .applied = judge_trial,
+    .answer = answer_trial,
 };
 
 const struct route trial_routes[] = {

@@ -1,6 +1,7 @@
 /* Writes a host run, with all indexes and counts that follow from it. */
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/selection.h"
+#include "state/trials/names.h"
 
 enum ready_class ready_class_of(const struct host_run *run)
 {
@@ -125,6 +126,7 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
     if (change == NULL)
         return STATUS_NO_MEMORY;
     change->execution = r->id;
+    change->is_trial = job_name_is_trial(r->plan.name);
     change->host = run->host;
     change->host_phase = (uint8_t)phase;
     change->count = run->attempt;

@@ -133,6 +133,20 @@ void host_run_release(struct rollout *r, struct host_run *run)
         delay(run, REASON_HOST_ABSENT, r->a->now_ms + RELEASED_DELAY_MS);
 }
 
+/* The agent keeps a trial and its autonomous job apart. The growing delays add up to about an hour. */
+static void release_for_trial(struct rollout *r, struct host_run *run)
+{
+    enum { DELAY_STEP_MS = 180 };
+    const bool waited_too_long = run->attempt >= ASSIGNMENTS_MAX && run->cancel == REASON_NONE;
+    host_run_release(r, run);
+    if (run->phase == HOST_DELAYED) {
+        run->reason = REASON_WAITING;
+        run->timer_ms += (int64_t)run->attempt * DELAY_STEP_MS;
+    } else if (waited_too_long) {
+        run->reason = REASON_CATCHUP_WINDOW; /* as after a long wait for a lock */
+    }
+}
+
 /* An unknown run runs again only while its round is open, and its host is back. */
 static enum status start(struct rollout *r, struct host_run *run, const struct run_report *report)
 {
@@ -194,6 +208,8 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
         status = finish_late_reboot(r, &run);
     else if (item->report.kind == REPORT_FINISHED)
         status = finish(r, &run, &report);
+    else if (report.reason == REASON_OVERLAP && has_rule(r->a, RULE_PREFLIGHT))
+        release_for_trial(r, &run);
     else
         host_run_release(r, &run);
     *ret_is_late_success = (r->row.has_ended || r->row.reopened_from != RUN_PENDING) && run.phase == HOST_ENDED &&

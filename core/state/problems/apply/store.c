@@ -1,6 +1,7 @@
 /* Writes problems with their indexes, and the summary of a job's problems in its row of `health`. */
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/dropped.h"
+#include "state/trials/names.h"
 
 #define PROBLEM_KEY(key) KEY(&problems_table, (key)->serial, (key)->values, (key)->kind, (key)->variant)
 
@@ -82,6 +83,12 @@ bool problem_is_new(const struct problem *problem)
 enum status problem_save(struct job_problems *p, struct problem *problem)
 {
     struct apply *a = p->a;
+    if (problem_is_new(problem) && has_rule(a, RULE_PREFLIGHT)) {
+        struct job_spec owner = {.serial = 0};
+        TRY(or_absent(glance_spec(a, p->serial, &owner)));
+        if (job_name_is_trial(owner.name)) /* nobody owes the work of a trial */
+            return STATUS_OK;
+    }
     if (problem_is_new(problem))
         problem->id = problem_make_id(&problem->key, a->wall_ms, a->result->index);
     enum status status = unindex_stored(p, &problem->key);

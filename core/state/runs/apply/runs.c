@@ -16,6 +16,7 @@
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/trends/apply_internal.h"
+#include "state/trials/names.h"
 #include "state/unusual/apply_internal.h"
 
 /* --- ends of runs --- */
@@ -203,6 +204,7 @@ static enum status publish_closed(struct apply *a, const struct open_run *run, b
     change->started_ms = run->started_ms;
     change->completed_ms = end->completed_ms;
     change->was_open = was_open;
+    change->is_trial = job_name_is_trial(run->job_name);
     state_changes_row(a->changes, change, (struct bytes){run->node, strlen(run->node)});
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 #include "state/scheduler/compile.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/index/index_internal.h"
+#include "state/trials/names.h"
 
 struct job *scheduler_job(const struct scheduler *s, uint64_t serial)
 {
@@ -166,6 +167,7 @@ void index_set_marks(struct scheduler *s, struct job *job, const struct job_mark
 static void count_job(struct scheduler *s, const struct job *job, int sign)
 {
     s->stats.jobs_enabled += (uint32_t)(job->enabled ? sign : 0);
+    s->stats.trials += (uint32_t)(job->is_trial ? sign : 0);
     s->stats.jobs_held += (uint32_t)(job->is_held ? sign : 0);
 }
 
@@ -186,6 +188,7 @@ enum status index_put_job(struct scheduler *s, uint64_t serial, struct bytes row
     bool is_edited = job->version != spec.version, was_held = job->is_held && job->enabled;
     job->version = spec.version;
     job->enabled = spec.enabled;
+    job->is_trial = job_name_is_trial(spec.name);
     job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
     job->concurrency = spec.concurrency;
     job->places = policy_places(spec.rules.set_count > 0 ? CONCURRENCY_ALLOW : spec.concurrency, spec.max_concurrent);

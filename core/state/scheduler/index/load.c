@@ -122,7 +122,7 @@ static void clear(struct scheduler *s)
     index_init(s);
     s->attention = NULL;
     s->walk.job = NULL;
-    s->stats.jobs_enabled = s->stats.jobs_held = 0;
+    s->stats.jobs_enabled = s->stats.jobs_held = s->stats.trials = 0;
     memset(s->nodes, 0, sizeof s->nodes);
     s->node_count = 0;
 }

@@ -95,7 +95,7 @@ static uint32_t count_backoff(const struct scheduler *s)
 void scheduler_stats_get(const struct scheduler *s, struct scheduler_stats *ret)
 {
     *ret = s->stats;
-    ret->jobs = s->jobs.count;
+    ret->jobs = s->jobs.count - s->stats.trials;
     for (const struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier) {
         ret->jobs--;
         ret->jobs_enabled -= notifier->job->enabled;

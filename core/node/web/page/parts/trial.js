@@ -2,6 +2,7 @@
 import {Fragment, h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
 import {capital, duration, furtherError, kind, result} from "../words.js";
+import {Field} from "./form.js";
 import {formatJob} from "./job-file.js";
 import {Output} from "./output-box.js";
 import {Action, Button, CancelRun, explain, Mark} from "./parts.js";
@@ -28,9 +29,13 @@ function TrialRun({started}) {
   );
 }
 
+/** `need` is a query parameter, such as "output.dump.file". */
+const labelOf = (need) => need.replace(/^param\./, "Parameter ").replace(/^output\./, "Output ");
+
 /** `saved` is the name of the job that the form edits, if any. */
 export function Trial({job, saved}) {
   const [state, setState] = useState(null); // {isBusy}, {preview, file, of}, {check, of}, {run} or {error}
+  const [values, setValues] = useState({});
   const send = (file, query) =>
     call("POST", `jobs:try?${new URLSearchParams({...(saved && {job: saved}), ...query})}`, file);
   const step = (next) => async () => {
@@ -44,10 +49,23 @@ export function Trial({job, saved}) {
     const {file} = await format();
     return {file, of: JSON.stringify(job), preview: await send(file, {dry_run: true})};
   });
-  const start = step(async () => ({run: await send(state.file, state.preview.on ? {on: state.preview.on} : {})}));
+  const start = step(async () => {
+    const {on, needs} = state.preview;
+    const given = Object.fromEntries(needs.map((need) => [need, values[need]]));
+    return {run: await send(state.file, {...(on && {on}), ...given})};
+  });
+  const askFor = (need) =>
+    h(Field, {
+      key: need,
+      label: labelOf(need),
+      value: values[need] ?? "",
+      onChange: (event) => setValues({...values, [need]: event.target.value}),
+      onKeyDown: (event) => event.key === "Enter" && event.preventDefault(), // it would save the job
+    });
 
   const isCurrent = state?.of === JSON.stringify(job);
   const isAsking = isCurrent && state.preview;
+  const lacksValue = isAsking && state.preview.needs.some((need) => values[need] === undefined);
   return h(
     "div",
     {className: "field trial", role: "status"},
@@ -60,7 +78,8 @@ export function Trial({job, saved}) {
     isCurrent && state.check && h(CheckResult, {check: state.check}),
     state?.error && h("p", {className: "problem"}, `Not tried. ${explain(state.error)}`),
     isAsking && h("p", null, state.preview.summary),
-    isAsking && h(Button, {onClick: start}, "Start the trial"),
+    isAsking && state.preview.needs.map(askFor),
+    isAsking && h(Button, {disabled: lacksValue, onClick: start}, "Start the trial"),
     state?.run && h(TrialRun, {key: state.run.id, started: state.run}),
   );
 }
