@@ -7,6 +7,7 @@ from harness import BUILD, Node, Receiver, TestCase, wait_for
 from members import free_port
 from web_page import Guarded, PageCase
 
+CUT_OFF = "return [...document.querySelectorAll('tbody :is(th, .result)')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.innerText)"
 ROWS_IN_VIEW = "return [...document.querySelectorAll('tbody tr')].filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length"
 
 
@@ -38,6 +39,7 @@ class Everyday(PageCase):
         with Node() as node:
             page = self.show(node, "new")
             page.write("Name", "backup")
+            page.sees(r"pipefail\)\.\n")  # the help of the ticked "Strict" names no other default
             page.write("Command", 'printf %s "$PGPASSWORD" > dump')
             page.write("Working directory", str(node.work))
             page.press_moving("Add variable")
@@ -60,7 +62,7 @@ class Everyday(PageCase):
             page.press_moving("Edit")
             page.write("Retry delay", "5m")
             page.write("Command", "cd /srv\n  docker exec -it db dump ${var:PGPASSWORD}")
-            page.press_moving("Apply the fix")
+            page.press_moving("Pass it in the environment")
             page.sees("docker fails with -it")
             page.press_moving("Apply the fix")
             page.sees(r"(?s)If you save it.*initial_interval\s+1s\s+5m")
@@ -88,13 +90,46 @@ class Everyday(PageCase):
             page.press("Create it again")
             page.write("Timeout", "10 minutes")
             page.sees(r'Timeout\s+"10 minutes" is not a duration')
-            page.write("Timeout", "1h")
+            page.press_moving("Use 10m")
             page.press_moving("Save")
             page.sees("sync is saved")
 
             after = node.get("/api/v1/jobs/sync").json
             for name in "schedule", "config", "tags":
                 self.assertEqual(after[name], before[name])
+
+            node.delete("/api/v1/jobs/sync")  # by somebody else, so only the audit log has the job
+            page = self.show(node, "jobs")
+            page.press("Deleted jobs")
+            page.press_moving("Create it again")
+            page.press_moving("Save")
+            page.sees("History")
+            restored = node.get("/api/v1/jobs/sync").json
+            self.assertEqual((restored["config"], restored["timeout"]), (before["config"], "10m"))
+
+    def test_refusals_are_corrected_with_one_click(self):
+        with Node() as node:
+            page = self.show(node, "new?name=Nightly+purge&webhook=127.0.0.1:9/purge&schedule=sundays+at+4am")
+            page.write("Time zone", "Berln")
+            for text in "Nightly-purge", "Europe/Berlin", "0 4 * * SUN", "https://127.0.0.1:9/purge":
+                page.press_moving(f"Use {text}")
+            self.assertEqual(page.script("return document.activeElement.labels[0].innerText"), "URL")
+            page.press_moving("Save")
+            page.sees("History")
+            job = node.get("/api/v1/jobs/Nightly-purge").json
+            self.assertEqual((job["schedule"], job["timezone"], job["config"]["url"]), ("0 4 * * SUN", "Europe/Berlin", "https://127.0.0.1:9/purge"))
+
+    def test_a_sorted_table_has_a_link(self):
+        with Node() as node:
+            for name in "b-10", "a", "b-9":
+                node.create(name=name, schedule="@manually", command="true")
+                node.ended(node.trigger(name)["id"])
+            page = self.show(node, "runs?status=success&sort=job")
+            page.sees(r"(?s)\na\s.*b-9.*b-10")
+            self.assertEqual(page.script("return location.hash"), "#/runs?status=success&sort=job")
+            page.press_moving("Job")
+            page.sees(r"(?s)b-10.*b-9.*\na\s")
+            self.assertEqual(page.script("return location.hash"), "#/runs?status=success&sort=-job")
 
     def test_a_post_with_a_header(self):
         with Node() as node, Receiver() as shop:
@@ -121,6 +156,12 @@ class Everyday(PageCase):
                 node.ended(node.trigger(f"report-{i}")["id"])
             node.create(name="other", schedule="@manually", command="echo disk full; exit 2")
             node.ended(node.trigger("other")["id"])
+
+            page = self.show(node, "jobs")
+            page.sees("exited with code 2")
+            for width in 390, 800, 1280:
+                page.look(width)
+                self.assertEqual(page.script(CUT_OFF), [], width)
 
             page = self.show(node)
             page.sees("6 problems with the same error")

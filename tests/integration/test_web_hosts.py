@@ -68,11 +68,11 @@ class Hosts(PageCase):
         page = self.page
         page.sees("No hosts yet")
         page.press("Add hosts")
-        for label, text in (("Name of the token", "web"), ("Names that the hosts", "web-*"), ("Number of hosts", "3"), ("Tags that they get", "role")):
+        for label, text in (("Name of the token", "web"), ("Allowed host names", "web-*"), ("Number of hosts", "3"), ("Host tags", "role")):
             page.write(label, text)
         page.press("Create the token")
         page.sees('"role" is not a tag')
-        page.write("Tags that they get", "role=web")
+        page.write("Host tags", "role=web")
         page.press("Create the token")
         page.sees("on up to 3 machines.*only once")
         self.inspect("token")
@@ -324,11 +324,11 @@ class Hosts(PageCase):
         for label, text in (("Name", "alone"), ("Command", "true"), ("Schedule", "@reboot")):
             page.write(label, text)
         page.press("Autonomous: the host runs it, also without the cluster")
-        page.press("Save")
+        page.press_moving("Save")
         page.sees("Not saved. autonomous: ")
         page.press("Each host that matches")
         self.inspect("editor-autonomous")
-        page.press("Save")
+        page.press_moving("Save")
         page.sees(r"(?s)Copies on 3 hosts\n.*app-3\s+(Stage: )?active.*At each boot")
         node.patch("/api/v1/jobs/alone", {"schedule": "@every 2s"})
         wait_for(lambda: node.get("/api/v1/jobs/alone").json["copies"]["lagging"] == 0, "the hosts to get the change")

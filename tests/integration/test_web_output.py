@@ -35,10 +35,11 @@ class Output(PageCase):
         self.assertRegex(page.script("return [...document.querySelectorAll('.output time')][0].dataset.text"), r"\d\d:\d\d:\d\d")
         page.press("Beginning")
         self.shows_line(1)
-        for expected in (590, 870):  # the reader scrolls on, and keeps the place
-            page.script("const box = document.querySelector('.output'); box.scrollTop = box.scrollHeight")
-            self.assertTrue(page.until("return document.querySelector('.output').lastChild.dataset.line > arguments[0] + 200", expected))
-            self.shows_line(expected)
+        for _ in range(2):  # the reader scrolls on, and keeps the place
+            before = page.script(f"document.querySelector('.output').scrollTop = 1e9; {SEEN} return seen")
+            self.assertTrue(page.until("return document.querySelector('.output').lastChild.dataset.line > arguments[0] + 200", before[-1]))
+            self.shows_line(before[1])  # the first row may show only a fraction of a pixel
+            self.shows_line(before[-1])
         page.script("navigator.clipboard.writeText = async () => {}")
         page.press("Copy")
         page.sees("Copied. These are the lines [\\d,]+ to [\\d,]+; the download has all")

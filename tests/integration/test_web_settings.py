@@ -120,7 +120,7 @@ class Settings(PageCase):
             run = node.trigger("a")["id"]
             page.script("location.hash = '#/jobs/a'")
             page.press("db")
-            page.write("Runs that may hold it at once", "2")
+            page.write("Capacity", "2")
             page.press("Save")
             page.press("a")
             page.sees("a has run for")
@@ -130,11 +130,11 @@ class Settings(PageCase):
         with Node() as node:
             page = self.show(node, "new/team")
             page.write("Name", "web")
-            page.write("Most jobs", "20")
-            page.write("Shortest time between", "5")
+            page.write("Job limit", "20")
+            page.write("Minimum interval", "5")
             page.press("Save")
             page.sees("must be a duration")
-            page.write("Shortest time between", "5m")
+            page.write("Minimum interval", "5m")
             page.write("Only on nodes with these tags", "zone=a")
             page.press("Save")
             page.sees(r"team=web\s+20 jobs, 5m apart.*zone=a")

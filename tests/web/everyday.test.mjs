@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import {existsSync, readdirSync, readFileSync} from "node:fs";
 import {test} from "node:test";
 import {byCause} from "../../core/node/web/page/causes.js";
+import {corrections, located} from "../../core/node/web/page/corrections.js";
 import {corrected, withRoomForDelay, withValue, withVariablesInEnv} from "../../core/node/web/page/edits.js";
 import {baseLoad} from "../../core/node/web/page/scale.js";
+import {sortRows} from "../../core/node/web/page/sorting.js";
 import {chooseZone, healthWords, told} from "../../core/node/web/page/words.js";
 
 test("the node's sentences get the page's time zone, and repeat nothing", () => {
@@ -20,6 +22,65 @@ test("an example is no correction", () => {
   assert.equal(corrected(job, {code: "background_command", field, fix: "COMMAND"}), null);
   assert.equal(corrected(job, {code: "every_minute", field: "/schedule", fix: "0 2 * * *"}), null);
   assert.equal(corrected(job, {code: "pipe_hides_failure", field, fix: "strict: true"}).config.strict, true);
+});
+
+const KNOWN = {zones: ["EST", "America/New_York"], jobs: ["backup", "report"], durations: ["/timeout"]};
+const offered = (name, text) => corrections({[name]: text}, `/${name}`, KNOWN).map(({job}) => job[name]);
+
+test("a refused text gets corrections only if its meaning is clear", () => {
+  const cases = {
+    timeout: {"1.5 Hours": ["90m"], "1h 30 min": ["90m"], 10: ["10s", "10m", "10h"], "2 months": [], "-5m": []},
+    deadline: {"12am": ["00:00"], "6:30 PM": ["18:30"], "13pm": []},
+    timezone: {"new york": ["America/New_York"], PST: []},
+    name: {"Tägliche Kopie!": ["Tagliche-Kopie"], "?": []},
+    schedule: {
+      dayly: ["@daily"],
+      "every hour": ["@every 1h"],
+      "weekdays at 9am": ["0 9 * * 1-5"],
+      "at 04:30": ["30 4 * * *"],
+      "*/90 * * * *": ["@every 90m"],
+      "monthly at 4am": [],
+      "0 24 * * *": [],
+    },
+  };
+  for (const [name, texts] of Object.entries(cases))
+    for (const [text, expected] of Object.entries(texts)) assert.deepEqual(offered(name, text), expected, text);
+
+  const [{job}] = corrections({depends_on: ["report", "bakcup"]}, "/depends_on/1", KNOWN);
+  assert.deepEqual(job.depends_on, ["report", "backup"]);
+});
+
+test("corrections of random texts are complete, and need no second correction", () => {
+  const words = ["every ", "at ", "mon", "day ", "1", "0", "30", ".", ":", " ", "pm", "h", "min", "*", "/", "@", "é"];
+  let seed = 1;
+  const random = (limit) => (seed = (seed * 48271) % 2147483647) % limit;
+  for (let i = 0; i < 3000; i++) {
+    const text = Array.from({length: random(6)}, () => words[random(words.length)]).join("");
+    for (const name of ["timeout", "deadline", "schedule"])
+      for (const better of offered(name, text)) assert.doesNotMatch(better, /undefined|NaN|\./, text);
+    for (const better of offered("name", text)) assert.deepEqual(offered("name", better), [], text);
+  }
+});
+
+test("a plugin's error goes to its option, and gets a correction", () => {
+  const job = {executor: "http", config: {method: "GET", body: "x", headers: {"X-A:": "1"}}};
+  const config = (message) => corrections(job, located({field: "/config", message}, job).field, KNOWN)[0]?.job.config;
+  assert.equal(config("body: no").method, "POST");
+  assert.deepEqual(config("headers: no").headers, {"X-A": "1"});
+  assert.equal(config("other: no"), undefined);
+});
+
+test("rows are sorted by the value behind a cell, and those without one come last", () => {
+  const rows = [
+    ["2 min", 120000],
+    ["", null],
+    ["9 s", 9000],
+    ["0 ms", 0],
+  ].map(([text, ms]) => ({cells: [text], values: {Duration: ms}}));
+  const texts = (order) => sortRows(rows, ["Duration"], order).map(({cells}) => cells[0]);
+  assert.deepEqual(texts("duration"), ["0 ms", "9 s", "2 min", ""]);
+  assert.deepEqual(texts("-duration"), ["2 min", "9 s", "0 ms", ""]);
+  assert.deepEqual(texts("other"), ["2 min", "", "9 s", "0 ms"]);
 });
 
 test("a variable moves into the environment only if the command keeps its meaning", () => {

@@ -5,7 +5,7 @@ import {useNow} from "./clock.js";
 import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
 import {later} from "./parts/later.js";
 import {Navigation} from "./parts/navigation.js";
-import {Guard, pageOf, Said} from "./parts/parts.js";
+import {Guard, pageOf, Said, Title} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
 import {FirstSignIn, SignIn} from "./views/signin.js";
@@ -161,6 +161,8 @@ function Foot({onChange}) {
   );
 }
 
+const NoSuchPage = () => h(Title, {lead: h("a", {href: "#/"}, "Go to the overview")}, "There is no such page");
+
 const Refused = ({role}) =>
   h(Fragment, null,
     h("h1", null, "Your role does not allow this"),
@@ -184,7 +186,7 @@ function App() {
     learnCaller();
     return follow();
   }, []);
-  const [pattern, View, role = "viewer"] = VIEWS.find(([one]) => one.test(path)) || [/^/, () => h("h1", null, "There is no such page")];
+  const [pattern, View, role = "viewer"] = VIEWS.find(([one]) => one.test(path)) || [/^/, NoSuchPage];
   const name = readName(pattern.exec(path)[1]);
   useEffect(() => {
     const title = name && !path.startsWith("problems/") ? !name.startsWith("exec_") && name : path && capital(path.split("/")[0]); // runs and rounds name themselves

@@ -38,8 +38,8 @@ const ACTIONS = {
   "host_key.rotate": "rotated the key for hosts",
   "pause.create": "paused jobs",
   "pause.delete": "resumed jobs",
-  "mute.create": "muted alerts:",
-  "mute.delete": "ended the mute",
+  "mute.create": "muted alerts",
+  "mute.delete": "ended a mute",
   "notifier.test": "sent a test message to",
   "job.check": "checked a definition of the job",
   "job.try": "tried an unsaved definition of the job",
@@ -78,6 +78,7 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
       return {name, href: `#/hosts/${encodeURIComponent(name)}`};
     case "host_key":
     case "secrets_key":
+    case "mute":
     case "pause":
     case "session":
       return {};

@@ -7,6 +7,9 @@ export function withValue(document, path, value) {
   if (path.length === 0) return value;
 
   const [name, ...rest] = path;
+  if (Array.isArray(document))
+    return document.map((one, i) => (String(i) === name ? withValue(one, rest, value) : one));
+
   const changed = {...document, [name]: withValue(document?.[name], rest, value)};
   if (changed[name] === undefined) delete changed[name];
   return Object.keys(changed).length > 0 ? changed : undefined;
@@ -22,6 +25,10 @@ export function withRoomForDelay(job, base) {
   const isInTheWay = longest === base.retry_policy?.max_interval && toMs(longest) < toMs(delay);
   return isInTheWay ? withValue(job, ["retry_policy", "max_interval"], undefined) : job;
 }
+
+/** Whether the form suggests `strict`. The node decides whether a command may have it. */
+export const suitsStrict = (command = "") =>
+  !/^\uFEFF?#!/.test(command) || /^.*[/ ](ba|da|a|k|z)?sh(\s|$)/.test(command);
 
 const withCommand = (job, command) => withValue(job, ["config", "command"], command);
 

@@ -4,6 +4,7 @@ export const ROWS = 200; // at first, and with each "Show more"
 export const MOST = 1000; // rows that the API gives at once
 export const ALL = {q: "", state: "all", last_status: "", tag: ""};
 export const UNSUCCESSFUL = "failed,timeout,lost"; // as a last_status
+export const DELETED_JOBS = "#/settings/audit?action=job.delete";
 export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
 
 /** States that need attention, the worst first. */
@@ -12,6 +13,9 @@ const STATES = [...PROBLEMS, "ok", "paused", "disabled"];
 
 const time = (text) => (text ? Date.parse(text) : Infinity);
 
+/** The usual duration. A job without a success has that of its last run. */
+export const durationOf = (job) => (job.ping ? null : (job.typical_ms ?? job.recent?.find((run) => run.duration_ms !== null)?.duration_ms ?? null));
+
 /** What each order compares; the smallest comes first. The server has an index for the first three. */
 const KEYS = {
   name: () => 0,
@@ -19,7 +23,7 @@ const KEYS = {
   last_run: (job) => (job.last_run ? -time(job.last_run) : Infinity),
   health: (job) => STATES.indexOf(job.health.state),
   schedule: (job) => job.schedule_description || "",
-  duration: (job) => -(job.typical_ms ?? -1),
+  duration: (job) => -(durationOf(job) ?? -1),
 };
 const INDEXED = ["name", "next_run", "last_run"];
 

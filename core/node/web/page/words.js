@@ -95,7 +95,7 @@ export function distance(t, now) {
 
 /** The time on another clock than the page's: "02:00 Tokyo time". Empty if the clocks are the same, or the browser does not know the zone. */
 export function elsewhere(t, name) {
-  if (name === zone()) return "";
+  if (!name || zoneName(name) === zoneName()) return "";
   try {
     return `${clock(t, name)} ${zoneName(name)}`;
   } catch {

@@ -9,7 +9,8 @@ const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? h("code", {
 export function Advice({warnings, job, isCurrent, setJob}) {
   const button = (text, next) => h(Button, {disabled: !isCurrent, onClick: () => setJob(next)}, text);
   return warnings.map((warning) => {
-    const {code, message, advice, better = corrected(job, warning)} = warning;
+    const {code, message, advice} = warning;
+    const better = corrected(job, warning);
     return h(
       "div",
       {key: message, className: "advice", role: "status"},

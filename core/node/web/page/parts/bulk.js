@@ -1,9 +1,10 @@
 // What can be done to the chosen jobs of the list.
 import {h, useState} from "../h.js";
-import {call, together} from "../api.js";
+import {call, may, together} from "../api.js";
 import {readLabels} from "../document.js";
+import {DELETED_JOBS} from "../job-list.js";
 import {count, some} from "../words.js";
-import {DeleteJobs} from "./deletion.js";
+import {createAgain, DeleteJobs} from "./deletion.js";
 import {Lines} from "./form.js";
 import {ManyProblems, problemsOf} from "./many-problems.js";
 import {MuteDialog} from "./mutes.js";
@@ -63,7 +64,8 @@ function Dialog({action, jobs, problems, onDone, onClose}) {
     );
   const remove = (waves) => {
     onDone();
-    toAll(waves, "DELETE", "", "deleted");
+    const back = jobs.length === 1 ? createAgain(jobs[0].id, jobs[0]) : may("administrator") && {href: DELETED_JOBS, text: "See deleted jobs"};
+    toAll(waves, "DELETE", "", "deleted", back);
   };
   return h(DeleteJobs, {jobs, onConfirm: remove, onClose});
 }

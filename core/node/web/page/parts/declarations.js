@@ -1,7 +1,8 @@
 // The editor's fields for pipelines: parameters, outputs, approval and calls.
-import {Fragment, h, useState} from "../h.js";
+import {Fragment, h} from "../h.js";
 import {outputLines, readDeclarations, readOutputs, readSets, writeDeclarations} from "../declarations.js";
 import {Choice, Field, Lines, Parsed, useWritten} from "./form.js";
+import {Folded} from "./controls.js";
 import {Button, Check} from "./parts.js";
 import {setLine} from "./values.js";
 
@@ -92,11 +93,9 @@ function readCodes([line = "", ...more]) {
 }
 
 export function PipelineFields({job, set, errorOf}) {
-  const [isUsed] = useState(PIPELINE_FIELDS.some((name) => job[name])); // at first: the part stays open when that changes
   const own = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
   const help = {shell: "The command writes name=value lines to the file $CHRONOS_OUTPUTS.", kubernetes: "The container writes name=value lines to the file $CHRONOS_OUTPUTS.", http: "A name and a JSON pointer into the answer, such as id /data/id."}[job.executor] || "";
-  return h("details", {className: "field", open: isUsed || Boolean(errorOf(...PIPELINE_FIELDS)) || undefined},
-    h("summary", null, "Parameters, outputs, approval, rate limits"),
+  return h(Folded, {title: "Parameters, outputs, approval, rate limits", isNeeded: PIPELINE_FIELDS.some((name) => job[name] || errorOf(name))},
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
     h(Parsed, {label: "Sets of values, one per line", help: "Such as region=eu. Each due time starts one round for each set.", value: job.each, toLines: (sets) => (Array.isArray(sets) ? sets.map((one) => setLine(one ?? {})) : []), fromLines: readSets, ...own("each")}),
     h(Parsed, {label: "Outputs, one per line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),

@@ -7,8 +7,20 @@ import {act, Check, Confirm, say} from "./parts.js";
 
 const AT_ONCE = 6; // requests
 
-/** The jobs that were deleted one by one since the page was loaded, by id. The job form can create them again. */
+/** Deleted jobs that the job form can create again, by id. */
 export const deletedJobs = new Map();
+
+/** A new job would run in addition to the crontab line. */
+const canReturn = (job) => !job.cron_entry && !job.watched;
+
+/** The action that opens the form with a deleted job; false if the job cannot return. */
+export function createAgain(id, job) {
+  const onClick = () => {
+    deletedJobs.set(id, job);
+    location.hash = `#/new?from=${id}`;
+  };
+  return canReturn(job) && {text: "Create it again", onClick};
+}
 
 /** What `deletion` says of the jobs, and their children by name; null until that is known. */
 function usePlan(jobs) {
@@ -50,7 +62,7 @@ export function DeleteJobs({jobs, onConfirm, onClose}) {
     going.length > 0 && h("ul", null,
       h("li", null, "Active runs finish. Waiting runs are cancelled."),
       going.some((job) => job.cron_entry && !job.watched) && h("li", null, "Cron runs the original lines of adopted jobs again."),
-      h("li", null, "Jobs and their versions cannot be brought back. Past runs stay in the history for a while."),
+      h("li", null, "Their versions cannot be brought back. Past runs stay in the history for a while."),
     ),
   );
 }
@@ -62,12 +74,10 @@ export function DeleteJob({job, onClose}) {
   const [isEnding, setEnding] = useState(false);
   const [keepsLine, setKeepsLine] = useState(false);
   const running = job.open_runs?.running ?? job.running;
-  const canReturn = !job.cron_entry && !job.watched; // a new job would run in addition to the crontab line
   const remove = () =>
     act("DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`, undefined, () => {
       location.hash = "#/jobs";
-      if (canReturn) deletedJobs.set(job.id, job);
-      say(`${name} is deleted.`, canReturn && {href: `#/new?from=${job.id}`, text: "Create it again"}, {stays: canReturn});
+      say(`${name} is deleted.`, createAgain(job.id, job), {stays: canReturn(job)});
     });
   if (!plan) return null;
   if (plan.kept.length > 0) return h(Confirm, {title: `Delete ${name}?`, action: null, otherwise: "Close", onConfirm: null, onClose}, h(Kept, {plan}));

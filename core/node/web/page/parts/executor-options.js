@@ -21,6 +21,7 @@ function refine(option, executor, config) {
   return {
     ...option,
     label: label || name,
+    help: type === "bool" ? option.help?.replace(/ Default: (true|false)\.$/, "") : option.help, // the box shows its state
     noun: NOUNS[name],
     type: name === "command" && type === "json" ? "text_or_list" : type, // the command "true" is no boolean
     rows: content || type === "json" || LONG.includes(name) ? 3 : 0,

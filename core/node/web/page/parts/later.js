@@ -8,11 +8,10 @@ import * as charts from "./charts.js";
 import * as pages from "./pages.js";
 import * as parts from "./parts.js";
 import * as problems from "./problems.js";
-import * as table from "./table.js";
 import * as values from "./values.js";
 
 const {h, useEffect, useState} = react;
-const MODULES = {h: react, api, clock, words, approval, charts, pages, parts, problems, table, values}; // CMakeLists.txt has the same names
+const MODULES = {h: react, api, clock, words, approval, charts, pages, parts, problems, values}; // CMakeLists.txt has the same names
 const find = (path) => MODULES[/([^/]+)\.js$/.exec(path)[1]];
 
 let views = null;

@@ -104,6 +104,7 @@ export function Mutes({now}) {
       columns: ["Muted", "Expires", "Comment", "By", ""],
       toRow: (mute) => ({
         key: mute.id,
+        values: {Expires: mute.until},
         cells: [
           mute.subject,
           when(Date.parse(mute.until), now),

@@ -63,6 +63,7 @@ export function NodeTokens({now}) {
       };
       return {
         key: id,
+        values: {Expires: end},
         cells: [id, uses, when(Date.parse(end), now), h(Risky, {...question, "aria-label": `Delete ${id}`}, "Delete")],
       };
     });

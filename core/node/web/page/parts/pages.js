@@ -9,8 +9,10 @@ const given = (values) => new URLSearchParams(Object.entries(values).filter(([, 
 /** @param {Record<string, string>} none the filter that lets everything pass @param {string} place the view's address */
 export function useFilter(none, query, place) {
   const [filter, setFilter] = useState(() => ({...none, ...Object.fromEntries([...query].filter(([name]) => name in none))}));
-  const address = given(filter);
-  useEffect(() => history.replaceState(null, "", `#/${place}${address && `?${address}`}`), [address, place]); // the way back leads to the same list
+  useEffect(() => {
+    const address = given({...filter, sort: new URLSearchParams(location.hash.split("?")[1]).get("sort")}); // the table owns `sort`
+    history.replaceState(null, "", `#/${place}${address && `?${address}`}`); // the way back leads to the same list
+  }, [filter, place]);
   return [filter, setFilter];
 }
 

@@ -311,8 +311,8 @@ export const NextTimes = ({times, timezone, now}) =>
       const there = elsewhere(t, timezone);
       return h("li", {key: text},
         h("span", null, exactly(t, now)),
-        there && h("span", {className: "quiet"}, there),
         i === 0 && h("span", {className: "quiet"}, coming(t, now)),
+        there && h("span", {className: "quiet"}, there),
       );
     }),
   );

@@ -36,9 +36,8 @@ export const pauseTerms = ({until, reason}, now) => `${until ? `until ${when(Dat
 /** A calm page must not hide that nothing runs. */
 export const PauseNotices = ({pauses, now}) =>
   pauses.map((pause) =>
-    h("p", {key: pause.id, className: "notice"},
-      h("strong", null, arePaused(pause)),
-      ` ${pauseTerms(pause, now)}. `,
+    h("p", {key: pause.id, className: "notice pause"},
+      h("span", null, h("strong", null, arePaused(pause)), ` ${pauseTerms(pause, now)}.`),
       h(Action, {everywhere: isForAll(pause), onClick: () => resume(pause), "aria-label": `Resume ${pausedJobs(pause)}`}, "Resume"),
     ),
   );

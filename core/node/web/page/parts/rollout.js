@@ -112,6 +112,7 @@ function HostList({run, link, now}) {
   const {pages, error, older} = usePages(`executions/${run.id}/hosts`, {status, name: pattern(name)}, now, [], {...polling(run), further: "Show more hosts"});
   const rows = pages.flatMap((page) => page.hosts).map((one) => ({
     key: one.host,
+    values: {Started: one.started_at, Duration: one.duration_ms},
     cells: [link(one.host), h(Fragment, null, h(Mark, {of: kind(one)}), result(one, now)), one.started_at ? clockSeconds(Date.parse(one.started_at)) : "", one.duration_ms === null ? "" : duration(one.duration_ms)],
   }));
   const options = [["", "any"], ["failed,unknown", "failed or unknown"], ...Object.values(STATES).map((one) => [one.name, one.text])];
@@ -122,7 +123,7 @@ function HostList({run, link, now}) {
       h("label", null, "Result", h("select", {value: status, onChange: ({target}) => setStatus(target.value)}, options.map(([value, text]) => h("option", {key: value, value}, text)))),
     ),
     error && h("p", {className: "problem", role: "alert"}, capital(error.message)),
-    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Host", "Result", "Started", "Duration"], rows}) : pages.length > 0 && !older && h("p", {className: "quiet"}, "No host matches."),
+    rows.length > 0 ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Host", "Result", "Started", "Duration"], rows}) : pages.length > 0 && !older && h("p", {className: "none"}, "No host matches."),
     older,
   );
 }

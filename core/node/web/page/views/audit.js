@@ -3,14 +3,16 @@ import {Fragment, h} from "../h.js";
 import {exactly} from "../words.js";
 import {describe} from "../audit-entries.js";
 import {differences} from "../document.js";
+import {createAgain} from "../parts/deletion.js";
 import {Back} from "../parts/lists.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Change} from "../parts/table.js";
-import {Waiting} from "../parts/parts.js";
+import {Button, Waiting} from "../parts/parts.js";
 
 const KINDS = [
   ["", "anything"],
   ["job", "jobs"],
+  ["job.delete", "deleted jobs"],
   ["execution", "runs"],
   ["pause", "pauses"],
   ["notifier", "notifiers"],
@@ -30,14 +32,19 @@ const FIELDS = [
 ];
 const NONE = {job: "", principal: "", action: "", before: ""};
 
+/** The log has only the size and the digest of a large value. */
+const isComplete = (job) => Boolean(job?.name) && !Object.values(job).some((value) => value?.sha256 && value.bytes);
+
 function Entry({entry, now}) {
   const {text, name, href} = describe(entry);
   const changes = differences(entry.before, entry.after).map((one) => h(Change, {key: one.field, ...one}));
   const from = entry.address === "unix" ? `on ${entry.node_id} itself` : entry.address && `from ${entry.address}`;
+  const again = entry.action === "job.delete" && isComplete(entry.before) && createAgain(entry.target.id, entry.before);
   return h("li", null,
     h("span", {className: "at"}, exactly(Math.floor(Date.parse(entry.at) / 1000) * 1000, now)),
     h("p", null, h("strong", null, entry.principal || "Somebody"), ` ${text} `, href ? h("a", {href}, name) : name, from && h("span", {className: "quiet"}, ` ${from}`)),
     changes.length > 0 && (entry.before && entry.after ? h("div", null, changes) : h("details", null, h("summary", null, entry.after ? "With these values" : "What it was"), changes)),
+    again && h("div", {className: "actions"}, h(Button, {onClick: again.onClick}, again.text)),
   );
 }
 
@@ -50,7 +57,7 @@ export function Audit({query, now}) {
     h("h1", null, "Audit log"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     pages.length === 0 && h(Waiting, {what: "the audit log", error}),
-    pages.length > 0 && entries.length === 0 && !older && h("p", {className: "quiet"}, "No audit entry matches."),
+    pages.length > 0 && entries.length === 0 && !older && h("p", {className: "none"}, "No audit entry matches."),
     h("ol", {className: "audit"}, entries.map((entry) => h(Entry, {key: entry.id, entry, now}))),
     older,
   );

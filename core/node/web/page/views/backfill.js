@@ -73,7 +73,7 @@ export function Backfill({name, query, now}) {
     h("h1", null, "Backfill past times"),
     h("p", {className: "lead"}, `Each time of the schedule gets a run, with ${name} as it is now.${job.concurrency === "allow" ? "" : " The next begins when the one before has ended."}`),
     h("div", {className: "sides editor"},
-      h("form", {onSubmit: start},
+      h("form", {className: "form", onSubmit: start},
         h(Field, {label: `Since, ${zoneName()}`, required: true, value: draft.from, error: errorOf("from", from), onChange: typed("from")}),
         h(Field, {label: `Until, ${zoneName()}`, required: true, value: draft.to, error: errorOf("to", to), onChange: typed("to")}),
         job.concurrency === "allow" && h(Field, {label: "Runs at the same time", type: "number", min: 1, max: 100, required: true, value: draft.parallel, error: errorAt(plan.error, "parallel"), onChange: typed("parallel")}),

@@ -52,6 +52,7 @@ export function Backups({node, isScheduled, now}) {
           columns: [`Snapshot on ${node}`, "Written", "Size", ...(may("administrator") ? [""] : [])],
           rows: snapshots.map((one) => ({
             key: one.id,
+            values: {Written: one.created_at, Size: one.size_bytes},
             cells: [
               one.id,
               when(Date.parse(one.created_at), now),

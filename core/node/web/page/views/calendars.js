@@ -24,6 +24,7 @@ export const Calendars = ({now}) =>
     columns: ["Calendar", "Dates", "Last date", "Time zone", "Jobs", "Changed"],
     toRow: (one) => ({
       key: one.name,
+      values: {Changed: one.updated_at},
       cells: [
         h("a", {href: `#/settings/calendars/${encodeURIComponent(one.name)}`}, one.name),
         summary(one),

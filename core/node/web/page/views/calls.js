@@ -48,6 +48,7 @@ function toRow(one, {onRepeat, onRemove}, now) {
   const button = (text, onClick) => h(Action, {"aria-label": `${text} ${one.key}`, onClick: () => onClick(one)}, text);
   return {
     key: `${one.status} ${one.key} ${one.execution_id}`,
+    values: {Due: one.at},
     cells: [
       h(Fragment, null, one.key, one.group && h("span", {className: "quiet"}, one.group)),
       exactly(Date.parse(one.at), now),
@@ -91,8 +92,8 @@ function List({job, query, now}) {
     h(Title, {actions, lead: `${number(waiting)} waiting, ${number(running)} running, ${number(failed)} failed. A call starts the job at a time of its own.`}, `Calls of ${job.name}`),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     !calls ? h(Waiting, {what: "the calls", error})
-      : calls.length > 0 ? h(Table, {isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, {onRepeat, onRemove}, now))})
-      : !older && h("p", {className: "quiet"}, "There is no such call. A call that has succeeded is among the runs."),
+      : calls.length > 0 ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, {onRepeat, onRemove}, now))})
+      : !older && h("p", {className: "none"}, "There is no such call. A call that has succeeded is among the runs."),
     older,
     asked?.isAdding && h(Add, {job, onClose: () => setAsked(null)}),
     asked?.work && h(Confirm, {title: asked.title, action: asked.action, otherwise: "Not now", onConfirm: asked.work, onClose: () => setAsked(null)}, h("p", null, asked.text)),

@@ -1,11 +1,12 @@
 // Who is there, how many may fail, and changes of the members.
 import {Fragment, h, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {about, count, distance, duration, reserve, told, warningsWithout} from "../words.js";
+import {about, count, distance, duration, pairs, reserve, told, warningsWithout} from "../words.js";
 import {act, Action, Badge, Confirm, pageOf, Risky, say, Title, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {AddNode, JoinCommand, NodeTokens} from "../parts/node-tokens.js";
 import {CLUSTER_KINDS, ProblemRow} from "../parts/problems.js";
+import {Table} from "../parts/table.js";
 import {Backups} from "./backups.js";
 
 const ROLES = {
@@ -130,7 +131,7 @@ function Add({draft, setDraft, onClose}) {
   );
 }
 
-function NodeStatus({node: {reachable, drained_at: drained, running}}) {
+function nodeStatus({reachable, drained_at: drained, running}) {
   if (!reachable) return h(Badge, {of: "bad"}, "Offline");
   if (!drained) return h(Badge, {of: "good"}, "Online");
   return running > 0 ? h(Badge, {of: "slow"}, "Draining") : h(Badge, {of: "off"}, "Drained");
@@ -151,42 +152,36 @@ function Problems({now}) {
   );
 }
 
-function Node({node, status, now, isOnly, isLast, hasLag, onRemove}) {
-  const lag = node.match_index === undefined ? null : Math.max(0, status.commit_index - node.match_index);
-  const tags = Object.entries(node.tags)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(", ");
-  const facts = [
-    ["Status", h(NodeStatus, {node})],
-    ["Role", ROLES[node.state]],
-    hasLag && ["Lag", lag === null ? "unknown" : String(lag)],
-    [
-      "Last contact",
-      node.id === status.node_id
-        ? "this node"
-        : node.last_contact_ms === null
-          ? "none yet"
-        : node.last_contact_ms < 1000
-          ? "just now"
-          : `${duration(node.last_contact_ms)} ago`,
-    ],
-    ["Runs", node.reachable ? h("a", {href: `#/runs?status=running&node=${node.id}`}, `${node.running} of ${node.capacity}`) : "unknown"],
-    ["Version", node.version || "unknown"],
-    ["Started", node.reachable && node.since ? distance(Date.parse(node.since), now) : "unknown"],
-  ].filter(Boolean);
-  return h("tr", null,
-    h("th", {scope: "row"},
-      pageOf(node) && node.id !== status.node_id ? h("a", {href: pageOf(node)}, node.id) : node.id,
-      h("span", {className: "quiet"}, [node.address, tags].filter(Boolean).join(", ")),
-    ),
-    facts.map(([name, value]) => h("td", {key: name, "data-name": name}, value)),
-    may("administrator") &&
-      h("td", {className: "do"},
-        h(Drain, {node, isLast}),
-        " ",
-        !isOnly && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.id}`}, "Delete"),
+function lastContact({id, last_contact_ms: ms}, status) {
+  if (id === status.node_id) return "this node";
+  if (ms === null) return "none yet";
+  return ms < 1000 ? "just now" : `${duration(ms)} ago`;
+}
+
+function Nodes({nodes, status, now, onRemove}) {
+  const hasLag = status.leader_id === status.node_id; // only the leader knows it
+  const columns = ["Node", "Status", "Role", ...(hasLag ? ["Lag"] : []), "Last contact", "Runs", "Version", "Started", ...(may("administrator") ? [""] : [])];
+  const toRow = (node) => {
+    const cells = {
+      Node: h(Fragment, null,
+        pageOf(node) && node.id !== status.node_id ? h("a", {href: pageOf(node)}, node.id) : node.id,
+        h("span", {className: "quiet"}, [node.address, pairs(node.tags)].filter(Boolean).join(", ")),
       ),
-  );
+      Status: nodeStatus(node),
+      Role: ROLES[node.state],
+      Lag: node.match_index === undefined ? "unknown" : String(Math.max(0, status.commit_index - node.match_index)),
+      "Last contact": lastContact(node, status),
+      Runs: node.reachable ? h("a", {href: `#/runs?status=running&node=${node.id}`}, `${node.running} of ${node.capacity}`) : "unknown",
+      Version: node.version || "unknown",
+      Started: node.reachable && node.since ? distance(Date.parse(node.since), now) : "unknown",
+      "": h("div", {className: "actions"},
+        h(Drain, {node, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable)}),
+        nodes.length > 1 && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.id}`}, "Delete"),
+      ),
+    };
+    return {key: node.id, values: {Node: node.id, "Last contact": node.last_contact_ms, Started: node.since}, cells: columns.map((name) => cells[name])};
+  };
+  return h(Table, {columns, rows: nodes.map(toRow)});
 }
 
 export function Cluster({now}) {
@@ -198,7 +193,6 @@ export function Cluster({now}) {
   const [draft, setDraft] = useState({id: "", address: ""});
   if (!status || !nodes) return h(Waiting, {what: "the cluster", error});
   const [title, text] = headline(nodes, status.leader_id);
-  const hasLag = status.leader_id === status.node_id; // only the leader knows it
   const close = () => setAsking(null);
   return h(Fragment, null,
     h(Title, {
@@ -211,17 +205,7 @@ export function Cluster({now}) {
       title,
     ),
     token && h(JoinCommand, {token, now}),
-    h("table", {className: "rows nodes"},
-      h("thead", null,
-        h("tr", null,
-          ["Node", "Status", "Role", hasLag && "Lag", "Last contact", "Runs", "Version", "Started"].filter(Boolean).map((name) =>
-            h("th", {key: name, scope: "col"}, name),
-          ),
-          may("administrator") && h("th", {scope: "col"}, h("span", {className: "hidden"}, "Actions")),
-        ),
-      ),
-      h("tbody", null, nodes.map((node) => h(Node, {key: node.id, node, status, now, isOnly: nodes.length === 1, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable), hasLag, onRemove: setAsking}))),
-    ),
+    h(Nodes, {nodes, status, now, onRemove: setAsking}),
     h("p", {className: "quiet"},
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),

@@ -70,9 +70,9 @@ function CopyList({list = "host-jobs", filter, first, now}) {
   const {pages, error, older} = usePages(list, filter, now, ["job"], {everyMs: 5000, further: "Show more copies"}); // no event tells of a single copy
   const copies = pages.flatMap((page) => page.copies);
   const columns = [...first, "Stage", "Last report", ...(copies.some(isStray) ? [""] : [])];
-  const rows = copies.map((copy) => [copy, cellsOf(copy, now)]).map(([copy, cells]) => ({key: copy.job_id + copy.host, cells: columns.map((name) => cells[name])}));
+  const rows = copies.map((copy) => [copy, cellsOf(copy, now)]).map(([copy, cells]) => ({key: copy.job_id + copy.host, values: {"Last report": copy.last_reported}, cells: columns.map((name) => cells[name])}));
   if (pages.length === 0) return error?.status ? h("p", {className: "problem", role: "alert"}, error.message) : h(Waiting, {what: "the copies", error});
-  return h(Fragment, null, rows.length > 0 ? h(Table, {columns, rows}) : !older && h("p", {className: "quiet"}, "There is no such copy."), older);
+  return h(Fragment, null, rows.length > 0 ? h(Table, {isPartial: Boolean(older), columns, rows}) : !older && h("p", {className: "none"}, Object.values(filter).some(Boolean) ? "There is no such copy." : "No host has an autonomous job yet."), older);
 }
 
 /** Where the line of an adopted job is. Only administrators read the inventory. */

@@ -6,7 +6,10 @@ import {count, number} from "../words.js";
 import {Groups, onHosts, Release, Schedule} from "../parts/cron.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Action, Button, JobLink, Mark, NextTimes, Title, Waiting} from "../parts/parts.js";
+import {useSort} from "../parts/sort-controls.js";
+import {sortRows} from "../sorting.js";
 
+const COLUMNS = ["Command", "Schedule", "Hosts", "Status"];
 const NONE = {search: "", host: "", user: "", kind: "", adoptable: "", failing: ""};
 const KINDS = {crontab: "Crontab line", timer: "Timer of systemd", anacron: "Anacron job", script: "Script of run-parts"};
 const FIELDS = [
@@ -79,22 +82,26 @@ const Row = ({entry, isChosen, onChoose, now}) =>
     h("td", null, h(Status, {entry})),
   );
 
-function Entries({entries, chosen, setChosen, now}) {
+const toSorted = (entry) => ({entry, values: {Command: entry.command, Schedule: entry.next[0], Hosts: entry.count, Status: standing(entry.groups[0])[0]}});
+
+function Entries({entries, isPartial, chosen, setChosen, now}) {
+  const {order, heads, above} = useSort(COLUMNS, entries.length, isPartial);
   const onChoose = (some, isChosen) => setChosen((old) => (isChosen ? [...old, ...some.map((one) => one.id)] : old.filter((id) => !some.some((one) => one.id === id))));
   const minute = now - (now % 60000); // thousands of rows are not drawn each second
-  return useMemo(() => {
+  const table = useMemo(() => {
     const all = entries.filter(canChoose);
     const ids = new Set(chosen);
     return h("table", {className: "cron"},
       h("thead", null,
         h("tr", null,
           h("th", {className: "pick", scope: "col"}, h("span", {className: "hidden"}, "Chosen"), all.length > 0 && h("input", {type: "checkbox", "aria-label": "Choose all that are shown", checked: all.every((one) => ids.has(one.id)), onChange: ({target}) => onChoose(all, target.checked)})),
-          ["Command", "Schedule", "Hosts", "Status"].map((name) => h("th", {key: name, scope: "col"}, name)),
+          heads,
         ),
       ),
-      h("tbody", null, entries.map((entry) => h(Row, {key: entry.id, entry, isChosen: ids.has(entry.id), onChoose, now: minute}))),
+      h("tbody", null, sortRows(entries.map(toSorted), COLUMNS, order).map(({entry}) => h(Row, {key: entry.id, entry, isChosen: ids.has(entry.id), onChoose, now: minute}))),
     );
-  }, [entries, chosen, minute]);
+  }, [entries, chosen, minute, order]);
+  return h(Fragment, null, above, table);
 }
 
 function Chosen({entries, host, onClear}) {
@@ -131,7 +138,7 @@ export function Cron({query, now}) {
     error?.status && h("p", {className: "problem", role: "alert"}, error.message),
     shown.length > 0 && h(Chosen, {entries: shown, host, onClear: () => setChosen([])}),
     entries.length > 0
-      ? h(Entries, {entries, chosen, setChosen, now})
+      ? h(Entries, {entries, isPartial: Boolean(older), chosen, setChosen, now})
       : pages.length > 0 && h("p", {className: "quiet none"}, "No entry matches. ", h("button", {type: "button", onClick: () => setFilter(NONE)}, "Show all entries")),
     older,
   );
@@ -150,10 +157,10 @@ export function CronEntry({name, now}) {
     h("p", {className: "back"}, h("a", {href: "#/cron"}, "Cron")),
     h(Title, {actions}, `${KINDS[entry.kind]} on ${count(entry.count, "host")}`),
     code(entry.command),
-    h("div", {className: "sides"},
-      h("section", null, h("h2", null, "Hosts"), h(Groups, {groups: entry.groups})),
+    h("div", {className: "sides cards"},
+      h("div", null, h("section", null, h("h2", null, "Hosts"), h(Groups, {groups: entry.groups}))),
       h("div", null,
-        h("section", null, h("h2", null, "Facts"), h("dl", null, facts.map(([term, value]) => value && h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
+        h("section", null, h("h2", null, "Details"), h("dl", null, facts.map(([term, value]) => value && h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
         entry.next.length > 0 && h("section", null, h("h2", null, "Next times"), h(NextTimes, {times: entry.next, timezone: entry.timezone, now})),
       ),
     ),

@@ -12,7 +12,8 @@ import {Placement} from "../parts/placement.js";
 import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
-import {withRoomForDelay, withVariablesInEnv} from "../edits.js";
+import {located} from "../corrections.js";
+import {suitsStrict, withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
 import {Folded} from "../parts/controls.js";
@@ -20,6 +21,7 @@ import {ExecutorOptions} from "../parts/executor-options.js";
 import {ALERTS, HookFields, JobFields, OtherFields, RETRIES} from "../parts/job-fields.js";
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
 import {useQuestion} from "../parts/question.js";
+import {refusalsAt, useEarlyErrors, ZONES} from "../parts/refusals.js";
 import {Trial} from "../parts/trial.js";
 
 const EXAMPLES = [
@@ -40,9 +42,6 @@ const PING = ""; // in place of an executor
 const MASK = "********";
 const PRESET = "0 4 * * *";
 const LEVEL_OF_STRICT = 5;
-
-/** Whether the form suggests `strict`. The node decides whether a command may have it. */
-const suitsStrict = (command = "") => !/^\uFEFF?#!/.test(command) || /^.*[/ ](ba|da|a|k|z)?sh(\s|$)/.test(command);
 
 const newCommand = (command, canBeStrict) => ({command, ...(canBeStrict && suitsStrict(command) && {strict: true})});
 
@@ -117,14 +116,14 @@ function Ping({job, schedule, setJob, errorOf}) {
 const Card = ({title, page, children}) => h("section", {className: "card"}, h("div", {className: "title"}, h("h2", null, title), h(Help, {page, about: title})), children);
 
 function Schedule({job, set, meaning, errorOf, notes, now}) {
-  const zoneError = errorAt(meaning?.error, "timezone") || errorOf("timezone");
+  const zoneError = errorOf("timezone") || errorAt(meaning?.error, "timezone");
   const lines = [].concat(job.schedule || ""); // one schedule a line: Enter adds one
   const change = (event) => {
     const next = event.target.value.split("\n");
     set("schedule", next.length === 1 ? next[0] : next);
   };
   return h(Fragment, null,
-    h(Field, {label: "Schedule", error: zoneError ? "" : meaning?.error?.message || errorOf("schedule")}, (common) =>
+    h(Field, {label: "Schedule", error: errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
       h(Fragment, null,
         h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change}),
         meaning?.next?.length > 0 &&
@@ -138,7 +137,7 @@ function Schedule({job, set, meaning, errorOf, notes, now}) {
     h(Field, {label: "Time zone", error: zoneError}, (common) =>
       h(Fragment, null,
         h("input", {...common, list: "zones", value: job.timezone, onChange: (event) => set("timezone", event.target.value)}),
-        h("datalist", {id: "zones"}, (/** @type {any} */ (Intl).supportedValuesOf?.("timeZone") || []).map((one) => h("option", {key: one, value: one}))),
+        h("datalist", {id: "zones"}, ZONES.map((one) => h("option", {key: one, value: one}))),
       ),
     ),
   );
@@ -190,15 +189,13 @@ function Some({legend, known, chosen = [], onChange}) {
 /** When a run must be done, and what makes a success count as a failure. */
 function Expectations({job, set, errorOf}) {
   const {expect = {}} = job;
-  const [isUsed] = useState(Boolean(job.expect || job.deadline)); // at first: the part stays open when that changes
   const setRule = (name) => (next) => {
     const rules = Object.entries({...expect, [name]: next}).filter(([, one]) => one.length > 0);
     set("expect", rules.length > 0 ? Object.fromEntries(rules) : undefined);
   };
   const texts = (name, label, help) =>
     h(Parsed, {label, help, value: expect[name] || [], toLines: (all) => [].concat(all), fromLines: (lines) => lines.filter((line) => line.trim()), error: errorOf(`expect/${name}`), onChange: setRule(name)});
-  return h("details", {className: "field", open: isUsed || Boolean(errorOf("expect", "deadline")) || undefined},
-    h("summary", null, job.ping ? "Deadline" : "Deadline and expectations"),
+  return h(Folded, {title: job.ping ? "Deadline" : "Deadline and expectations", isNeeded: Boolean(job.expect || job.deadline || errorOf("expect", "deadline"))},
     h(Field, {label: "Deadline", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
     !job.ping && h(Fragment, null,
       h(Field, {label: "Minimum duration", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
@@ -220,12 +217,10 @@ const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "
 /** What most jobs leave as it is. */
 function More({job, isFresh, set, setJob, errorOf}) {
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
-  const [isOnHosts] = useState(Boolean(job.placement?.hosts)); // at first: the part stays open when that changes
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
   const tags = h(Parsed, {label: "Tags, one per line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
   if (job.watched) return tags;
-  return h("details", {className: "field", open: isOnHosts || MORE.some((name) => errorOf(name)) || undefined},
-    h("summary", null, "More: tags, placement, calendars, locks, dependencies"),
+  return h(Folded, {title: "More: tags, placement, calendars, locks, dependencies", isNeeded: Boolean(job.placement?.hosts || errorOf(...MORE))},
     tags,
     !job.ping && h(Placement, {job, setJob, errorOf}),
     h(Some, {legend: "Excluded calendars", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
@@ -337,18 +332,6 @@ async function store(name, base, job) {
 /** The form has a place for the warnings about these fields, and about each option of the executor. The preview has the others. */
 const NOTED = ["schedule", "timeout", "concurrency", ...RETRIES, ...ALERTS];
 
-/** These fields show their errors before "Save". They are optional, so an unfinished form has no errors there. */
-const CHECKED_EARLY = ["timeout", ...RETRIES];
-
-/** The refusal of a variable in a command, as a warning with its correction. */
-function variableAdvice(job, plan) {
-  const better = plan?.refused.length > 0 && job.executor === "shell" && withVariablesInEnv(job);
-  return better ? [{field: "/config/command", message: "A secret in a command is visible in the process list. Pass it in the environment instead.", better}] : [];
-}
-
-/** A new job is sent in its short form, so the node may name an option without "/config". */
-const longForm = (pointer) => pointer.replace(/^\/webhook$/, "/config/url").replace(/^\/webhook\//, "/config/").replace(/^\/(command|argv|env|cwd|user|strict)\b/, "/config/$1");
-
 const cloneNotes = (job) =>
   [
     "A new job with the same settings.",
@@ -383,10 +366,14 @@ function JobForm({name, query, described, canBeStrict, now}) {
   const meaning = useMeaning(job, name);
   const formatted = useFormatted(job && withRoomForDelay(job, base));
   const review = useSavePlan(name, formatted.data?.file);
+  const earlyErrors = useEarlyErrors(review.plan?.refused[0]?.problem, job, Boolean(job) && formatted.isCurrent && review.isCurrent);
   if (!job) return h(Waiting, {what: `job ${name || original}`, error: missing});
   const fileWarnings = (edit?.written ? read.data?.warnings : edit?.fileWarnings) ?? [];
   /** Warnings about the YAML outlast its text, until the form changes the executor's options. */
-  const change = (next) => setEdit({...edit, base, written: null, fileWarnings: next.job.config === job.config ? fileWarnings : [], ...next});
+  const change = (next) => {
+    setProblem(null); // the dry run reports what is still wrong
+    setEdit({...edit, base, written: null, fileWarnings: next.job.config === job.config ? fileWarnings : [], ...next});
+  };
   const setJob = (next, written = null) => change({job: next, written});
   const chooseWork = (next) => change(withWork(job, next, canBeStrict, edit?.shelf));
   const isStrictPreset = canBeStrict && stored?.executor !== "shell" && !edit?.hasChosenStrict;
@@ -396,9 +383,9 @@ function JobForm({name, query, described, canBeStrict, now}) {
     const follows = job.executor === "shell" && option === "command" && isStrictPreset && wasSuggested;
     change({job: {...job, config: follows ? {...config, strict: suitsStrict(config.command) || undefined} : config}, ...(option === "strict" && {hasChosenStrict: true})});
   };
-  const earlyError = (path) => CHECKED_EARLY.includes(path) && errorAt(review.plan?.refused[0]?.problem, path);
-  const errorOf = (...paths) => paths.map((path) => errorAt(problem, path) || earlyError(path)).filter(Boolean).join("; ") || undefined;
-  const warnings = [...variableAdvice(job, review.plan), ...review.warnings];
+  const errors = problem?.errors ?? (edit ? earlyErrors : []);
+  const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
+  const {warnings} = review;
   const advice = (some) => some.length > 0 && h(Advice, {warnings: some, job, setJob, isCurrent: formatted.isCurrent && review.isCurrent});
   const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
   const notesOf = (path) => advice(warnings.filter((one) => isNoted(one) && isAt(one.field, path)));
@@ -415,7 +402,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
       if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});
-      else setProblem({message: error.message, errors: (error.errors || []).map((one) => ({...one, field: longForm(one.field)}))});
+      else setProblem({message: error.message, errors: (error.errors || []).map((one) => located(one, job))});
     }
   };
   /** A stored job gets it at once, and other edits stay a draft. If that is refused, "Save" tries again and says why. */

@@ -184,10 +184,9 @@ function Calendar({data, days, buckets, ...rest}) {
   const others = data.totals.runs - frequent.reduce((sum, runs) => sum + runs, 0);
   const scale = {steady: Math.max(...frequent), most: Math.max(1, ...data.steps.map(workOf)), perRun: all / Math.max(1, others)}; // the past has only counts
   const quietest = Date.parse(data.quietest_hour?.start);
-  return h("section", {className: "calendar"},
+  if (data.totals.runs === 0) return h("p", {className: "none"}, "Jobs with a schedule appear here, hour by hour.");
+  return h("section", {className: "card calendar"},
     h("h2", {className: "hidden"}, "Calendar"),
-    h(Axis, {labels: ["00:00", "03:00", "06:00", "09:00", "12:00", "15:00", "18:00", "21:00"]}),
-    h("ol", {onKeyDown: moveFocus, "aria-label": "Days. The arrow keys move through their hours."}, days.map((one) => h(Day, {key: one.start, one, pasts, scale, quietest, ...rest}))),
     h("p", {className: "quiet caption legend"},
       h("span", null, "Bars: the work in each hour. Choose an hour or a day for its runs."),
       scale.steady > 0 && h("span", null, "Striped band: jobs that run more than twice an hour."),
@@ -195,6 +194,8 @@ function Calendar({data, days, buckets, ...rest}) {
       h("span", null, h("i", {className: "swatch miss"}), "wait for a lock"),
       h("span", null, h("i", {className: "swatch calm"}), "quietest hour"),
     ),
+    h(Axis, {labels: ["00:00", "03:00", "06:00", "09:00", "12:00", "15:00", "18:00", "21:00"]}),
+    h("ol", {onKeyDown: moveFocus, "aria-label": "Days. The arrow keys move through their hours."}, days.map((one) => h(Day, {key: one.start, one, pasts, scale, quietest, ...rest}))),
   );
 }
 

@@ -63,6 +63,7 @@ export function HostTokens({now}) {
   if (!data) return h(Waiting, {what: "the host tokens", error});
   const rows = data.host_tokens.map((token) => ({
     key: token.name,
+    values: {Joined: token.hosts, "Uses left": token.uses_left, Expires: token.expires_at},
     cells: [
       h(Fragment, null, token.name, token.ephemeral && h("span", {className: "quiet"}, "ephemeral hosts")),
       token.names,
@@ -77,7 +78,7 @@ export function HostTokens({now}) {
   return h(Fragment, null,
     h(BackToHosts),
     h(Title, {lead: "A machine needs a token only to join. After that it has its own key.", actions: h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts")}, "Host tokens"),
-    rows.length > 0 ? h(Table, {columns: ["Token", "Names", "Tags", "For", "Joined", "Uses left", "Expires", ""], rows}) : h("p", {className: "none"}, "There is no host token."),
+    rows.length > 0 ? h(Table, {columns: ["Token", "Names", "Tags", "Scope", "Joined", "Uses left", "Expires", ""], rows}) : h("p", {className: "none"}, "There is no host token."),
     data.next_cursor && h("p", {className: "quiet"}, `These are the first ${LISTED}. `, h("code", null, "chronosctl host token list"), " shows all."),
     leaving && h(Revoke, {token: leaving, onClose: () => setLeaving(null)}),
   );
@@ -105,9 +106,9 @@ export function NewHostToken({now}) {
       ? h(JoinLine, {token, now})
       : h("form", {className: "form", onSubmit: create},
           h(Field, {label: "Name of the token", autoFocus: true, ...typed("name")}),
-          h(Field, {label: "Names that the hosts may have", help: "Such as web-*. A machine joins under its own name.", ...typed("names")}),
+          h(Field, {label: "Allowed host names", help: "Such as web-*. A machine joins under its own name.", ...typed("names")}),
           h(Field, {label: "Number of hosts", type: "number", min: 1, ...typed("uses")}),
-          h(Lines, {label: "Tags that they get, one per line", placeholder: "role=web", ...lines("tags")}),
+          h(Lines, {label: "Host tags, one per line", placeholder: "role=web", ...lines("tags")}),
           h(Lines, {...SCOPE, ...lines("for")}),
           h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
           h(Check, {text: "Ephemeral: delete a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),

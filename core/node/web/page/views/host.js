@@ -46,6 +46,7 @@ function Runs({name, now}) {
   const {pages, error, older} = usePages(`${pathOf(name)}/runs`, {}, now, ["run"], {everyMs: 5000}); // no event tells of a single host
   const rows = pages.flatMap((page) => page.runs).map((run) => ({
     key: run.execution,
+    values: {Due: run.scheduled_time, Duration: run.duration_ms},
     cells: [
       h(JobLink, {name: run.job_name}),
       when(Date.parse(run.scheduled_time), now),
@@ -56,7 +57,7 @@ function Runs({name, now}) {
   return h("section", null,
     h("div", {className: "title"}, h("h2", null, "Runs"), may("editor") && h("a", {href: `#/new?host=${name}`}, "New job on this host")),
     pages.length === 0 && h(Waiting, {what: "its runs", error}),
-    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Duration"], rows}) : pages.length > 0 && h("p", {className: "quiet"}, "There is no run on it."),
+    rows.length > 0 ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Job", "Due", "Result", "Duration"], rows}) : pages.length > 0 && h("p", {className: "none"}, "There is no run on it."),
     older,
   );
 }
@@ -98,7 +99,7 @@ export function Host({name, now}) {
     token && h("section", null, h(JoinLine, {token, now})),
     h("div", {className: "sides"},
       h("div", null, host.autonomous_jobs > 0 && h(HostCopies, {name, now}), h(Runs, {name, now})),
-      h("section", null, h("h2", null, "Facts"), h("dl", null, facts(host, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
+      h("section", {className: "card"}, h("h2", null, "Details"), h("dl", null, facts(host, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
     ),
   );
 }

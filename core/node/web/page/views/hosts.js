@@ -79,8 +79,8 @@ export function Hosts({query, now}) {
     h(Filters, {filter, setFilter, counts}),
     error?.status && h("p", {className: "problem", role: "alert"}, error.message),
     hosts.length > 0
-      ? h(Table, {isPlain: true, columns: ["Host", "Status", "Tags", "System", "Agent"], rows: hosts.map(toRow(now))})
-      : counts && h("p", {className: "quiet"}, "No host matches. ", h("button", {type: "button", onClick: () => setFilter(NONE)}, "Show all hosts")),
+      ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Host", "Status", "Tags", "System", "Agent"], rows: hosts.map(toRow(now))})
+      : counts && h("p", {className: "none"}, "No host matches. ", h("button", {type: "button", onClick: () => setFilter(NONE)}, "Show all hosts")),
     older,
   );
 }

@@ -104,8 +104,8 @@ function FoldedRow({runs, now, onOpen}) {
   );
 }
 
-function Story({job, isWatched, schedule, skips, runs, versions, missed, now}) {
-  const mayBackfill = may("operator") && !isWatched && !/^@after\b/i.test(schedule); // @after has no past times
+function Story({job, runsElsewhere, schedule, skips, runs, versions, missed, now}) {
+  const mayBackfill = may("operator") && !runsElsewhere && !/^@after\b/i.test(schedule); // @after has no past times
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
@@ -413,7 +413,7 @@ export function Job({name: key, tab, query, now}) {
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         job.hook && h(Pings, {job}),
         (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
-        h(Story, {schedule: String(job.schedule), job: name, isWatched: job.watched, skips: job.recent_skips, runs, versions, missed, now}),
+        h(Story, {schedule: String(job.schedule), job: name, runsElsewhere: job.watched || job.ping, skips: job.recent_skips, runs, versions, missed, now}),
         versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
       ),
       h("div", null,

@@ -1,8 +1,8 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
-import {about, after, capital, coming, count, distance, hasSchedule, healthReason, number, result, when, zone, zoneName} from "../words.js";
-import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
+import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
+import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Health} from "../parts/health.js";
 import {Later} from "../parts/later.js";
@@ -83,7 +83,7 @@ function Standing({job, outlook: {deadlines = [], unusual = [], early_warnings: 
   const late = deadlines.find((one) => one.job_id === job.id);
   const warning = warnings.find((one) => one.job_id === job.id);
   const odd = run && unusual.find((one) => one.job_name === job.name && Date.parse(one.completed_at) >= Date.parse(run.scheduled_time));
-  const badge = (of, word, detail) => h(Fragment, null, h(Badge, {of}, word), " ", h("span", {title: detail}, detail));
+  const badge = (of, word, detail) => h(Fragment, null, h(Badge, {of}, word), " ", h("span", {className: "reason"}, detail));
   if (late) return badge(deadlineMark(late), "late", late.state === "missed" ? "missed its deadline" : "its deadline is at risk");
   if (warning) return badge("unusual", "cannot start", warning.cause);
   if (odd) return badge("unusual", "unusual", odd.unusual);
@@ -106,9 +106,9 @@ function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
       job.pipeline && !gathersSteps(view) && h("small", {className: "quiet"}, " in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
       h(Tags, {job, view, onTag}),
     ),
-    h("td", {className: "result", title: healthReason(health) || undefined}, h(Standing, {job, outlook, now})),
+    h("td", {className: "result"}, h(Standing, {job, outlook, now})),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent, places: 14})),
-    h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
+    h("td", {className: "usual"}, durationOf(job) === null ? "" : about(durationOf(job))),
     h("td", {className: "schedule"}, h(Schedule, {job})),
     h("td", {className: "next"}, nextRun(job, now)),
   );
@@ -252,16 +252,17 @@ export function Jobs({query, now}) {
     ),
     isPausing && h(PauseDialog, {which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
     h(PauseNotices, {pauses, now}),
-    h(Filters, {view, change, counts, tags: data.tags || [], search}),
+    data.counts?.all !== 0 && h(Filters, {view, change, counts, tags: data.tags || [], search}),
     isCut && (view.group || !isOrdered) &&
       h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
     chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     jobs.length > 0
       ? h(Table, {data, jobs, view, change, chosen, choose, now})
-      : h("p", {className: "quiet"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? "There is no job yet. " : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
+      : h("p", {className: "none"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? h(Fragment, null, "There is no job yet. ", may("editor") && h("a", {href: "#/"}, "Begin with an example")) : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
     isCut &&
       h("p", {className: "further"},
         limit < MOST && jobs.length === limit ? h(Button, {onClick: () => change({rows: Math.min(MOST, limit + ROWS)})}, "Show more") : "More jobs can match. Find them by name or tag.",
       ),
+    may("administrator") && h("p", {className: "further quiet"}, h("a", {href: DELETED_JOBS}, "Deleted jobs")),
   );
 }

@@ -17,6 +17,7 @@ export const Locks = ({now}) =>
     columns: ["Lock", "Capacity", "Held by", "Waiting", "Jobs", "Changed"],
     toRow: (lock) => ({
       key: lock.name,
+      values: {Capacity: lock.capacity, "Held by": lock.holders?.length, Waiting: lock.waiters?.length, Changed: lock.updated_at},
       cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), runs(lock.holders), runs(lock.waiters), served(lock), lock.updated_at ? changed(lock, now) : ""],
     }),
   });
@@ -30,5 +31,5 @@ export const Lock = ({name}) =>
     toBody: ({capacity}) => ({capacity: Number(capacity)}),
     losing: ["Jobs that name it share it still, one run at a time.", "Active runs are not cancelled."],
     children: ({draft, set, errorOf}) =>
-      h(Field, {label: "Runs that may hold it at once", type: "number", min: 1, max: 1000, required: true, value: draft.capacity, error: errorOf("capacity"), onChange: (event) => set({capacity: event.target.value})}),
+      h(Field, {label: "Capacity", help: "How many runs may hold the lock at once.", type: "number", min: 1, max: 1000, required: true, value: draft.capacity, error: errorOf("capacity"), onChange: (event) => set({capacity: event.target.value})}),
   });

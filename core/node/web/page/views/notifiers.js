@@ -100,6 +100,7 @@ export const Notifiers = () =>
     columns: ["Notifier", "Health", "Sends", "Notifies of", "Jobs", ""],
     toRow: (one) => ({
       key: one.name,
+      values: {Health: one.health.state},
       cells: [
         h("a", {href: `#/settings/notifiers/${encodeURIComponent(one.name)}`}, one.name),
         h(Health, {health: one.health}),

@@ -22,6 +22,7 @@ export const Pauses = ({now}) =>
     columns: ["Jobs", "From", "Until", "Comment", ""],
     toRow: (pause) => ({
       key: pause.id,
+      values: {From: pause.from, Until: pause.until},
       cells: [
         h(Fragment, null, which(pause), pause.state !== "active" && h("span", {className: "quiet"}, pause.state)),
         `${when(Date.parse(pause.from), now)}${pause.updated_by ? `, by ${pause.updated_by}` : ""}`,

@@ -98,6 +98,7 @@ function toRow(round, now) {
   const total = Object.values(counts).reduce((a, b) => a + b, 0);
   return {
     key: round.id,
+    values: {Due: round.scheduled_time, Duration: ms},
     cells: [
       round.job_name ? h(JobLink, {name: round.job_name}) : nameOf(round),
       [exactly(Date.parse(round.scheduled_time), now), valueWords(round)].filter(Boolean).join(", "),
@@ -117,8 +118,8 @@ export function Rounds({query, now}) {
     h(Title, {lead: "A round is one pass through a pipeline."}, "Rounds"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the rounds", error}),
-    pages.length > 0 && rounds.length === 0 && !older && h("p", {className: "quiet"}, "There is no such round."),
-    rounds.length > 0 && h(Table, {isPlain: true, columns: ["First job", "Due", "Result", "Steps", "Duration"], rows: rounds.map((round) => toRow(round, now))}),
+    pages.length > 0 && rounds.length === 0 && !older && h("p", {className: "none"}, filter.job || filter.status ? "There is no such round." : "No pipeline has run yet."),
+    rounds.length > 0 && h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["First job", "Due", "Result", "Steps", "Duration"], rows: rounds.map((round) => toRow(round, now))}),
     older,
   );
 }

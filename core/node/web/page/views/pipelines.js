@@ -49,7 +49,7 @@ export function Pipelines({query, now}) {
     h(Title, {actions: h("a", {className: "button", href: "#/rounds"}, "All rounds")}, "Pipelines"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     pages.length === 0 && h(Waiting, {what: "the pipelines", error}),
-    pages.length > 0 && pipelines.length === 0 && !older && h("p", {className: "quiet"}, none),
+    pages.length > 0 && pipelines.length === 0 && !older && h("p", {className: "none"}, none),
     pipelines.length > 0 && h("ul", {className: "pipelines"}, pipelines.map((pipeline) => h(Row, {key: pipeline.name, pipeline, now}))),
     older,
   );

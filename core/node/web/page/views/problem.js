@@ -16,7 +16,7 @@ export function Problem({name, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/"}, "Overview")),
     h(Title, {lead, actions: h(ProblemActions, {problem})}, told(problem.subject)),
-    h("div", {className: "whole"},
+    h("div", {className: "card whole"},
       h(ProblemFacts, {problem, now, isWhole: true}),
       problem.changes && h("h2", null, "Changed since the last success"),
       problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, told(line)))),

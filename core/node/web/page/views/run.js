@@ -102,7 +102,7 @@ function Actions({run, job, cause, now}) {
 function Details({run, job}) {
   const what = job && workOf(job);
   const term = job?.executor === "http" ? "Web request" : "Command";
-  return h("section", {className: "values"},
+  return h("section", {className: "card values"},
     h("h2", null, "Details"),
     h("dl", null,
       what && h("div", null,

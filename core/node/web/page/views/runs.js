@@ -9,10 +9,11 @@ import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters
 const FIELDS = ["job", "tag", "status", "node", "since", "before"];
 const NONE = {job: "", tag: "", status: "", node: "", since: "", before: "", round: "", unusual: ""};
 
-const toRow = (now) => (run) => ({
+const toRow = (now, hasJob) => (run) => ({
   key: run.id,
+  values: {Due: run.scheduled_time, Duration: run.duration_ms},
   cells: [
-    h(JobLink, {name: run.job_name}),
+    ...(hasJob ? [h(JobLink, {name: run.job_name})] : []),
     when(Date.parse(run.scheduled_time), now),
     h(Fragment, null, h(Mark, {of: run.unusual ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, run.unusual || result(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
@@ -47,8 +48,8 @@ export function Runs({name, query, now}) {
     !name && h(Title, {lead, actions: h(ToSearch, {filter})}, filter.round ? "Runs of one round" : "Runs"),
     h(RunFilters, {names: name ? FIELDS.slice(2) : FIELDS, filter: shown, setFilter: setShown, jobs, results: [["unusual", "unusual"]], now}),
     error?.status === 404 ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})}) : pages.length === 0 && h(Waiting, {what: "the runs", error}),
-    pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),
-    runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Duration", "Ran on"], rows: runs.map(toRow(now))}),
+    pages.length > 0 && runs.length === 0 && !older && h("p", {className: "none"}, Object.values(filter).some(Boolean) ? "There is no such run." : "There is no run yet."),
+    runs.length > 0 && h(Table, {isPartial: Boolean(older), isPlain: true, columns: [...(name ? [] : ["Job"]), "Due", "Result", "Duration", "Ran on"], rows: runs.map(toRow(now, !name))}),
     isCut && h("p", {className: "quiet"}, `The list is complete only from ${when(completeSince, now)} on. Retention has deleted earlier runs.`),
     older,
   );

@@ -19,6 +19,7 @@ export const Sessions = ({now}) =>
     columns: ["Person", "Signed in", "Last used", "Expires", ""],
     toRow: (session) => ({
       key: session.id,
+      values: {"Signed in": session.created_at, "Last used": session.last_used_at, Expires: session.expires_at},
       cells: [
         session.name,
         when(Date.parse(session.created_at), now),

@@ -7,13 +7,13 @@ import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
 import {List, LISTED} from "../parts/lists.js";
 
 const LIMITS = [
-  ["max_jobs", "Most jobs"],
-  ["max_running", "Most runs at once"],
-  ["max_pauses", "Most pauses"],
+  ["max_jobs", "Job limit"],
+  ["max_running", "Concurrency limit"],
+  ["max_pauses", "Pause limit"],
 ];
 const TEXTS = [
-  ["min_interval", "Shortest time between the due times of a job", "Such as 5m. Empty: no limit."],
-  ["user", "System user of its commands", "Each node must allow this user. Empty: the user of all jobs."],
+  ["min_interval", "Minimum interval", "Between the due times of a job, such as 5m. Empty: no limit."],
+  ["user", "System user", "Each node must allow this user. Empty: the user of all jobs."],
   ["description", "Description", "For example whom to ask."],
   ["name_prefix", "Only for jobs whose names begin with", ""],
 ];
@@ -33,7 +33,8 @@ export const Teams = ({now}) =>
     columns: ["Team", "Jobs", "Limits", "User", "Nodes", "Changed"],
     toRow: (team) => ({
       key: team.name,
-      cells: [h("a", {href: `#/settings/teams/${encodeURIComponent(team.name)}`}, team.name), scopeText(team), limits(team) || "none", team.user || "that of all jobs", labelLines(team.node_tags).join(", ") || "all", changed(team, now)],
+      values: {Changed: team.updated_at},
+      cells: [h("a", {href: `#/settings/teams/${encodeURIComponent(team.name)}`}, team.name), scopeText(team), limits(team) || "none", team.user || "default", labelLines(team.node_tags).join(", ") || "all", changed(team, now)],
     }),
   });
 
@@ -60,9 +61,9 @@ export const Team = ({name}) =>
     children: ({draft, set, errorOf}) => {
       const bound = (field) => ({key: field, value: draft[field] ?? "", error: errorOf(field), onChange: (event) => set({[field]: event.target.value})});
       return h(Fragment, null,
-        LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, help: "Empty: no limit."})),
+        h("div", {className: "row"}, LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, placeholder: "no limit"}))),
         h(Lines, {label: "Only on nodes with these tags, one per line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
-        h(Lines, {label: "Shares of limits, one per line", help: "Empty: the default shares.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
+        h(Lines, {label: "Quotas, one per line", help: "Empty: the default quotas.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
         TEXTS.map(([field, label, help]) => h(Field, {...bound(field), label, help})),
       );
     },

@@ -50,6 +50,7 @@ export function Tokens({now}) {
       columns: ["Token", "Role", "Jobs", "Last used", "Expires", ""],
       toRow: (token) => ({
         key: token.name,
+        values: {Token: token.name, "Last used": token.last_used_at, Expires: token.expires_at},
         cells: [
           h(Fragment, null, token.name, h("span", {className: "quiet"}, `created ${when(Date.parse(token.created_at), now)}${token.created_by ? ` by ${token.created_by}` : ""}`)),
           token.role,

@@ -58,7 +58,7 @@ function Readout({name, day: {t, row}}) {
 
 function Days({name, days}) {
   const [isOpen, setOpen] = useState(false);
-  const toRow = ({t, row}) => ({key: t, cells: [h("a", {href: runsOf(name, t)}, row.day), results(row), took(row), row.late_ms ? duration(row.late_ms.median) : ""]});
+  const toRow = ({t, row}) => ({key: t, values: {Duration: row.duration_ms?.median, Lateness: row.late_ms?.median}, cells: [h("a", {href: runsOf(name, t)}, row.day), results(row), took(row), row.late_ms ? duration(row.late_ms.median) : ""]});
   return h("details", {onToggle: ({target}) => setOpen(target.open)},
     h("summary", null, "The days as a table"),
     isOpen && h(Table, {columns: ["Day (UTC)", "Results", "Duration", "Lateness"], rows: days.filter(({row}) => row).reverse().map(toRow)}),
@@ -77,7 +77,7 @@ function Charts({name, data, now}) {
   const chosen = day ?? (Date.parse(data.days.at(-1).day) - days[0].t) / DAY;
   const edits = data.edits.filter(({version}) => version > 1).sort((a, b) => a.version - b.version);
   const [first, ...others] = CHARTS.filter(({series}) => data.days.some((row) => series.value(row) !== undefined));
-  const chart = (one, height) => h(DayChart, {key: one.title, ...one, days, edits, height, chosen, onChoose: setDay});
+  const chart = (one, height) => h("div", {key: one.title, className: "card"}, h(DayChart, {...one, days, edits, height, chosen, onChoose: setDay}));
   return h("div", {className: "trends"},
     h(Readout, {name, day: days[chosen]}),
     chart(first, 260),

@@ -50,6 +50,7 @@ export function Variables({now}) {
     columns: ["Variable", "Value", "Jobs", "Changed"],
     toRow: (one) => ({
       key: one.name,
+      values: {Changed: one.updated_at},
       cells: [
         h("a", {href: `#/settings/variables/${one.name}`}, one.name),
         one.secret ? h("span", {className: "quiet"}, one.unset ? "secret without a value" : "secret, never shown") : h("code", null, cut(one.value)),
