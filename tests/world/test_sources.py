@@ -139,6 +139,18 @@ class Record(SourceCase):
             self.assertEqual(self.reach(*before), ids)
         self.assertEqual([self.apply(jobs=after)["summary"]["done"] for _ in range(2)], [3, 0])
 
+    def test_the_deletion_that_frees_a_name_is_shown_first(self):
+        for jobs in [job("a")], [job("b", previous_name="a"), job("a", command="echo new")], [job("a")]:
+            text = self.ctl("job", "apply", "-f", self.file("a.json", json.dumps(jobs)), "--source", "git", "--prune", "--yes")[0]
+        self.assertEqual(re.findall(r'"a" (\w+)', text), ["deleted", "updated"])
+
+    def test_a_revert_keeps_a_job_with_dependents(self):
+        child = job("child", depends_on=["a"])
+        self.reach(job("a"), child)
+        ids = self.reach(job("b", previous_name="a"), job("a", command="echo new"), child)
+        self.assertEqual(actions(self.review(job("a"), child)), {"a": "update", "b": "delete"})
+        self.assertEqual(self.reach(job("a"), child)["a"], ids["a"])
+
     def test_renames_without_an_order_are_refused(self):
         ids = self.reach(job("a"), job("b"))
         for jobs in [job("a", previous_name="b"), job("b", previous_name="a")], [job("c", previous_name="a", depends_on=["a"]), job("a", timeout="7m")]:
@@ -252,6 +264,12 @@ class FinalState(SourceCase):
         runs = [self.node.trigger(name)["id"] for name in ("rules", "placed")]
         self.node.clock.step(5)
         self.assertEqual([self.node.execution(run)["status"] for run in runs], ["success", "pending"])
+
+    def test_an_apply_of_several_batches(self):
+        names = [f"a{i}" for i in range(1100)]
+        applied = self.deploy(*map(job, names))
+        self.assertEqual([(one["name"], one["result"]) for one in applied["changes"]], [(name, "done") for name in names])
+        self.assertEqual(self.job(names[-1])["id"], entry(applied, names[-1])["id"])
 
     def test_a_secret_keeps_its_tags(self):
         self.deploy(variables=[{"name": "PW", "secret": True}])

@@ -130,6 +130,11 @@ static struct plan_entry entry_of(const struct plan *plan, cJSON *json)
         entry.item = map_get(&plan->manifest->names[entry.kind], name, strlen(name));
     entry.order = index >= 0 ? (size_t)entry.kind * MANIFEST_JOBS_MAX + (size_t)index
                              : (size_t)KIND_IN_FILES * MANIFEST_JOBS_MAX + plan->count;
+
+    /* After the job that takes its name, a deletion would seem to concern that job. */
+    const bool is_pruned_job = index < 0 && entry.kind == KIND_JOB && plan->manifest != NULL;
+    if (is_pruned_job && map_get(&plan->manifest->names[KIND_JOB], name, strlen(name)) != NULL)
+        entry.order = (size_t)KIND_JOB * MANIFEST_JOBS_MAX - 1;
     return entry;
 }
 

@@ -1,5 +1,6 @@
 #include "lib/base/buffer.h"
 
+#include <endian.h>
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -231,11 +232,11 @@ static uint64_t each_byte(uint8_t value)
 }
 
 /* Each term sets the highest bit of a byte that is special; a borrow comes only from such a byte. */
-static bool has_special(uint64_t word)
+static uint64_t special_bits(uint64_t word)
 {
     uint64_t controls_and_quotes = (word ^ each_byte(0x02)) - each_byte(0x21); /* '"' ^ 2 is 0x20 */
     uint64_t backslashes = (word ^ each_byte('\\')) - each_byte(1), dels = word + each_byte(1);
-    return ((controls_and_quotes | backslashes | dels | word) & each_byte(0x80)) != 0;
+    return (controls_and_quotes | backslashes | dels | word) & each_byte(0x80);
 }
 
 static bool is_plain(unsigned char c)
@@ -265,10 +266,11 @@ size_t plain_text_size(const char *text, size_t size)
     uint64_t word;
     for (; size - at >= sizeof word; at += sizeof word) {
         memcpy(&word, text + at, sizeof word);
-        if (has_special(word))
-            break;
+        const uint64_t special = special_bits(le64toh(word));
+        if (special != 0)
+            return at + (size_t)__builtin_ctzll(special) / 8;
     }
-    if (at < size && size - at < sizeof word && last_word(text, size, &word) && !has_special(word))
+    if (at < size && last_word(text, size, &word) && special_bits(word) == 0)
         return size;
     while (at < size && is_plain((unsigned char)text[at]))
         at++;

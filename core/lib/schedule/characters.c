@@ -54,6 +54,12 @@ bool schedule_text_canonical(const char *text, char out[JOB_SCHEDULE_TEXT_MAX + 
     size_t size = 0;
     bool is_in_time = false; /* only a time has a colon, and its offset comes after that */
     while (*text != '\0') {
+        const bool is_plain = !is_in_time && *text != ':' && (unsigned char)*text < 0x80;
+        if (is_plain && size < JOB_SCHEDULE_TEXT_MAX) {
+            out[size++] = *text++;
+            continue;
+        }
+
         char part[sizeof "+01:00"] = " ";
         const struct lookalike *known = lookalike_at(text, (size_t)(end - text));
         size_t taken = known != NULL && known->is_no_break_space ? strlen(known->text) : 0;

@@ -34,7 +34,7 @@ static void give(void *memory)
     free(memory);
 }
 
-/* Page faults take a fifth of the time to read a large file. */
+/* Page faults take much of the time to read a large file. */
 static void prefer_huge_pages(char *memory, size_t size)
 {
     enum { HUGE_PAGE_SIZE = 2 << 20 };

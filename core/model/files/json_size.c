@@ -2,12 +2,14 @@
 
 #include <string.h>
 
+#include "lib/base/buffer.h"
 #include "lib/base/limits.h"
 
 /* The position of the closing quote; `size` or more if there is none. */
 static size_t string_end(const char *text, size_t size, size_t at)
 {
-    for (at++; at < size && text[at] != '"';)
+    at += 1 + plain_text_size(text + at + 1, size - at - 1);
+    while (at < size && text[at] != '"')
         at += text[at] == '\\' ? 2 : 1;
     return at;
 }

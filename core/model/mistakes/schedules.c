@@ -59,7 +59,7 @@ static bool check_each(const struct review *review, bool (*check)(struct express
 
 static bool is_any(const char *field)
 {
-    return command_is_among(field, " * ? ");
+    return strcmp(field, "*") == 0 || strcmp(field, "?") == 0;
 }
 
 /* A range such as 9-17 is a window, in which a job may well run each minute. */

@@ -381,7 +381,8 @@ void plan_check_end(struct plan_step *step, const struct http_response *response
     struct warnings old;
     cJSON *answer = NULL;
     warnings_init(&old);
-    if (response->body.size > 0 && json_parse(response->body.data, response->body.size, &answer, &err) != STATUS_OK) {
+    const bool is_empty = response->body.size == 0 || (step->is_brief && response->body.size == strlen("{}"));
+    if (!is_empty && json_parse(response->body.data, response->body.size, &answer, &err) != STATUS_OK) {
         plan_stop(step->plan, STATUS_NO_MEMORY, "out of memory");
     } else if (response->status == 403 && step->plan->set.is_blind && !step->item->is_denied_to_editors) {
         step->repeats = step->item->is_denied_to_editors = true;

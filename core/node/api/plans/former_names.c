@@ -167,7 +167,8 @@ static enum status add_claim(struct search *s, const struct plan_absence *former
     struct claim claim = {.item = plan_find_named(s->plan, PLAN_JOB, former->name),
                           .has_all_files = former->is_pruned || former->is_by_hand};
     const bool is_claimed = claim_of(s, present) != NULL || plan_find_renamed(s->plan, present) != NULL;
-    if (claim.item == NULL || is_claimed)
+    const bool has_item = claim.item != NULL && claim.item->action != ACTION_REFUSE;
+    if (!has_item || is_claimed)
         return STATUS_OK;
 
     /* An item's own name counts before its previous_name, so no item has two claims. */

@@ -4,11 +4,12 @@ enum { FIRST_SLOT = 1 << 30 /* behind all slots of the server */ };
 
 bool subrequest_expect(struct subrequests *subrequests, subrequest_answered answered, void *arg, struct http_token *ret)
 {
-    uint32_t at = 0;
+    uint32_t at = subrequests->newest;
     if (subrequests->used == SUBREQUESTS_MAX)
         return false;
     while (subrequests->askers[at].answered != NULL)
-        at++;
+        at = (at + 1) % SUBREQUESTS_MAX;
+    subrequests->newest = at;
     struct subrequest_asker *asker = &subrequests->askers[at];
     *asker = (struct subrequest_asker){answered, arg, asker->generation + 1, false, NULL};
     *ret = (struct http_token){FIRST_SLOT + at, asker->generation};

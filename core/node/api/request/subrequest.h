@@ -11,6 +11,7 @@ enum { SUBREQUESTS_MAX = 2048 }; /* at once */
 typedef void (*subrequest_answered)(void *arg, const struct http_response *response);
 struct subrequests {
     uint32_t used;
+    uint32_t newest; /* the search for a free asker begins here, because the oldest ones follow it */
     struct subrequest_asker {
         subrequest_answered answered; /* NULL: free */
         void *arg;
