@@ -19,9 +19,11 @@ read -r minute </srv/minute
 { id; pwd; umask; ulimit -Sn; cat - /proc/$2/cmdline; echo; sort -z /proc/$2/environ; } >"/srv/out/$minute.$1.$$"
 echo "output of $1"
 """
+# Only a complete mail counts: for "-n", cronie starts sendmail and kills it if the command succeeds.
 SENDMAIL = """#!/bin/sh
 read -r minute </srv/minute
-{ echo "$(id -un) $*"; cat; } >"/srv/mail/$minute.$$"
+{ echo "$(id -un) $*"; cat; } >"/srv/drafts/$minute.$$"
+mv "/srv/drafts/$minute.$$" /srv/mail
 """
 CRONS = ("cron", "crond", "ld-linux-x86-64", "ld-linux-aarch6")  # the names of their processes
 
@@ -62,7 +64,7 @@ class CronGuest(Guest):
         for path, text, mode in (("/etc/crontab", "", 0o644), ("/etc/hostname", "same\n", 0o644), ("/srv/minute", "0\n", 0o644), ("/srv/probe", PROBE, 0o755),
                                  ("/usr/sbin/sendmail", SENDMAIL, 0o755)):
             write(self.path(path), text, mode)
-        for folder in ("/srv/out", "/srv/mail"):
+        for folder in ("/srv/out", "/srv/drafts", "/srv/mail"):
             self.path(folder).mkdir()
             self.path(folder).chmod(0o1777)
         self.path(DATA).mkdir(exist_ok=True)
