@@ -29,13 +29,6 @@ const char *__wrap_nearest_word(const char *word, const char *const *known)
     return __real_nearest_word(word, known);
 }
 
-/* json_get passes most members without strcmp. cJSON's search passes the same members, and each of them counts. */
-cJSON *__wrap_json_get(const cJSON *object, const char *name);
-cJSON *__wrap_json_get(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
-
 /* The "%" in the body is replaced by `count` members. */
 static uint64_t work_of(enum http_method method, const char *path, const char *format, int count, int status,
                         const char *words)

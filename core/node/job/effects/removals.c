@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
+#include "lib/base/json_members.h"
 #include "model/dependencies.h"
 #include "model/lineage.h"
 #include "model/scope.h"
@@ -113,9 +114,9 @@ static void compare_lists(struct comparing *c, const cJSON *before, const cJSON 
 
 /* Options of the executor may stand at the top level of the patch. With a new executor, clients send null for each old
  * option, which their user has not named. */
-static const cJSON *find_given(const struct comparing *c, const cJSON *patch, const char *name)
+static const cJSON *find_given(const struct comparing *c, struct json_finder *patch, const char *name)
 {
-    const cJSON *given = json_get(patch, name);
+    const cJSON *given = json_finder_get(patch, name);
     if (strcmp(c->pointer, "/config") != 0)
         return given;
     return c->has_new_executor ? NULL : given != NULL ? given : json_get(c->patch, name);
@@ -133,10 +134,13 @@ static void compare_maps(struct comparing *c, const cJSON *before, const cJSON *
     const size_t size = strlen(c->pointer);
     const bool is_config = strncmp(c->pointer, "/config", strlen("/config")) == 0;
     struct removed removed;
+    struct json_finder in_after, in_patch;
     const cJSON *old;
     removed_init(&removed);
+    json_finder_init(&in_after, after);
+    json_finder_init(&in_patch, patch);
     cJSON_ArrayForEach(old, before) {
-        const cJSON *new = json_get(after, old->string), *given = find_given(c, patch, old->string);
+        const cJSON *new = json_finder_get(&in_after, old->string), *given = find_given(c, &in_patch, old->string);
         pointer_append(c->pointer, sizeof c->pointer, old->string);
         /* A name that leaves env_file_secrets loses its mask, so the user must hear of it. */
         const bool has_items = !is_config || strcmp(c->pointer, "/config/env_file_secrets") == 0;
@@ -148,6 +152,8 @@ static void compare_maps(struct comparing *c, const cJSON *before, const cJSON *
             removed_add(&removed, old->string, 0);
         c->pointer[size] = '\0';
     }
+    json_finder_deinit(&in_after);
+    json_finder_deinit(&in_patch);
     removed_warn(&removed, c->pointer, c->warnings);
 }
 
