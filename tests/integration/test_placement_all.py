@@ -126,6 +126,40 @@ class PlacementAll(TestCase):
             self.assertEqual(leader.ended(self.runs(leader, first)[down.name]["id"])["status"], "lost")
             self.assertCountEqual([one["job_name"] for one in leader.get("/api/v1/problems").json["problems"] if one["kind"] == "work"], jobs)
 
+    def test_a_retry_includes_a_node_whose_older_run_failed_late(self):
+        with self.cluster() as cluster:
+            self.all_have(cluster)
+            leader, late = cluster.leader(), cluster.followers()[0]
+
+            def start(job, command, statuses):
+                leader.patch(f"/api/v1/jobs/{job}", {"command": command})
+                triggered = leader.trigger(job)
+                wait_for(lambda: sorted(run["status"] for run in self.runs(leader, triggered).values()) == statuses, "the runs")
+                return triggered["executions"]
+
+            def waits_on(node, then):
+                return f"test $CHRONOS_NODE_ID != {node.name} || {{ until test -e {node.work}/go; do sleep 0.1; done; {then}; }}"
+
+            older = []
+            for job in ("ended", "open"):  # the state of the newer runs when the older one fails
+                write(leader, name=job, schedule="@manually", command="true", placement="all")
+                older += start(job, waits_on(late, "false"), ["running", "success", "success"])
+            leader.patch(f"/api/v1/cluster/nodes/{late.name}", {"drained": True})
+            start("ended", f"test $CHRONOS_NODE_ID != {leader.name}", ["failed", "success"])
+            newer = start("open", waits_on(leader, "true"), ["running", "success"])
+            for node, runs in ((late, older), (leader, newer)):
+                (node.work / "go").touch()
+                for one in runs:
+                    leader.ended(one)
+
+            leader.patch(f"/api/v1/cluster/nodes/{late.name}", {"drained": False})
+            for job, nodes in (("ended", [leader.name, late.name]), ("open", [late.name])):
+                leader.patch(f"/api/v1/jobs/{job}", {"command": "true"})
+                done = subprocess.run([CTL, "--server", f"127.0.0.1:{leader.port}", "retry", job, "--wait"], capture_output=True, text=True, timeout=60)
+                self.assertEqual(done.returncode, 0, done)
+                self.assertCountEqual([run["node_id"] for run in leader.executions(job) if run["trigger"] == "replay"], nodes)
+            self.assertEqual(leader.get("/api/v1/problems").json["problems"], [])
+
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:
             self.all_have(cluster)

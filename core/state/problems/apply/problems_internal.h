@@ -98,6 +98,13 @@ must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *
 /* Whether a success with these values for this time or a later one came before this result. */
 must_use enum status work_is_covered(struct apply *a, const struct work *work, const struct job_marks *marks,
                                      const struct job_result *result, bool *ret);
+struct late_nodes {
+    char lacking[NODE_LIST_SIZE]; /* the nodes of the result that have no later success */
+    struct id open_round;         /* of the earliest later run that is still open; zero: none */
+};
+/* For `placement: all`. */
+must_use enum status work_find_late_nodes(struct apply *a, const struct work *work, const struct job_marks *marks,
+                                          const struct job_result *result, struct late_nodes *ret);
 /* How many runs of this work in a row, up to `max`, were replaced; the newest is `execution`. */
 must_use enum status work_count_replaced(struct apply *a, const struct work *work, const struct id *execution,
                                          uint32_t max, uint32_t *ret);

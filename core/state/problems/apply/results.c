@@ -3,6 +3,7 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/health/apply/old_health.h"
+#include "state/problems/apply/late_nodes.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/hosts/read.h"
@@ -125,6 +126,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
         status = add_blocked_range(p, work, *gap);
     if (!status && *ret_is_added)
         status = problems_add(p, work, gap);
+    if (!status && *ret_is_added)
+        status = late_nodes_hand_over(p, work, marks, result);
     return status || !work->has_hosts ? status : follow_hosts(p, work->values, false);
 }
 

@@ -177,6 +177,41 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
     return or_absent(status);
 }
 
+static enum status note_open_round(struct apply *a, const struct work *work, const struct job_result *result,
+                                   const struct id *id, struct late_nodes *found)
+{
+    struct open_run run;
+    TRY(apply_get(a, KEY(&open_table, id), &run));
+    const bool has_same_work =
+        run.trigger != TRIGGER_CALL && !run_has_own_work(&run) && values_key(run.extras.params) == work->values;
+    if (has_same_work && run.pinned && run.scheduled_ms > result->scheduled_ms)
+        found->open_round = *run_round(&run);
+    return STATUS_OK;
+}
+
+enum status work_find_late_nodes(struct apply *a, const struct work *work, const struct job_marks *marks,
+                                 const struct job_result *result, struct late_nodes *ret)
+{
+    *ret = (struct late_nodes){.lacking = ""};
+    node_list_add_all(ret->lacking, result->nodes);
+
+    struct id at = marks->newest;
+    for (uint32_t i = 0; i < RUNS_READ_MAX && id_time_ms(&at) >= result->scheduled_ms; i++) {
+        const struct id id = at;
+        struct execution_row run;
+        bool has_ended = false;
+        const enum status status = read_and_go_back(a, &at, &run, &has_ended);
+        if (status)
+            return or_absent(status);
+
+        if (!has_ended)
+            TRY(note_open_round(a, work, result, &id, ret));
+        else if (covers(work, result, &id, &run) && ended_reason(&run) != REASON_SKIPS_REST)
+            (void)covers_last_node(&run, ret->lacking);
+    }
+    return STATUS_OK;
+}
+
 /* Nothing replaces these, so they say nothing about the runs around them. */
 static bool is_beside_the_row(const struct execution_row *run)
 {

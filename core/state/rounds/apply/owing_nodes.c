@@ -26,6 +26,29 @@ void node_list_add(char nodes[NODE_LIST_SIZE], const char *node)
         (void)snprintf(nodes + size, NODE_LIST_SIZE - size, "%s ", node);
 }
 
+void node_list_add_all(char nodes[NODE_LIST_SIZE], const char *more)
+{
+    for (const char *at = more, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
+        char node[NODE_TEXT_SIZE];
+        (void)snprintf(node, sizeof node, "%.*s", (int)(end - at), at);
+        node_list_add(nodes, node);
+    }
+}
+
+enum status owing_nodes_hand_over(struct apply *a, const struct id *round, uint64_t serial, const char *nodes)
+{
+    struct step step;
+    const enum status status = load_step(a, round, serial, &step);
+    if (status)
+        return or_absent(status);
+
+    if (step.row.open > 0)
+        node_list_add_all(step.row.owing_nodes, nodes);
+    else if (step.row.nodes[0] != '\0') /* otherwise a retry runs on all nodes */
+        node_list_add_all(step.row.nodes, nodes);
+    return save_step(a, &step);
+}
+
 /* Takes the nodes of the problem that the step would cover. */
 static enum status inherit(struct apply *a, struct step *step, const struct open_run *run)
 {

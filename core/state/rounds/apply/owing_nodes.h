@@ -8,6 +8,10 @@
 /* For lists as in health/rows.h. */
 void node_list_add(char nodes[NODE_LIST_SIZE], const char *node);
 bool node_list_remove(char nodes[NODE_LIST_SIZE], const char *node); /* false: the list lacks it */
+void node_list_add_all(char nodes[NODE_LIST_SIZE], const char *more);
+
+/* Older work has failed on `nodes` after the step of `round` began. The step takes over what these nodes owe. */
+must_use enum status owing_nodes_hand_over(struct apply *a, const struct id *round, uint64_t serial, const char *nodes);
 
 /* Call it before the step takes the end of this run. The caller saves the step, as with the next one. */
 must_use enum status owing_nodes_take_end(struct apply *a, struct step *step, const struct open_run *run,
