@@ -134,9 +134,26 @@ class Health(PageCase):
             mended.touch()
             page = self.show(node, "jobs/export")
             page.press("Retry: " + node.get("/api/v1/problems").json["problems"][0]["subject"])
+            page.sees("this older work may overwrite that result")  # only a warning, because that success had other values
+            self.assertTrue(page.until("return document.querySelector('.plan').innerText.includes('region=us') && !document.querySelector('dialog [type=submit]').disabled"))
+            page.press("Run this plan")
+            page.sees(r"OK\.")
+
+    def test_a_retry_that_needs_force(self):
+        with Node() as node:
+            mended = node.work / "mended"
+            node.create(name="build", schedule="@manually", command="true", calls={"dependents": True})
+            node.create(name="deploy", depends_on=["build"], command=f"test -e {mended}")
+            node.post("/api/v1/jobs/build/calls", {"key": "main"})
+            [problem] = wait_for(lambda: node.get("/api/v1/problems").json["problems"], "the failure")
+            mended.touch()
+            node.post("/api/v1/jobs/build/calls", {"key": "main"})
+            wait_for(lambda: node.executions("deploy", status="success"), "the newer deployment")
+            page = self.show(node, "jobs/deploy")
+            page.press("Retry: " + problem["subject"])
             page.sees("It cannot be retried")
             page.press("Run it anyway (force)")
-            self.assertTrue(page.until("return document.querySelector('.plan').innerText.includes('region=us') && !document.querySelector('dialog [type=submit]').disabled"))
+            self.assertTrue(page.until("return !document.querySelector('dialog [type=submit]').disabled"))
             page.press("Run this plan")
             page.sees(r"OK\.")
 
