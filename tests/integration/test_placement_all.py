@@ -160,6 +160,26 @@ class PlacementAll(TestCase):
                 self.assertCountEqual([run["node_id"] for run in leader.executions(job) if run["trigger"] == "replay"], nodes)
             self.assertEqual(leader.get("/api/v1/problems").json["problems"], [])
 
+    def test_a_node_whose_newer_run_was_cancelled_still_owes_its_failure(self):
+        with self.cluster() as cluster:
+            self.all_have(cluster)
+            leader, slow = cluster.leader(), cluster.followers()[0]
+            write(leader, name="job", schedule="@manually", command="false", placement="all")
+            for one in leader.trigger("job")["executions"]:
+                leader.ended(one)
+
+            leader.patch("/api/v1/jobs/job", {"command": f"test $CHRONOS_NODE_ID = {slow.name} && sleep 600"})
+            newer = leader.trigger("job")
+            wait_for(lambda: sorted(run["status"] for run in self.runs(leader, newer).values()) == ["failed", "failed", "running"], "the runs")
+            hanging = self.runs(leader, newer)[slow.name]["id"]
+            leader.post(f"/api/v1/executions/{hanging}/cancel")
+            leader.ended(hanging)
+
+            leader.patch("/api/v1/jobs/job", {"command": "true"})
+            done = subprocess.run([CTL, "--server", f"127.0.0.1:{leader.port}", "retry", "job", "--wait"], capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 0, done)
+            self.assertCountEqual([run["node_id"] for run in leader.executions("job") if run["trigger"] == "replay"], THREE)
+
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:
             self.all_have(cluster)

@@ -72,7 +72,8 @@ enum status owing_nodes_take_end(struct apply *a, struct step *step, const struc
         TRY(inherit(a, step, run));
     const bool is_dropped = reason_is_overlap(end->reason);
     const bool is_idle = end->reason == REASON_SKIPS_REST && is_whole;
-    if (!is_dropped && !is_idle)
+    const bool has_result = end->status == RUN_SUCCESS || run_status_is_failure(end->status);
+    if (has_result && !is_dropped && !is_idle)
         node_list_remove(row->owing_nodes, run->node);
     if (!is_dropped)
         return STATUS_OK;
