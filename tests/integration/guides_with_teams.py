@@ -99,6 +99,10 @@ class Guides(TestCase):
             self.node.ended(self.node.trigger("backup")["id"])
             self.unexpected += self.other.findings(self.secrets)
             self.node.patch("/api/v1/jobs/backup", {"command": "true"})
+        if "job try -f etl.yaml" in statement:
+            (self.folder / "etl.yaml").write_text(json.dumps([
+                {"name": "extract", "schedule": "@daily", "params": {"region": "eu"}, "command": "true"},
+                {"name": "load", "depends_on": ["extract"], "env": {"FILE": "${output:extract.file}"}, "command": f"echo {OUTPUT}"}]))
         if "job versions" in statement:
             self.node.patch("/api/v1/jobs/report", {"timeout": "7m"})
         if "logs git-sync" in statement:
