@@ -20,7 +20,8 @@ TESTS = (r"^(unit\.job_(document|rules)|world\.(after|approval|autonomous|calls|
 # {reason: a pattern for "field: message"}
 ONLY_A_NODE = {
     "the version of the nodes": r"feature level|all nodes are upgraded|upgrade all nodes",
-    "the executors and the configuration of the node": r"this node does not have the executor|chronos\.yaml|this node has no |allowed_users of this node",
+    "the executors and the configuration of the node": r"this node does not have the executor|chronos\.yaml|this node has no |allowed_users of this node"
+                                                       r"|the links between the nodes have no TLS",
     "a stored secret": r"stored value|stored secret|the path is masked only|can become false only with the value",
     "the stored job: a host has made it, or it is adopted": r"cannot be set; chronos agent|cron release|cannot be added to a job",
     "the scope of the token": r"outside of (the|your) scope",

@@ -3285,6 +3285,7 @@ rules:
           skip_exit_codes: *empty
           guarded: {const: false}
           approval: {const: false}
+          one_round_at_a_time: {const: false}
           calls: &no_calls {properties: {dependents: {const: false}, group_max_concurrent: {maximum: 0}, group_rate: {not: {type: string}}}}
     - if: {required: [approval], properties: {approval: {not: {const: false}}}}
       then: {properties: {calls: *no_calls}}
@@ -3313,7 +3314,7 @@ rules:
       then: {properties: {params: {additionalProperties: {required: [default], not: {type: "null"}}}}}
     - if: {required: [ping], properties: {ping: {required: [every]}}}
       then: {propertyNames: {not: {enum: [start_at, max_runs]}}, properties: {schedule: {type: string, pattern: '^\s*@[Ee]'}}}
-    - if: {required: [each]}
+    - if: {anyOf: [{required: [each]}, {required: [one_round_at_a_time], properties: {one_round_at_a_time: {const: true}}}]}
       then: {properties: {depends_on: {type: array, maxItems: 0}}}
     - if:
         anyOf:
@@ -3335,6 +3336,7 @@ rules:
           outputs: *none
           approval: {const: false}
           every_run_counts: {const: false}
+          one_round_at_a_time: {const: false}
           after_last: {const: disable}
           rollout: {propertyNames: {not: {enum: [at_once, stop_after, first, wait_between, wait_for_absent]}}, properties: {reboots: {const: false}}}
       else: {properties: {schedule: {not: &reboot {type: string, pattern: '^\s*@reboot'}, items: {not: *reboot}}}}
