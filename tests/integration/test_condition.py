@@ -216,7 +216,8 @@ class Condition(TestCase):
             newer = self.third.work / "bin/chronos"
             newer.parent.mkdir()
             (self.third.work / "lib").symlink_to(self.third.program.parents[1] / "lib")
-            newer.write_bytes(self.third.program.read_bytes().replace(version + b"\0", b"9" + version[1:] + b"\0"))
+            start = version[:4]  # an optimised program has the text in its instructions, four bytes at a time
+            newer.write_bytes(self.third.program.read_bytes().replace(start, b"9" + start[1:]))
             newer.chmod(0o700)
             self.third.program = newer
             self.start()
