@@ -100,7 +100,7 @@ def check_call(call, traces, runs, faults):
         may_have_run = call["deleted"] >= call["at"] - clock_error(call["at"], faults) and disturbed(faults, 0, call["deleted"])
         if successes or (traces and not may_have_run):  # a call whose run was lost waits again, and can be deleted
             yield "it ran although it was deleted"
-    elif not successes and not call.get("in_doubt"):
+    elif not successes and not call.get("in_doubt") and not (call.get("is_withdrawn") and "lost" in runs.values()):
         yield "it was acknowledged, and had no successful run"
     if len(successes) > 1:
         yield f"it succeeded more than once: {successes}"

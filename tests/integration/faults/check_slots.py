@@ -336,6 +336,10 @@ class JobCheck:
         elif (status, reason) in (("cancelled", "replaced"), ("skipped", "superseded")) and concurrency == "replace":
             self.verdict.skipped[reason] += 1
             self.check_replaced(run)
+        elif (status, reason, concurrency) == ("lost", "replaced", "replace") and \
+                disturbed(unplanned(self.disturbances), run.slot - RECOVERY_S, instant(run.json["completed_at"])):
+            self.verdict.skipped[reason] += 1  # a replaced run keeps the result of its last attempt
+            self.check_replaced(run)
         elif (status, reason) == ("skipped", "disabled") and run.json["completed_at"] == self.job["updated_at"]:
             self.verdict.skipped[reason] += 1
         elif (status, reason) == ("lost", "restored") and is_in_restore(self.disturbances, *2 * [instant(run.json["completed_at"])]):

@@ -157,6 +157,7 @@ class Calls(Client):
             status = 504
         assert status in (204, 404, 409, 500, 503, 504), f"the deletion of {key} was answered with {status}"
         self.calls[key] |= {"deleted": time.time()} if status == 204 else {"in_doubt": status in (500, 504)}
+        self.calls[key]["is_withdrawn"] = status == 409  # its attempt continues, and is the last one
         self.counts["deleted"] += status == 204
 
     def finish(self, patience_s):

@@ -84,6 +84,12 @@ class Rules(unittest.TestCase):
         self.calls["lost"]["in_doubt"] = True
         self.finds()
 
+    def test_call_that_was_deleted_during_its_attempt(self):
+        self.calls["late"] = {"at": 100, "is_withdrawn": True}
+        self.finds("no successful run")
+        self.runs["c2"] = {"key": "late", "status": "lost"}
+        self.finds()
+
     def test_call_succeeds_twice(self):
         self.runs["c2"] = self.runs["c"]
         self.finds("more than once", "without its command")

@@ -338,6 +338,12 @@ class Replace(Judged):
         self.good()
         self.assertEqual(self.judge().skipped, {"replaced": 1, "superseded": 1})
 
+    def test_replaced_after_a_lost_attempt_needs_a_fault(self):
+        self.add(4, status="lost", reason="replaced")
+        self.only("missing")
+        self.disturb(4, 5)
+        self.good()
+
     def test_replaced_on_a_node_with_a_slow_clock(self):
         run = self.add(4, status="cancelled", reason="replaced")
         for times in (run, *run["attempts"]):
