@@ -219,6 +219,8 @@ def the_node(c, admin):
     c.ask("POST", "node/join", {"token": "chronosnode1_" + "n" * 1000}, status=(422,))
     c.ask("POST", f"cluster/nodes/{'n' * 63}/rotate-key", status=(404,))
     c.ask("POST", "cluster/secrets-key/rotate", status=(204, 409))
+    c.ask("PATCH", "cluster/nodes/node-1", {"drained": False})
+    c.get("times?text=yesterday+02:00&timezone=Europe/Berlin")
     c.ask("DELETE", "cluster/nodes/" + "n" * 63, status=(404, 409))
 
 
@@ -289,7 +291,14 @@ def plans(c, admin):
                  [hard_job(f"new-{i}") for i in range(count // 40)], [large_job(f"new-{i}") for i in range(5)], [join_job(f"new-{i}") for i in range(11)]):
         c.ask("POST", "plans", {"jobs": jobs})
     c.ask("POST", "plans:apply", {"jobs": [join_job(f"join-{i}", len(c.name) + 1) for i in range(9)]}, status=(200, 422))
-    c.get("drift")
+    c.get("drift", "sources")
+
+
+def checks_and_trials(c, admin):
+    for document in (large_job("tried"), join_job("tried"), hard_job("tried")):
+        c.ask("POST", "jobs:check", document)
+        c.ask("POST", "jobs:try?dry_run=true", document)
+    c.node.ended(c.ask("POST", "jobs:try", large_job("tried")).json["id"])
 
 
 def runs(c, admin):
@@ -417,6 +426,21 @@ def pings(c, admin):
             c.ask(method, f"/ping/{key}{result}", "x" * (8 * BODY_MAX) if method != "GET" else None)
 
 
+def hooks(c, admin):
+    name, entries = f"hook-of-{c.name}", range(LIMITS["HOOK_FILTER_MAX"])
+    values = [str(i).zfill(LIMITS["HOOK_TEXT_MAX"]) for i in entries]
+    c.ask("POST", "jobs", job(name, hook={"filter": {f"/field-{i}": values for i in entries}}))
+    key = c.ask("POST", f"jobs/{name}/renew-hook-url").json["hook_url"].rsplit("/", 1)[1]
+    event = {"padding": ["x" * 100] * (BODY_MAX // 105), **{f"field-{i}": values[-1] for i in entries}}
+    c.ask("POST", f"/hook/{key}", event, status=(202,))
+
+
+def mutes(c, admin):
+    made = c.ask("POST", "mutes", {"tags": {"team": "a", "b": "v" * 245, "c": "v" * 245}, "until": rfc3339(NOW + DAY), "comment": "c" * 400}).json["id"]
+    c.get("mutes?limit=1000", f"mutes/{made}", "jobs/large-0/mutes")
+    c.ask("DELETE", f"mutes/{made}")
+
+
 def resources(c, admin):
     team = {"description": "d" * LIMITS["JOB_DESCRIPTION_MAX"], "tags": {"shard": "7"}, "max_jobs": 1000, "max_running": 10}
     for kind, used, document in (("calendars", "calendar-0", calendar(0)), ("locks", "lock-0", {"capacity": 1000}),
@@ -469,7 +493,7 @@ def bad_input(c, admin):
 
 
 CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, plans, runs, rounds, problems, hosts, backfills, calls, pings, resources, pauses,
-         tokens_and_sessions, snapshots, bad_input)
+         checks_and_trials, hooks, mutes, tokens_and_sessions, snapshots, bad_input)
 
 
 def new_node(**more):
@@ -490,6 +514,8 @@ def new_node(**more):
 def send_all(node, after_each=lambda name: None):
     """Sends each case to a filled node, and checks that the cases reach each route."""
     admin = Caller(node, "admin", ADMIN)
+    quotas = {"jobs": LIMITS["JOBS_MAX"], "backfills": LIMITS["BACKFILLS_MAX"], "open_runs": LIMITS["OPEN_RUNS_SHARED_MAX"]}
+    admin.ask("PUT", "teams/a", {"shares": quotas})  # all jobs of the node are in this scope
     token = admin.ask("POST", "tokens", {"name": "scoped", "role": "editor", "tags": {"team": "a"}}).json["token"]
     for caller in (Caller(node, "scoped", token), Caller(node, "admin", ADMIN)):
         for case in CASES:
