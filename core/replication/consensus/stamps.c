@@ -16,12 +16,11 @@ static int64_t continued_ms(const struct consensus *consensus)
 
 int64_t consensus_now_ms(const struct consensus *consensus)
 {
-    bool is_right = consensus->is_leader &&
-                    consensus->config.ops.clock_agrees(consensus->config.ops.arg); /* checked once, for all writes */
+    bool is_right = consensus->is_leader && consensus->config.ops.clock_agrees(consensus->config.ops.arg);
     int64_t continued = continued_ms(consensus);
     if (consensus->is_leader && !is_right && continued > 0)
         return continued; /* otherwise the log's time would stay ahead after the clock is corrected */
-    int64_t now = is_right ? consensus_clock_ms(consensus) : consensus->config.ops.wall_ms(consensus->config.ops.arg);
+    int64_t now = consensus->config.ops.wall_ms(consensus->config.ops.arg); /* the clock may have jumped since */
     return now > continued ? now : continued;
 }
 

@@ -117,28 +117,29 @@ int64_t lease_own_clock_ms(const struct lease *lease)
     return clock_read_wall_ms(lease->config.clock);
 }
 
-static enum clock_verdict verdict(const struct lease *lease, int64_t *ret_middle_ms)
+/* The caller reads the clock, because the offset fits only that reading: the clock may jump before the next one. */
+static enum clock_verdict verdict(const struct lease *lease, int64_t wall_ms, int64_t *ret_middle_ms)
 {
     struct raft_status status;
     *ret_middle_ms = 0;
     if (!standing(lease)->has_links || lease->config.lease_timeout_ms == 0)
         return CLOCK_RIGHT; /* a single node, or no beats */
     status = standing(lease)->core;
-    return clocks_judge(&lease->clocks, status.conf, lease->config.node, lease_own_clock_ms(lease),
-                        lease_monotonic_ms(lease), lease->config.clock_tolerance_ms, ret_middle_ms);
+    return clocks_judge(&lease->clocks, status.conf, lease->config.node, wall_ms, lease_monotonic_ms(lease),
+                        lease->config.clock_tolerance_ms, ret_middle_ms);
 }
 
 bool lease_clock_agrees(const struct lease *lease)
 {
     int64_t middle_ms;
-    return verdict(lease, &middle_ms) == CLOCK_RIGHT;
+    return verdict(lease, lease_own_clock_ms(lease), &middle_ms) == CLOCK_RIGHT;
 }
 
 int64_t lease_wall_ms(const struct lease *lease)
 {
     int64_t wall_ms = lease_own_clock_ms(lease), offset_ms = 0;
     if (standing(lease)->is_leader)
-        (void)verdict(lease, &offset_ms);
+        (void)verdict(lease, wall_ms, &offset_ms);
     else if (!clocks_offset(&lease->clocks, lease->beats.leader, wall_ms, lease_monotonic_ms(lease), &offset_ms) ||
              llabs(offset_ms) < CLOCK_NOTED_MS)
         offset_ms = 0;
@@ -200,7 +201,7 @@ static uint64_t successor(const struct lease *lease, int64_t middle_ms)
 void clocks_look(struct lease *lease)
 {
     int64_t middle_ms;
-    bool is_wrong = standing(lease)->is_leader && verdict(lease, &middle_ms) == CLOCK_WRONG;
+    bool is_wrong = standing(lease)->is_leader && verdict(lease, lease_own_clock_ms(lease), &middle_ms) == CLOCK_WRONG;
     if (is_wrong && !lease->clocks.is_wrong)
         LOG_ERROR("clock skew of this node is too large: it schedules no runs and hands over leadership",
                   LOG_MS("others_ahead", middle_ms),

@@ -363,6 +363,34 @@ static void clocks_are_told(void **state)
     assert_true(lease_clock_agrees(&pair->leader)); /* the node is heard, but its clock is unknown */
 }
 
+static int64_t jumping_wall_ms(void *arg)
+{
+    enum { HOUR_MS = 3600000 };
+    int64_t *ahead_ms = arg;
+    const int64_t read_ms = wall_ms(ahead_ms);
+    *ahead_ms = *ahead_ms == 0 ? HOUR_MS : 0;
+    return read_ms;
+}
+
+/* The leader's clock jumps ahead after one reading, and back after the next. Two other nodes have the right time. */
+static void a_clock_that_jumps_between_readings(void **state)
+{
+    enum { THIRD = 3 };
+    struct pair *pair = *state;
+    int64_t ahead_ms = 0;
+    const int64_t right_ms = wall_ms(&ahead_ms);
+    world.conf.members[2] = (struct raft_member){.id = THIRD, .role = RAFT_VOTER};
+    world.conf.count = 3;
+    clocks_heard(&pair->leader.clocks, FOLLOWER, right_ms, world.now_ms);
+    clocks_heard(&pair->leader.clocks, THIRD, right_ms, world.now_ms);
+
+    const struct clock jumping = {.monotonic_ns = monotonic_ns, .wall_ms = jumping_wall_ms, .arg = &ahead_ms};
+    pair->leader.config.clock = &jumping;
+    assert_int_equal(lease_wall_ms(&pair->leader), right_ms);
+    assert_int_equal(lease_wall_ms(&pair->leader), right_ms);
+    pair->leader.config.clock = &leader_clock;
+}
+
 /* Times outside the valid range. */
 static void times_out_of_range(void **state)
 {
@@ -522,14 +550,23 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {
-        TEST(there_and_back),           TEST(cut_short),
-        TEST(flags_of_no_meaning),      TEST(not_confirmed),
-        TEST(a_state_that_lags),        TEST(answers_that_do_not_count),
-        TEST(what_a_beat_tells),        TEST(answers_that_do_not_count),
-        TEST(a_node_that_lags),         TEST(answers_that_do_not_count),
-        TEST(alone_and_not_alone),      TEST(as_many_as_are_confirmed_at_once),
-        TEST(a_session_is_over_once),   TEST(clocks_are_told),
-        TEST(one_that_applies_nothing), TEST(times_out_of_range),
+        TEST(there_and_back),
+        TEST(cut_short),
+        TEST(flags_of_no_meaning),
+        TEST(not_confirmed),
+        TEST(a_state_that_lags),
+        TEST(answers_that_do_not_count),
+        TEST(what_a_beat_tells),
+        TEST(answers_that_do_not_count),
+        TEST(a_node_that_lags),
+        TEST(answers_that_do_not_count),
+        TEST(alone_and_not_alone),
+        TEST(as_many_as_are_confirmed_at_once),
+        TEST(a_session_is_over_once),
+        TEST(clocks_are_told),
+        TEST(one_that_applies_nothing),
+        TEST(times_out_of_range),
+        TEST(a_clock_that_jumps_between_readings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
