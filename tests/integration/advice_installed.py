@@ -74,6 +74,8 @@ class Installed(unittest.TestCase):
         start()
         shell(Page("guides/passwords.md")["Use a file instead"]["install -d"])
         for number, (reference, file) in enumerate(advice.references().items()):
+            if file.name == "container-cron.md":  # it sets the environment of the image, and tests/docker/guide.py follows it
+                continue
             with self.subTest(reference, file=file):
                 path = reference.removeprefix("${file:").removesuffix("}")
                 shell(f"""install -D -m 0640 -g chronos hook.token {shlex.quote(path)}
