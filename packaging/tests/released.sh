@@ -27,14 +27,17 @@ install_released() {
         inside systemctl start cron && echo "$cron_line" | inside tee /etc/cron.d/minute >/dev/null && until_true 30 ctl job list &&
         says Joined inside chronos agent join --local --name old --allow-user root --allow-adopt && until_true 30 says each-minute ctl cron list &&
         says "Adopted 1 line" ctl cron adopt --all --search each-minute --yes && marked=$(inside grep '^#chronos:' /etc/cron.d/minute) &&
-        adopted=$(echo "$marked" | cut -d: -f2)
+        adopted=$(echo "$marked" | cut -d: -f2) && adopted_file=$(inside cat /etc/cron.d/minute)
 }
 
 runs_of_line() { ctl execution list --job "$adopted" --status success -o name | wc -l; }
 ran_again() { [ "$(runs_of_line)" -gt "$1" ]; }
 line_goes_on() {
-    [ "$(inside cat /etc/cron.d/minute)" = "$marked" ] && until_true 90 ran_again "$(runs_of_line)" &&
-        says " adopted " ctl cron list --search each-minute && [ -z "$(ctl problem list -o name)" ]
+    [ "$(inside cat /etc/cron.d/minute)" = "$adopted_file" ] && until_true 90 ran_again "$(runs_of_line)" &&
+        says " adopted " ctl cron list --search each-minute && [ -z "$(ctl problem list -o name)" ] && return
+    inside cat /etc/cron.d/minute
+    ctl status
+    return 1
 }
 
 start_from() { # GUARDIAN AGENT
