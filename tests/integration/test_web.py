@@ -110,8 +110,10 @@ class Page(PageCase):
             page.sees("This problem is not open")
             page.press("See the open problems")
             page.sees("Everything runs as planned")
-            page.script("document.querySelector('.places [tabindex=\"0\"]').focus()")
-            page.keys("Enter")  # the bar of this hour
+            # The timeline has a request of its own, and a new hour may have begun since the runs.
+            bar = page.until("""return document.querySelector('.places:has([tabindex="0"]) [title*=failed]')""")
+            page.script("arguments[0].focus()", bar)
+            page.keys("Enter")
             page.sees(r"backup\s+\d\d:\d\d failed: exit code 3")
 
     def test_jobs(self):

@@ -155,7 +155,7 @@ class Hosts(PageCase):
     def read_the_results(self):
         page = self.page
         page.sees(f"(?s)1 host failed: exit code 3.*{re.escape(MARKUP)}.*2 hosts succeeded\\s+web-1, web-3\\s+rotated")
-        page.script("document.querySelector('.grid').focus()")
+        page.script("arguments[0].focus()", page.until("return document.querySelector('.grid')"))
         page.keys("PageDown")
         page.sees("web-2: failed")
         page.keys("Enter")

@@ -125,7 +125,7 @@ class Output(PageCase):
         page.sees("(?s)1 succeeded, 1 failed.*Duration.*Results.*v2: today")
         self.assertTrue(page.until("return document.querySelector('.trend .edit') && document.querySelector('.trend .tick')"))
         page.press("400 days")
-        page.script("document.querySelector('.readout a').click()")
+        page.until("const link = document.querySelector('.readout a'); link?.click(); return Boolean(link)")
         page.rows(2)
 
 
