@@ -19,6 +19,8 @@ try_released() {
     check "$released: remove gives the line back" line_is_back
 }
 
+cluster_upgraded() { PACKAGES=$packages CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/cluster_packages.py; }
+
 cron_line='* * * * * root /bin/echo each-minute'
 
 install_released() {

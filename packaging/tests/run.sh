@@ -196,6 +196,7 @@ else
 fi
 if [ "$mode" = upgrade ]; then
     overlay_of_this_machine && start_root "$work/overlay/root" && check "cron" apt_get install cron && try_released
+    [ "${CHRONOS_TEST_RELEASED:-}" ] || check "$released: three nodes and two agents" cluster_upgraded
     finish
 fi
 if [ "$mode" = ansible ]; then

@@ -1,23 +1,16 @@
 """Grows an installed node to three as docs/operation/cluster.md says, destroys the first machine and replaces it: `sh tests/run.sh long
 cluster_join`, as root. Each guest has its own address on a bridge."""
 import json
-import subprocess
 
-from guests import Guest, main
+from guests import main
 from harness import wait_for
 from manual import Page
-from release_folder import RELEASE, ReleaseCase
+from networked_guests import NetworkCase
+from release_folder import RELEASE
 
 PAGE = Page("operation/cluster.md")
 MESSAGES = "/var/lib/chronos-jobs/messages"
 SIGN_IN = """curl -fsS -H 'Content-Type: application/json' -d '{"name": "ana", "password": "the phrase of ana"}' http://127.0.0.1:8080/api/v1/session"""
-
-
-class NetworkedGuest(Guest):
-    namespaces = (*Guest.namespaces, "--net")
-
-    def nspawn(self, *words):
-        return super().nspawn("--network-bridge=guests", *words)
 
 
 def line_of(text, words):
@@ -25,12 +18,9 @@ def line_of(text, words):
     return line
 
 
-class ThreeNodes(ReleaseCase):
-    guest_class = NetworkedGuest
-
+class ThreeNodes(NetworkCase):
     def machine(self, name, number, is_node=True):
-        guest = self.add_guest(name, has_release=is_node)
-        guest.shell(f"ip address add 10.0.0.{number}/24 dev host0; ip link set host0 up")
+        guest = self.add_machine(name, number, has_release=is_node)
         if is_node:
             guest.shell(f"sh {RELEASE}/install.sh node")
         return guest
@@ -41,7 +31,6 @@ class ThreeNodes(ReleaseCase):
         node.shell(f"chronosctl job trigger clean --wait; {SIGN_IN}")
 
     def test_the_cluster_outlives_its_first_machine(self):
-        subprocess.run("ip link add guests type bridge && ip link set guests up", shell=True, check=True)
         first = self.machine("alder", 1)
         first.shell("""(echo '  users:'; echo the phrase of ana | chronosctl token password ana --role viewer) >users
             sed -i '/^auth:/r users' /etc/chronos/chronos.yaml; chronos-setup agents 10.0.0.1

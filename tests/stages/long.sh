@@ -122,11 +122,11 @@ part_packages() { # the Debian packages under systemd: installation, upgrade and
     counted sh packaging/tests/run.sh short
 }
 
-part_upgrade() { # from the packages of the newest release, with a running command and an adopted line
+part_upgrade() { # from the packages of the newest release: one node with an adopted line, and a cluster with agents, while jobs run
     counted sh packaging/tests/run.sh upgrade
 }
 
-part_upgrade_older() { # the same from the packages of 0.3.0
+part_upgrade_older() { # one node from the packages of 0.3.0
     counted env CHRONOS_TEST_RELEASED=5c9da8c sh packaging/tests/run.sh upgrade
 }
 
