@@ -72,6 +72,8 @@ class Job:
         document: dict[str, Any] = {
             "name": self.name, "placement": PLACEMENTS[self.placement], "autonomous": self.autonomous, "timeout": "30d",
             "retry_policy": {"max_attempts": MAX_ATTEMPTS, "initial_interval": wait, "max_interval": wait}}
+        # A check on a node starts by itself, so a step can fall into its call of the executor, which then counts as hung.
+        document["preflight"] = self.is_on_hosts
         if self.parents:
             document["depends_on"] = [{"job": parent, "on": self.on} for parent in self.parents]
         else:
