@@ -1,10 +1,14 @@
 """A lone node: its drain, interrupted runs, problems of the cluster, and the import of an export that lacks its secrets."""
 import json
+import shutil
+import socket
+import subprocess
 import unittest
 
 from world import CtlCase, Node
 
 from harness import Receiver, wait_for
+from releases import take_snapshot
 
 MINUTE, HOUR = 60, 3600
 ROOT_TOKEN = "invented-token-of-the-administrator"
@@ -33,6 +37,37 @@ class Case(CtlCase):
     def restart(self):
         self.node.stop()
         self.node.start()
+
+
+class RestoreOfAnOlderLevel(Case):
+    def setUp(self):
+        super().setUp()
+        self.node.close()
+        self.node = self.enterContext(Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "4"}))
+        self.notifier("ops")
+        backup = shutil.copy(take_snapshot(self.node), self.node.work / "backup")
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(backup)]
+
+    def upgrade(self):
+        self.node.kill9()  # only a new process gets the new environment
+        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
+        self.node.start()
+        self.node.clock.step(5)
+
+    def test_it_is_announced_when_the_level_rises(self):
+        self.upgrade()
+        self.assertEqual([problem["kind"] for problem in self.problems()], ["restore"])
+        subject, = wait_for(self.subjects, "the notification")
+        self.assertIn("needs a review", subject)
+
+    def test_a_later_upgrade_says_nothing(self):
+        self.node.start()
+        self.node.arguments = []
+        self.skip_time(HOUR)
+        self.node.stop()
+        self.upgrade()
+        self.assertEqual((self.subjects(), self.problems()), ([], []))
 
 
 class Drain(Case):
@@ -178,6 +213,14 @@ class Import(CtlCase):
         self.ctl("notifier", "set", "chat", "--slack", url)
         self.ctl("job", "import", "-f", path, "--skip-missing-secrets")
         self.assertEqual(self.names("job"), ["loud", "plain"])
+
+    def test_a_value_from_an_input_that_cannot_be_opened_again(self):
+        sender, receiver = socket.socketpair()
+        with sender, receiver:
+            sender.sendall(b"invented")
+            sender.shutdown(socket.SHUT_WR)
+            subprocess.run([self.program, "-s", self.node.address(), "variable", "set", "SHOP"], stdin=receiver, env=self.node.clock.environment, check=True)
+        self.assertEqual(self.node.get("/api/v1/variables/SHOP").json["value"], "invented")
 
     def test_a_file_of_which_nothing_is_left(self):
         path = self.file("one.yaml", "{name: hook, schedule: '@daily', webhook: {url: 'http://127.0.0.1:1/********'}}")

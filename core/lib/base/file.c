@@ -55,7 +55,9 @@ enum status file_read(const char *path, struct buffer *out, struct error *err)
 {
     if (out->failed)
         return error_set(err, out->failed, "read %s: the buffer has failed before", path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    /* open() refuses a socket, and a pipe of another user, as in `echo | sudo -u`. */
+    const bool is_input = strcmp(path, "/dev/stdin") == 0;
+    int fd = is_input ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return fail(err, "open", path);
     size_t before = out->size;

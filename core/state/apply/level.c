@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/level.h"
+#include "state/restore/announce.h"
 #include "state/rounds/apply/rounds_internal.h"
 
 enum status raise_feature_level(struct apply *a, uint32_t level)
@@ -28,5 +29,13 @@ enum status apply_feature_level(struct apply *a)
     uint32_t level = take_u32(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
-    return level <= a->state->work.feature_level ? apply_refuse(a, STATUS_STALE) : raise_feature_level(a, level);
+    if (level <= a->state->work.feature_level)
+        return apply_refuse(a, STATUS_STALE);
+
+    TRY(raise_feature_level(a, level));
+    if (has_rule(a, RULE_SYSTEM_PROBLEMS) || !level_has_rule(level, RULE_SYSTEM_PROBLEMS))
+        return STATUS_OK;
+
+    a->level = level;
+    return restore_announce(a);
 }

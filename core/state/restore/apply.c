@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/level.h"
+#include "state/restore/announce.h"
 #include "state/restore/kept.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/problems/system.h"
@@ -142,9 +143,14 @@ static enum status enter_level_3(struct apply *a, const struct restore *restore)
     return status ? status : note_restore(a, restore);
 }
 
-/* The problems that a restore causes send no messages of their own. This one stands for them. */
-static enum status announce(struct apply *a, const struct restore *restore)
+enum status restore_announce(struct apply *a)
 {
+    struct restores restores;
+    TRY(load_restores(a, &restores));
+    if (!restore_is_recent(restores_newest_ms(&restores), a->wall_ms))
+        return STATUS_OK;
+
+    const struct past_restore *restore = &restores.items[restores.count - 1];
     char time[TIME_TEXT_SIZE], subject[PROBLEM_VALUES_SIZE], cause[ERROR_TEXT_SIZE];
     time_format(restore->restored_ms, time);
     (void)snprintf(subject, sizeof subject, "the restore of %.10s %.8s UTC", time, time + 11);
@@ -178,6 +184,6 @@ enum status apply_restore(struct apply *a)
     if (!status)
         status = idempotency_forget(a); /* a request to the old cluster may be repeated to the new one */
     if (!status && has_times)
-        status = announce(a, &restore);
+        status = restore_announce(a);
     return status ? status : note_origin(a, &restore);
 }

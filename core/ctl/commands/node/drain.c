@@ -4,6 +4,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/terminal/problem.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "state/sources/jobs_file.h"
@@ -151,9 +152,19 @@ static int set_drained(struct invocation *invocation, const char *name, bool is_
                                     .once = true};
 
     struct response response;
-    const int code = rest_call(invocation, NULL, &request, &response);
-    if (code == EXIT_CODE_OK)
-        response_deinit(&response);
+    struct error err;
+    if (client_call(invocation->client, &request, &response, &err) != STATUS_OK)
+        return complain_error(NULL, &err);
+
+    int code = EXIT_CODE_OK;
+    if (response.status == 405) {
+        complain(NULL,
+                 "a drain needs version 0.5.0 on all nodes; to upgrade this node, wait until its long runs have ended");
+        code = EXIT_CODE_REFUSED;
+    } else if (response.status != 204) {
+        code = problem_report(&invocation->arguments, NULL, client_server(invocation->client), &response);
+    }
+    response_deinit(&response);
     return code;
 }
 
@@ -184,8 +195,9 @@ static int show_result(struct invocation *invocation, const char *name)
         return node != NULL ? invocation_show(invocation, node) : EXIT_CODE_OK;
     else if (is_drained)
         buffer_appendf(&invocation->out,
-                       "node \"%s\" will get no new runs until node drain --undo; %lld still running\n", name,
-                       (long long)json_get_int(node, "running", 0));
+                       "node \"%s\" will get no new runs until node drain --undo; %lld still running\n"
+                       "jobs with placement all skip a drained node, and do not catch up there\n",
+                       name, (long long)json_get_int(node, "running", 0));
     else
         buffer_appendf(&invocation->out, "node \"%s\" will get new runs again\n", name);
     return EXIT_CODE_OK;
