@@ -9,6 +9,7 @@ from pathlib import Path
 
 from world import CtlCase, Fleet, Node, listens
 
+from agents import USER
 from harness import wait_for
 from test_differences import Hosts
 from test_problems import HOUR_S, MINUTE_S, ONCE
@@ -341,7 +342,7 @@ class Rights(unittest.TestCase):
                     self.assertEqual(node.post(f"/api/v1/jobs:{route}", job | fields, headers=headers).status, status, fields)
 
             node.create(**job | {"name": "maker", "schedule": "@manually", "outputs": ["file"]})
-            reader = job | {"name": "reader", "schedule": "@manually", "depends_on": ["maker"], "user": "root", "env": {"IN": "${output:maker.file}"}}
+            reader = job | {"name": "reader", "schedule": "@manually", "depends_on": ["maker"], "user": USER, "env": {"IN": "${output:maker.file}"}}
             node.create(**reader)
             self.assertEqual(node.post("/api/v1/jobs:try?output.maker.file=x", reader, headers=headers).status, 403)
 
