@@ -12,6 +12,15 @@
 
 enum { PIECE_SIZE = 16 * 1024, PLAIN_MAX = 2 * VISIT_RESPONSE_MAX };
 
+/* The libuv of RHEL 9 lacks uv_ip_name. Each address fits. */
+static void format_host(const void *address, int family, char ret[ADDRESS_HOST_SIZE])
+{
+    if (family == AF_INET6)
+        (void)uv_ip6_name(address, ret, ADDRESS_HOST_SIZE);
+    else
+        (void)uv_ip4_name(address, ret, ADDRESS_HOST_SIZE);
+}
+
 static enum status connect_to(struct visit *visit, const struct addrinfo *to, struct error *err)
 {
     visit_close(visit);
@@ -30,8 +39,8 @@ static enum status connect_to(struct visit *visit, const struct addrinfo *to, st
         return error_set_errno(err, STATUS_IO, errno, "read the address of this machine");
 
     char other[ADDRESS_HOST_SIZE] = "";
-    (void)uv_ip_name((struct sockaddr *)&own, visit->own_host, sizeof visit->own_host); /* both fit */
-    (void)uv_ip_name(to->ai_addr, other, sizeof other);
+    format_host(&own, to->ai_family, visit->own_host);
+    format_host(to->ai_addr, to->ai_family, other);
     visit->is_same_machine = strcmp(other, visit->own_host) == 0;
     return STATUS_OK;
 }
