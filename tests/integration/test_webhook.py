@@ -61,7 +61,7 @@ class ClosingReceiver:
 def libcurl_reuses_connections(node):
     """Before 7.80 libcurl cannot be kept from sending a request again, so each such request gets a new connection."""
     library = Path(re.search(r"/\S*/lib(chronos-)?curl\.so\S*", Path(f"/proc/{node.process.pid}/maps").read_text())[0])
-    return [int(part) for part in re.search(rb"libcurl/(\d+)\.(\d+)", library.read_bytes()).groups()] >= [7, 80]
+    return [int(part) for part in re.search(rb"libcurl[/ ](\d+)\.(\d+)", library.read_bytes()).groups()] >= [7, 80]
 
 
 class WebhookTest(TestCase):

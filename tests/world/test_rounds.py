@@ -496,7 +496,10 @@ class AlertTest(StageCase):
         self.expect("a", "failing")
         self.api("PATCH", "/jobs/a", {"name": "renamed", "command": "true"})
         self.trigger("renamed")
-        self.eventually(lambda: [(notice.event, notice.alert) for notice in self.inbox.accepted], [("resolve", "job_01vpb8411b6j4m726xf8j4zydw:a")])
+        self.eventually(lambda: [notice.event for notice in self.inbox.accepted], ["held", "resolve"])
+        restore, recovery = self.inbox.accepted
+        self.assertIn("the restore of", restore.alert)
+        self.assertEqual(recovery.alert, "job_01vpb8411b6j4m726xf8j4zydw:a")
 
 
 class LinkTest(StageCase):
