@@ -232,7 +232,7 @@ class Whole(unittest.TestCase):
 
     def test_each_procedure_ran(self):
         for title in ("If it does not work", "A disk was rolled back", "One node of several", "Exit code 80", "How scheduled backups work", "Drills",
-                      "After an import", "Clusters of the same origin"):  # they only explain, or lead to other sections
+                      "Hosts after a restore", "After an import", "Clusters of the same origin"):  # they only explain, or lead to other sections
             BACKUP[title].says("")
         self.assertEqual(BACKUP.untested(), [])
 
