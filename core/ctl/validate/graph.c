@@ -108,8 +108,10 @@ bool graph_init(struct graph *graph, const struct manifest *manifest)
     for (int kind = 0; kind < KIND_IN_FILES; kind++)
         if ((graph->names[kind] = calloc(manifest->names[kind].count + 1, sizeof *graph->names[kind])) == NULL)
             return false;
-    for (const struct manifest_item *item = manifest->items; item < manifest->items + manifest->count; item++)
+    for (size_t i = 0; i < manifest->count; i++) {
+        const struct manifest_item *item = &manifest->items[i];
         graph->names[item->kind][counts[item->kind]++] = json_get_string(item->json, "name");
+    }
     return graph->items != NULL;
 }
 

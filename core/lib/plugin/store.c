@@ -401,6 +401,26 @@ void store_abort(struct store_txn *txn)
 
 /* -- rows ---------------------------------------------------------------------------------------------------------- */
 
+#ifdef __SANITIZE_ADDRESS__
+/* A value is valid only until the next read. LMDB keeps it longer, which would hide a late use from the sanitizer. */
+static enum status move_to_new_memory(struct bytes *value, struct buffer *held, struct error *err)
+{
+    if (value->size == 0 || value->size > STORE_VALUE_MIN)
+        return STATUS_OK;
+
+    struct buffer copy;
+    buffer_init(&copy, STORE_VALUE_MIN);
+    buffer_append(&copy, value->data, value->size);
+    if (copy.failed)
+        return error_no_memory(err);
+
+    buffer_deinit(held);
+    *held = copy;
+    *value = buffer_bytes(held);
+    return STATUS_OK;
+}
+#endif
+
 enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, struct bytes *ret, struct error *err)
 {
     struct chronos_error from;
@@ -412,6 +432,10 @@ enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, s
         status = from_abi(txn->store, &abi_value, &value, err);
     if (status == STATUS_OK)
         status = unseal(txn->store, table, key, &value, &txn->unpacked, err);
+#ifdef __SANITIZE_ADDRESS__
+    if (status == STATUS_OK)
+        status = move_to_new_memory(&value, &txn->unpacked, err);
+#endif
     if (status == STATUS_OK)
         *ret = value;
     return tell_damage(txn->store, status, err);

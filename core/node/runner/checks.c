@@ -25,6 +25,7 @@ enum status check_job_new(const struct job_spec *spec, struct bytes document, st
     job->references = 1;
     job->key.serial = spec->serial;
     job->key.version = spec->version;
+    job->has_schedule = spec_has_schedule(spec);
 
     const enum status status = job_read_document(job, document, spec, err);
     if (status != STATUS_OK) {

@@ -132,7 +132,6 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
     job->max_attempts = read_max_attempts(job->document, spec);
     job->outlives_lease = read_outlives_lease(job->document);
     memcpy(job->timezone, spec->timezone, sizeof job->timezone);
-    job->has_schedule = spec_has_schedule(spec);
     job->is_of_jobs_file = jobs_file_has_placed(text);
     job->text_bytes = sizeof *job + text.size;
     job->name = "";
@@ -152,6 +151,7 @@ static enum status read_version(struct state_view *view, struct job *job, struct
     enum status status = state_get_spec(view, job->key.serial, &spec, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
+    job->has_schedule = spec_has_schedule(&spec); /* its texts are valid only until the next read */
 
     if (status == STATUS_OK && spec.version == job->key.version) { /* state_get_version would read the spec again */
         struct job_row row;

@@ -14,7 +14,9 @@ enum status ends_load(struct pairing *p)
     enum status status = STATUS_OK;
     p->count = 0;
     buffer_deinit(&p->texts);
-    buffer_init(&p->texts, SIZE_MAX / 2); /* ends_make_space limits it */
+    buffer_init(&p->texts, SIZE_MAX / 2);          /* ends_make_space limits it */
+    if (!ARRAY_RESERVE(&p->ends, &p->capacity, 1)) /* loops compute the end of the array, also of an empty one */
+        status = error_no_memory(p->a->err);
     while (!status && rows_next(&rows, &end)) {
         buffer_append(&p->texts, end.params.data, end.params.size);
         if (!p->texts.failed && ARRAY_RESERVE(&p->ends, &p->capacity, p->count + 1))
