@@ -241,6 +241,7 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
         return status;
     }
     status = id_is_zero(job) ? STATUS_NOT_FOUND : state_get_copy(r->view, job, host->serial, &copy, r->err);
+    place.path = cron_text_at(&r->line_texts, line.path); /* its row was valid only until the next read */
     if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
         take_copy(r, &copy, &line);
         r->marked_job = *job;
