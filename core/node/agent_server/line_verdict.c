@@ -169,18 +169,29 @@ static bool judge_exit(struct state_view *view, struct assigned *assigned, const
     return true;
 }
 
+/* Copies the document, because the row is valid only until the next read. */
+static enum status read_job(struct state_view *view, const struct id *id, struct buffer *document, struct job_row *ret)
+{
+    struct error ignored; /* the report waits */
+    TRY(state_get_job(view, id, ret, &ignored));
+    buffer_append(document, ret->document.data, ret->document.size);
+    ret->document = buffer_bytes(document);
+    return document->failed;
+}
+
 bool line_verdict_give(struct state_view *view, struct assigned *assigned)
 {
     const struct run_report *report = &assigned->report;
     struct job_row job;
-    struct error ignored; /* the report waits */
     assigned->due.job_version = 0;
     assigned->due.retry_at_ms = 0;
     const bool has_exited = (report->outcome == RUN_SUCCESS || report->outcome == RUN_FAILED) &&
                             report->exit_code >= 0 && report->term_signal == 0;
     if (assigned->stage == ASSIGNED_OPEN || assigned->is_judged || !has_exited)
         return true;
-    const enum status status = state_get_job(view, &assigned->due.job, &job, &ignored);
+
+    auto_buffer struct buffer document = {.limit = ENTRY_SIZE_MAX};
+    const enum status status = read_job(view, &assigned->due.job, &document, &job);
     assigned->is_judged = status == STATUS_OK ? judge_exit(view, assigned, &job) : status == STATUS_NOT_FOUND;
     return assigned->is_judged;
 }
