@@ -324,9 +324,11 @@ static enum status begin_search(struct apply *a, const struct id *newest_run, st
 static enum status read_values_key(struct apply *a, const struct id *id, const struct execution_row *run, uint64_t *ret)
 {
     struct open_run open;
+    struct execution_row ended; /* the texts of `run` were valid only until the next read */
     const bool is_open = !run_status_terminal(run->status);
-    const enum status status = is_open ? apply_need(a, KEY(&open_table, id), &open) : STATUS_OK;
-    *ret = status ? 0 : values_key(is_open ? open.extras.params : run->params);
+    const enum status status =
+        is_open ? apply_need(a, KEY(&open_table, id), &open) : history_read_run(&a->view, id, &ended, a->err);
+    *ret = status ? 0 : values_key(is_open ? open.extras.params : ended.params);
     return status;
 }
 

@@ -142,14 +142,17 @@ void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool
     char who[WHO_TEXT_SIZE];
     struct job_row row;
     struct error ignored; /* the write reports it */
-    if (item->stored.is_enabled || item->disables || state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
+    if (item->stored.is_enabled || item->disables)
         return;
-    const enum disabled_reason reason = row.disabled_reason;
-    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
     struct managed managed;
     if (is_enabled && managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, &ignored) == STATUS_OK &&
         managed.source.disables)
         return; /* Its own file had disabled it. */
+
+    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
+        return;
+    const enum disabled_reason reason = row.disabled_reason;
+    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
     if (is_of_person && is_enabled)
         warnings_add(&item->warnings, "enables_job", "", "this enables the job, which was disabled %s",
                      name_disabler(view, row, who));
