@@ -222,8 +222,9 @@ static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, s
     if (scheduler_job_is_paused(plan->api->config.scheduler, item->stored.serial, now_ms, &until_ms))
         warnings_add(&item->warnings, "deletes_stopped_job", "",
                      "it is paused; a pause that names it will not hold a job that takes its place");
-    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled ||
-        managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK || managed.source.disables)
+    if (managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK || managed.source.disables)
+        return;
+    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled)
         return;
     if (row.disabled_reason == DISABLED_USER || row.disabled_reason == DISABLED_NONE)
         warnings_add(&item->warnings, "deletes_stopped_job", "",
