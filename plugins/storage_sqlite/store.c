@@ -50,6 +50,19 @@ static int32_t limit_size(struct store *store, uint64_t max_bytes, struct chrono
     return rc == SQLITE_OK ? CHRONOS_OK : fault_sqlite(err, store->connection.db, rc, "PRAGMA max_page_count");
 }
 
+/* SQLite does not sync a truncation. If a power cut left the beginning of the old WAL, the next start would replay it
+ * over the newer pages of the database. */
+static int sync_truncation(sqlite3 *db)
+{
+    sqlite3_file *wal = NULL;
+    const int rc = sqlite3_file_control(db, NULL, SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+
+    if (rc != SQLITE_OK || wal == NULL || wal->pMethods == NULL) {
+        return rc;
+    }
+    return wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
+}
+
 /* Starts with an empty WAL. BUSY: an operator's sqlite3 reads it; the next start can do it. */
 static int32_t truncate_wal(struct store *store, struct chronos_error *err)
 {
@@ -59,6 +72,9 @@ static int32_t truncate_wal(struct store *store, struct chronos_error *err)
         plugin_log(store->host, CHRONOS_LOG_WARN, "store.db: the write-ahead log could not be emptied: %s",
                    sqlite3_errstr(rc));
         return CHRONOS_OK;
+    }
+    if (rc == SQLITE_OK) {
+        rc = sync_truncation(store->connection.db);
     }
     return rc == SQLITE_OK ? CHRONOS_OK : fault_sqlite(err, store->connection.db, rc, "checkpoint at start");
 }

@@ -71,3 +71,5 @@ add_test(NAME power.kept.first_start COMMAND chronos-power sqlite 827711818986)
 add_test(NAME power.kept.reused_file COMMAND chronos-power lmdb 268906626270)
 # The first start is killed before it syncs the log, and the power fails during the second.
 add_test(NAME power.kept.killed_first_start COMMAND chronos-power sqlite 987779337891)
+# A power cut soon after a start has emptied the WAL.
+add_test(NAME power.kept.truncated_wal COMMAND chronos-power sqlite 263877565)
