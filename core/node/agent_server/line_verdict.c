@@ -169,20 +169,11 @@ static bool judge_exit(struct state_view *view, struct assigned *assigned, const
     return true;
 }
 
-/* Copies the document, because the row is valid only until the next read. */
-static enum status read_job(struct state_view *view, const struct id *id, struct buffer *document, struct job_row *ret)
-{
-    struct error ignored; /* the report waits */
-    TRY(state_get_job(view, id, ret, &ignored));
-    buffer_append(document, ret->document.data, ret->document.size);
-    ret->document = buffer_bytes(document);
-    return document->failed;
-}
-
 bool line_verdict_give(struct state_view *view, struct assigned *assigned)
 {
     const struct run_report *report = &assigned->report;
     struct job_row job;
+    struct error ignored; /* the report waits */
     assigned->due.job_version = 0;
     assigned->due.retry_at_ms = 0;
     const bool has_exited = (report->outcome == RUN_SUCCESS || report->outcome == RUN_FAILED) &&
@@ -190,8 +181,8 @@ bool line_verdict_give(struct state_view *view, struct assigned *assigned)
     if (assigned->stage == ASSIGNED_OPEN || assigned->is_judged || !has_exited)
         return true;
 
-    auto_buffer struct buffer document = {.limit = ENTRY_SIZE_MAX};
-    const enum status status = read_job(view, &assigned->due.job, &document, &job);
+    auto_buffer struct buffer kept = {.limit = STORE_VALUE_MIN}; /* judge_exit reads further rows */
+    const enum status status = row_load(view, KEY(&jobs_table, &assigned->due.job), &kept, &job, &ignored);
     assigned->is_judged = status == STATUS_OK ? judge_exit(view, assigned, &job) : status == STATUS_NOT_FOUND;
     return assigned->is_judged;
 }
