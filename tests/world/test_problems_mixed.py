@@ -347,6 +347,19 @@ class Mixed(TestCase):
             self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
         self.assertRegex(plan[0], "runs on 1 host: web-2$")
 
+    def test_a_drain_does_not_excuse_a_time_that_the_host_has_missed_before(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, command="sleep 70", every_run_counts=True)
+        self.until(135)
+        self.node.patch("/api/v1/jobs/job", {"command": "true"})
+        self.until(190)
+        for is_drained, commands in ((True, ["chronosctl host drain web-2 --undo"]), (False, [])):
+            self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
+            answer = self.node.post("/api/v1/jobs/job/retry", {}).json
+            self.node.clock.step(5)
+            self.assertEqual([problem["command"] for problem in self.problems()], commands)
+        self.assertRegex(answer["plan"][0], "runs on 1 host: web-2$")
+
     def test_a_later_success_covers_a_missed_time_only_for_the_hosts_that_it_had(self):
         self.hosts("web-1", "web-2", "web-3").job("job", schedule=EACH_MINUTE, missed_run_policy="ignore")
         self.node.patch("/api/v1/hosts/web-3", {"draining": True})  # before that time, so it lacks nothing

@@ -9,6 +9,7 @@
 
 enum { REPEATS_READ_MAX = 64 };
 
+/* `time_counts`: a problem lists the due time, which only a success of its own closes. */
 static enum host_need need_after(const struct host_run *run, const struct host_row *host, bool time_counts)
 {
     const unsigned status = host_run_status(run);
@@ -16,10 +17,15 @@ static enum host_need need_after(const struct host_run *run, const struct host_r
         return HOST_HAS_DONE;
     if (status == RUN_LOST || status == HOST_STATUS_UNKNOWN || run->reason == REASON_NOT_REPORTED)
         return HOST_MAY_HAVE_DONE;
-    if (status == RUN_SKIPPED &&
-        ((reason_is_overlap(run->reason) && !time_counts) || host->is_draining || (host->is_ephemeral && !host->is_up)))
+    if (status != RUN_SKIPPED)
+        return HOST_LACKS_WORK;
+    if (host->is_ephemeral && !host->is_up)
         return HOST_OWES_NOTHING;
-    return HOST_LACKS_WORK;
+
+    /* A later drain does not excuse a time that counts: a retry without this host would close its problem. */
+    if (time_counts && run->reason != REASON_HOST_DRAINING)
+        return HOST_LACKS_WORK;
+    return reason_is_overlap(run->reason) || host->is_draining ? HOST_OWES_NOTHING : HOST_LACKS_WORK;
 }
 
 enum status state_host_has_done(struct state_view *view, struct id at, uint32_t host, bool *ret, struct error *err)
@@ -47,8 +53,8 @@ static enum status ask_runs(struct state_view *view, const struct host_work *wor
         struct rollout_row rollout;
         struct host_run run;
         enum status status = state_get_host_run(view, &at, host->serial, &run, err);
-        struct problem_time time = {.keeps_round = 0}; /* a time from below level 5 excuses an overlap */
-        if (!status && reason_is_overlap(run.reason))
+        struct problem_time time = {.keeps_round = 0}; /* a time from below level 5 does not count */
+        if (!status && run.outcome == RUN_SKIPPED)
             TRY(row_get_or_zeros(view, KEY(&problem_times_table, work->serial, work->values, TIME_SINGLE, work->due_ms),
                                  &time, err));
         if (!status)
