@@ -3,6 +3,7 @@
 #include "lib/schedule/count.h"
 #include "lib/schedule/walk.h"
 #include "node/forecast/simulate_internal.h"
+#include "state/rounds/read.h"
 #include "state/tables.h"
 
 enum {
@@ -112,11 +113,31 @@ static void await_first(struct forecast_simulation *s, struct forecast_job *job)
 
 /* --- runs that are open in the state --- */
 
-static void take_open_run(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open)
+/* The job that began the round of an open run. *ret NULL: it is deleted, or an edit has taken it out of the group. */
+static enum status find_source(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open,
+                               struct forecast_job **ret)
+{
+    *ret = open->trigger == TRIGGER_DEPENDENCY ? job->origin : job;
+    if (*ret != NULL)
+        return STATUS_OK;
+
+    /* Several schedules lead to this step, so only its round knows the first job. */
+    struct round_row round;
+    const enum status status = state_get_round(s->model->view, &open->extras.round, &round, s->model->err);
+    if (status)
+        return or_absent(status);
+
+    const struct forecast_member *first = forecast_model_find(s->model, (uint64_t)round.first);
+    if (first != NULL && first->group == job->member->group)
+        *ret = &s->group->jobs[first->position];
+    return STATUS_OK;
+}
+
+static void take_open_run(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open,
+                          struct forecast_job *source)
 {
     enum { AGES_PER_MS = 1 << 20 };
     const struct id *round_id = id_is_zero(&open->extras.round) ? &open->execution : &open->extras.round;
-    struct forecast_job *source = open->trigger == TRIGGER_DEPENDENCY ? job->origin : job;
     const struct forecast_round round = {
         .number = hash64(0, round_id, sizeof *round_id) | ROUND_OF_STATE,
         .source = source,
@@ -153,8 +174,12 @@ static enum status take_open_runs(struct forecast_simulation *s, struct forecast
     struct rows rows = rows_of(s->model->view, KEY(&open_by_job_table, job->member->serial), s->model->err);
     for (uint32_t count = 0; !status && count < OPEN_RUNS_MAX && rows_next_key(&rows); count++) {
         const struct id execution = key_id(&rows.key, 1);
-        if (!(status = state_get_open(s->model->view, &execution, &open, s->model->err)))
-            take_open_run(s, job, &open);
+        struct forecast_job *source = NULL;
+        status = state_get_open(s->model->view, &execution, &open, s->model->err);
+        if (!status)
+            status = find_source(s, job, &open, &source);
+        if (!status)
+            take_open_run(s, job, &open, source);
     }
     return rows_end(&rows, status == STATUS_NOT_FOUND ? STATUS_OK : status);
 }
