@@ -10,6 +10,7 @@ import simulation
 from work_law.joins import JoinStory
 
 SEEDS = 12
+KEPT_SEEDS = (263877570,)  # each has failed once
 
 
 def failure_of(seed):
@@ -24,7 +25,8 @@ def failure_of(seed):
 class JoinLaw(unittest.TestCase):
     def test_each_result_is_joined_once_with_equal_values_or_is_a_problem(self):
         first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
-        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+        kept = () if "CHRONOS_TEST_SEED" in os.environ else KEPT_SEEDS
+        for seed in (*range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))), *kept):
             if failure := failure_of(seed):
                 self.fail(failure)
 

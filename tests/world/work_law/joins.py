@@ -21,6 +21,7 @@ class JoinStory(contextlib.ExitStack):
     def __init__(self, seed):
         super().__init__()
         self.numbers, self.diary = random.Random(seed), []
+        self.given_up = set()  # ids of results
         self.shapes = {"a": self.numbers.choice(list(SHAPES)[1:]), "b": self.numbers.choice(list(SHAPES))}
         if self.numbers.random() < 0.5:
             self.shapes = dict(zip("ba", self.shapes.values()))
@@ -70,9 +71,16 @@ class JoinStory(contextlib.ExitStack):
             (self.folder / f"bad-{job}-{problem['params'].get('region', min(REGULAR[self.shapes[job]]))}").unlink(missing_ok=True)
         answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True, **body})
         assert answer.status in (200, 409), answer
+        if answer.status == 200 and "params" in body and "join" in problem["blocks"]:
+            self.give_up(problem)
         self.node.clock.step(0.5)
         assert {one["id"] for one in self.problems(job)} <= {one["id"] for one in before}, f"a retry has added a problem to {job}"
         return f"{problem['subject']}: {answer.status} {body}"
+
+    def give_up(self, problem):
+        """A correction calls the values of this problem a mistake. So nobody wants the join that the problem has shown as blocked."""
+        region = problem["params"].get("region", "eu")
+        self.given_up |= {line.id for line in self.journal() if line.job not in ("join", problem["job_name"]) and line.region == region}
 
     def correct(self, job):
         return self.shapes[job] != "none" and self.retry(job, params={"region": self.numbers.choice(("eu", "us"))}, comment="a typo")
@@ -97,7 +105,7 @@ class JoinStory(contextlib.ExitStack):
 
     def is_owed(self, line, later, used):
         other = "b" if line.job == "a" else "a"
-        if line.id in used or any((one.job, one.region) == (line.job, line.region) for one in later):
+        if line.id in used | self.given_up or any((one.job, one.region) == (line.job, line.region) for one in later):
             return False
         answers = [one for one in later if one.job == other]
         if any(one.result == "failed" and one.region in ("-", line.region) for one in answers):
