@@ -1,5 +1,13 @@
-# cmake -DINPUT=<file> -DOUTPUT=<file.c> -DNAME=<symbol> -P embed.cmake
+# cmake -DINPUT=<file> -DOUTPUT=<file.c> -DNAME=<symbol> [-DGZIP=ON] -P embed.cmake
 #   Writes C with the bytes of INPUT as `const char NAME[]` and their number as `const size_t NAME_size`.
+#   With GZIP, these bytes are compressed, and `const size_t NAME_unpacked_size` has the size of INPUT.
+set(unpacked "")
+if(GZIP)
+  file(SIZE ${INPUT} unpacked_size)
+  set(unpacked "const size_t ${NAME}_unpacked_size = ${unpacked_size};\n")
+  execute_process(COMMAND gzip -9 -n -c ${INPUT} OUTPUT_FILE ${OUTPUT}.gz COMMAND_ERROR_IS_FATAL ANY)
+  set(INPUT ${OUTPUT}.gz)
+endif()
 file(READ ${INPUT} bytes HEX)
 string(LENGTH "${bytes}" size)
 math(EXPR size "${size} / 2")
@@ -16,4 +24,4 @@ const char ${NAME}[] = {
 ${bytes}
 '\\0'};
 const size_t ${NAME}_size = ${size};
-")
+${unpacked}")

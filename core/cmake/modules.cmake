@@ -1,22 +1,25 @@
-# This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
-set(chronos_cold_sources
-  "(auth|backup|cluster|config|crontab|views|isolation|membership|oidc|sandbox|secrets|tls|trace|trust)/"
-  "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
-  "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
-  "daemon/(crash|daemon|drill|job_review|main|options|parts|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
-  "api/search/"
-  "forecast/(answer|cron_lines|edits|effect|hosts|words)"
-  "search/(part|search|stream|targets)"
-  "attempt/(crash_notes|message)"
-  "(job|model)/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource|teams)"
-  "runner/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
-  "api/trends/"
-  "state/trends/(change|apply/sweep)"
-  "(model|scheduler|state)/deadline"
-  "state/(check|inventory|nodes/apply|ping|resources/(apply|pause)|restore)"
-  "state/unusual/words"
-  "state/apply/(credential|level|rewind|upgrade)"
-  "state/(runs/apply/(approval|backfill)|jobs/apply/strikes|rounds/apply/(cancel|people|resume)|health/apply/(alerts|message))")
+# The node spends its time in these files, so they keep the optimisation of the build. All others get -Os, which keeps the daemon small
+# (packaging/README.md, "Measured"). tests/bench/README.md says how to find out whether a file belongs here.
+set(chronos_hot_sources
+  "(agent|ctl)/" # not part of the daemon
+  "(base|http|transport)/"
+  "(applier|consensus|log|raft)/"
+  "(agent_protocol|scheduler)/"
+  "agent_server/(agents|attempts|channel|copies|decided_batch|outboxes|queue|server)\\.c"
+  "api/(api|jobs/edit_document|jobs/jobs)\\.c"
+  "api/request/(alias|answer|audit_entry|bearer|change|operation|pending|query|shares)"
+  "attempt/(attempts|capture|dispatcher|params)\\.c"
+  "forecast/(count|group|notes|runs|simulate|tally)\\.c"
+  "index/(copy_table|event_ring|host_table|indexes|job_catalog|job_metrics|last_runs)\\.c"
+  "model/(document|fields|read_member|rules|values)\\.c"
+  "options/schema"
+  "plugin/(callbacks|store)\\.c"
+  "runner/(job_cache|reports|start_reports)\\.c"
+  "schedule/(calendar|characters|count|cron_match|cron_parse|schedule|walk|zone)"
+  "search/text\\.c"
+  "state/(changes|command|command_decode|state|table)\\.c"
+  "state/(rows/|apply/(apply|job_rows|rows)\\.c|[a-z]+/rows\\.c)"
+  "state/(hosts/(match|rollout)|jobs/selection|rounds/values|runs/apply/(overlap|report))\\.c")
 
 # chronos_module(<name> [EXCEPT <file>...] [GENERATED <file>...] [USES <module or library>...])
 # One static library of all C files in and below the folder, without those of other modules there.
@@ -38,11 +41,18 @@ function(chronos_module name)
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
   foreach(source ${sources})
-    foreach(cold ${chronos_cold_sources})
-      if(CHRONOS_OPTIMISES AND "${name}/${source}" MATCHES "^${cold}")
-        set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
+    set(is_hot OFF)
+    foreach(hot ${chronos_hot_sources})
+      if("${name}/${source}" MATCHES "^${hot}")
+        set(is_hot ON)
       endif()
     endforeach()
+    if(CHRONOS_OPTIMISES AND NOT is_hot)
+      set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
+    elseif(CHRONOS_OPTIMISES AND NOT name MATCHES "^(agent|ctl)$")
+      # The compiler still inlines functions that are small, called once, or declared inline.
+      set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-inline-functions>)
+    endif()
   endforeach()
 endfunction()
 
@@ -55,6 +65,9 @@ function(chronos_plugin name)
   target_link_options(${name} PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/sdk/cmake/plugin.map -Wl,-z,nodelete)
   if(NOT CHRONOS_SANITIZE)
     target_link_options(${name} PRIVATE -Wl,-z,defs)
+  endif()
+  if(CHRONOS_OPTIMISES AND name MATCHES "^executor_") # it spends its time in libraries and in the kernel
+    target_compile_options(${name} PRIVATE -Os)
   endif()
   set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CHRONOS_PLUGIN_OUTPUT_DIRECTORY})
   install(TARGETS ${name} LIBRARY DESTINATION lib/chronos/plugins)

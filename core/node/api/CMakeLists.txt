@@ -1,6 +1,6 @@
 set(OPENAPI_SOURCE ${CMAKE_CURRENT_BINARY_DIR}/openapi_source.c)
 add_custom_command(OUTPUT ${OPENAPI_SOURCE}
-  COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml -DOUTPUT=${OPENAPI_SOURCE} -DNAME=openapi_source
+  COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml -DOUTPUT=${OPENAPI_SOURCE} -DNAME=openapi_source -DGZIP=ON
     -P ${PROJECT_SOURCE_DIR}/core/cmake/embed.cmake
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml ${PROJECT_SOURCE_DIR}/core/cmake/embed.cmake
   COMMENT "Embedding core/node/api/openapi/openapi.yaml" VERBATIM)

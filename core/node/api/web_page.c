@@ -55,7 +55,7 @@ static void answer_file(struct api *api, const struct http_request *request, con
     } else if (is_packed) {
         response.body = file->packed;
     } else {
-        response.body_owned = web_unpack(file);
+        response.body_owned = web_unpack(file->packed, file->size);
         response.body = (struct bytes){response.body_owned, file->size};
         if (response.body_owned == NULL) {
             answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "out of memory", NULL);

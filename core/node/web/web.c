@@ -16,21 +16,21 @@ const struct web_file *web_find(struct bytes path)
     return NULL;
 }
 
-char *web_unpack(const struct web_file *file)
+char *web_unpack(struct bytes packed, size_t size)
 {
-    char *out = malloc(file->size);
+    char *out = malloc(size);
     z_stream stream = {
-        .next_in = (Bytef *)(uintptr_t)file->packed.data, /* zlib does not write there */
-        .avail_in = (uInt)file->packed.size,
+        .next_in = (Bytef *)(uintptr_t)packed.data, /* zlib does not write there */
+        .avail_in = (uInt)packed.size,
         .next_out = (Bytef *)out,
-        .avail_out = (uInt)file->size,
+        .avail_out = (uInt)size,
     };
     if (out == NULL || inflateInit2(&stream, GZIP_WINDOW_BITS) != Z_OK) {
         free(out);
         return NULL;
     }
     int result = inflate(&stream, Z_FINISH);
-    assert(result == Z_STREAM_END && stream.total_out == file->size); /* the build has made it */
+    assert(result == Z_STREAM_END && stream.total_out == size); /* the build has made it */
     (void)result;
     (void)inflateEnd(&stream);
     return out;

@@ -16,7 +16,7 @@ extern const struct web_file web_files[];
 
 /* NULL: the page has no such file. */
 const struct web_file *web_find(struct bytes path);
-/* Returns `size` bytes for free(); NULL: no memory. */
-char *web_unpack(const struct web_file *file);
+/* Unpacks a file that the build has compressed with gzip. Returns its `size` bytes for free(); NULL: no memory. */
+char *web_unpack(struct bytes packed, size_t size);
 
 #endif

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/yaml/read.h"
@@ -11,9 +12,10 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
+#include "node/web/web.h"
 
-extern const char openapi_source[]; /* openapi.yaml */
-extern const size_t openapi_source_size;
+extern const char openapi_source[]; /* openapi.yaml, compressed */
+extern const size_t openapi_source_size, openapi_source_unpacked_size;
 
 enum { PATH_SIZE = 128, KEY_SIZE = PATH_SIZE + 8 };
 
@@ -480,7 +482,12 @@ enum status openapi_write(const struct openapi_node *node, openapi_report report
                           struct error *err)
 {
     struct openapi o = {.w = json_writer_on(out), .node = node, .report = report, .arg = arg};
-    struct tree *documents = yaml_read(openapi_source, openapi_source_size, YAML_CONFIGURATION, on_fault, &o);
+    char *source = web_unpack((struct bytes){openapi_source, openapi_source_size}, openapi_source_unpacked_size);
+    if (source == NULL)
+        return error_no_memory(err);
+
+    struct tree *documents = yaml_read(source, openapi_source_unpacked_size, YAML_CONFIGURATION, on_fault, &o);
+    free(source);
     if (documents == NULL)
         return error_no_memory(err); /* the test finds errors in the text */
     o.source = documents->first;
