@@ -6,6 +6,7 @@
 #include "lib/base/json_get.h"
 #include "node/forecast/forecast_internal.h"
 #include "model/lookup.h"
+#include "state/rounds/rows.h"
 #include "state/tables.h"
 
 /* --- resources --- */
@@ -256,7 +257,7 @@ static enum status load_ties(struct forecast_model *m)
             .on = (enum link_on)link.on,
             .collection = link.round,
             .collected = {.is_there = link.end.status != RUN_PENDING,
-                          .is_as_asked = link_follows((enum link_on)link.on, link.end.status == RUN_SUCCESS),
+                          .is_as_asked = step_verdict((enum link_on)link.on, &link.end) == VERDICT_RUNS,
                           .due_ms = link.scheduled_ms,
                           .next_ms = link.times.next_ms,
                           .period_ms = link.times.period_ms}};
