@@ -269,11 +269,20 @@ static void order_ties(struct forecast_simulation *s)
     s->lacks_memory |= heap_set(&s->events, first, s->tie_key) != STATUS_OK;
 }
 
-/* The steps after a run queue up before another run gets its locks. NULL: there is no further event. */
+/* The steps after a run queue up before another run gets its locks, and so do all runs whose pause ends now. */
+static bool precedes_grants(const struct forecast_simulation *s, const struct heap_node *event)
+{
+    const int64_t rank = event->key % EVENT_RANKS;
+    if (rank != RANK_RUN)
+        return rank == RANK_RESULT;
+    return event->key / EVENT_RANKS == s->now_ms && ((const struct forecast_run *)event)->stage == STAGE_DELAYED;
+}
+
+/* NULL: there is no further event. */
 static struct forecast_event *next_event(struct forecast_simulation *s)
 {
     const struct heap_node *top = heap_peek(&s->events);
-    if (top == NULL || top->key % EVENT_RANKS != RANK_RESULT)
+    if (top == NULL || !precedes_grants(s, top))
         forecast_grant_locks(s);
     if (s->group->count > 1)
         order_ties(s);

@@ -233,20 +233,39 @@ static void collect(struct forecast_simulation *s, struct forecast_link *own, co
     begin_step(s, join, &alone, end);
 }
 
+static void tell_child(struct forecast_simulation *s, struct forecast_link *link, const struct forecast_round *round,
+                       enum forecast_end end)
+{
+    struct forecast_job *child = link->child;
+    const enum forecast_end judged = judge(link->on, end, round);
+    if (!child->is_ordered)
+        return;
+
+    if (child->parent_count == 1)
+        begin_step(s, child, round, judged);
+    else if (child->is_any_join || count_reached(s, child, round->source) == child->parent_count)
+        arrive(s, child, round, judged);
+    else
+        collect(s, link, round, judged);
+}
+
+/* A paused job has no offer (state/scheduler/offers.c). Its run is created one entry later, and gets a lock last. */
 void forecast_tell_children(struct forecast_simulation *s, const struct forecast_job *job,
                             const struct forecast_round *round, enum forecast_end end)
 {
+    int64_t ignored;
+    bool has_paused = false;
     for (struct forecast_link *link = job->children; link != NULL; link = link->next_child) {
-        struct forecast_job *child = link->child;
-        const enum forecast_end judged = judge(link->on, end, round);
         s->model->work++;
-        if (!child->is_ordered)
-            continue;
-        if (child->parent_count == 1)
-            begin_step(s, child, round, judged);
-        else if (child->is_any_join || count_reached(s, child, round->source) == child->parent_count)
-            arrive(s, child, round, judged);
+        if (forecast_job_is_paused(link->child, s->now_ms, &ignored))
+            has_paused = true;
         else
-            collect(s, link, round, judged);
+            tell_child(s, link, round, end);
     }
+    if (!has_paused)
+        return;
+
+    for (struct forecast_link *link = job->children; link != NULL; link = link->next_child)
+        if (forecast_job_is_paused(link->child, s->now_ms, &ignored))
+            tell_child(s, link, round, end);
 }
