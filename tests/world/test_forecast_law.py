@@ -14,7 +14,7 @@ CHANGES = (instant("2035-03-25T01:00:00.000Z"), instant("2035-10-28T01:00:00.000
 ZONES = ("Europe/Berlin", "Europe/Berlin", "Europe/London", "UTC")
 JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
-KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 263877532)  # each has failed once
+KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532)  # each has failed once
 
 
 class Story:

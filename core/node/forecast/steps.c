@@ -167,6 +167,12 @@ static int64_t period_of(const struct forecast_result *result)
     int64_t period_ms = NEVER, at_ms = result->next_ms;
     if (result->source == NULL)
         return result->period_ms;
+
+    /* The end of the run has moved the due times of @after, so `next_ms` is not one of them. */
+    const struct schedule *schedule = result->source->schedule;
+    if (schedule != NULL && schedule_after_ms(schedule) > 0)
+        return schedule_after_ms(schedule);
+
     for (int64_t i = 0, next_ms;
          at_ms != 0 && i < GAPS && (next_ms = forecast_job_next(result->source, at_ms)) != NEVER; i++, at_ms = next_ms)
         period_ms = earlier(period_ms, next_ms - at_ms);
