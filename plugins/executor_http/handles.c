@@ -2,7 +2,14 @@
 
 CURL *handles_take(struct handles *handles)
 {
-    return handles->count > 0 ? handles->kept[--handles->count] : curl_easy_init();
+    if (handles->count == 0) {
+        return curl_easy_init();
+    }
+
+    /* The libcurl of the archives looks for the system's CA file in a reset. That file may be new. */
+    CURL *easy = handles->kept[--handles->count];
+    curl_easy_reset(easy);
+    return easy;
 }
 
 void handles_give(struct handles *handles, CURL *easy)
