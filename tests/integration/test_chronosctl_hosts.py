@@ -12,6 +12,7 @@ import unittest
 from agents import LISTENS, Agent
 from ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
 from harness import DEADLINE_S, ROOT, Node, Receiver, wait_for
+from members import free_port
 
 GUIDE = (ROOT / "docs/guides/many-machines.md").read_text().replace("\\\n", "")
 NAMES = ["web-06", "web-07", "web-08"]
@@ -107,6 +108,14 @@ class HostsTest(CtlCase):
     def test_a_terminal_gets_no_control_characters_of_a_host(self):
         shown = self.on_a_terminal("host", "run", "web-07", "--", r"printf '\033]0;title\007'")
         self.assertTrue(shown.endswith(b"\x1b[32mweb-07: success\x1b[0m\r\n  \r\n"), shown)
+
+    def test_a_token_waits_for_a_cluster_that_is_starting(self):
+        """A node with a Raft address first listens for other nodes, and refuses requests meanwhile."""
+        node = Node(LISTENS, environment={"CHRONOS_CLUSTER_RAFT_ADDRESS": f"127.0.0.1:{free_port('127.0.0.1')}"})
+        self.addCleanup(node.close)
+        node.spawn()
+        port = wait_for(node._port, "the node to listen")[1]
+        self.assertTrue(self.out("host", "token", "create", "web", "-o", "name", server=f"127.0.0.1:{port}").strip())
 
     def test_host_run_within_a_scope(self):
         node, secret = Node(), "administrator-" + "0" * 32

@@ -106,13 +106,15 @@ static int fill_token(const struct arguments *arguments, cJSON *body)
     return EXIT_CODE_OK;
 }
 
-/* It is not repeated, because a replayed answer has no secret. */
+/* The request has no key, because a replayed answer has no secret. A repetition is harmless: at worst it leaves a token
+ * whose secret nobody knows. So the command waits for a cluster that is still starting. */
 static int request_token(struct invocation *invocation, const struct buffer *path, const cJSON *body)
 {
     cJSON *token = NULL, *installer = NULL;
+    const struct request request = {.method = "POST", .path = path->data, .repeatable = true};
     int code = get_installer(invocation, &installer);
     if (code == EXIT_CODE_OK)
-        code = send_job(invocation, NULL, &(struct request){.method = "POST", .path = path->data}, body, &token, NULL);
+        code = send_job(invocation, NULL, &request, body, &token, NULL);
     if (code == EXIT_CODE_OK && installer != NULL && json_get_string(token, "token") != NULL &&
         !use_installer(token, installer))
         code = complain_no_memory();
