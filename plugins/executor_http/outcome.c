@@ -122,7 +122,7 @@ static void name_reason(struct transfer *t, CURLcode code)
 static const char *error_advice(const struct transfer *t, CURLcode code, const struct chronos_result *result)
 {
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
-        return "; for a private CA, set tls.ca_file";
+        return t->job.ca_file == NULL ? "; for a private CA, set tls.ca_file" : "";
     }
     if (t->is_notification && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)) {
         return "; check url";
