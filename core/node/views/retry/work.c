@@ -263,7 +263,8 @@ static enum status check_turn(struct round_reader *r)
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &in_front, id);
     return error_set(r->err, STATUS_CONFLICT,
-                     "the pipeline has one_round_at_a_time, and its round %s is open; wait for its end, or cancel it",
+                     "the pipeline has one_round_at_a_time, and its round %s is open; wait for its end, or cancel it. "
+                     "If the next round begins at once, use chronosctl pipeline pause first",
                      id);
 }
 
