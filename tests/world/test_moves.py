@@ -194,6 +194,41 @@ class Drain(MovesCase):
         self.step(10)
         self.assertEqual(sorted(host for _, host in self.starts("job")), ["db-1", "db-2", "db-3"])
 
+    def listed(self):
+        return self.api("GET", "/problems")["problems"]
+
+    def repair(self):
+        """Follows the advice. A run on all hosts does not wait for a drained one, so the drain must end first."""
+        self.assertEqual(self.api("GET", "/problems?job=all")["problems"][0]["command"], "chronosctl host drain db-1 --undo")
+        self.drain(False)
+        for problem in self.listed():
+            self.assertEqual(problem["command"], f"chronosctl retry {problem['id']}")
+            self.api("POST", f"/problems/{problem['id']}/retry", {})
+        self.step(5)
+        self.assertEqual(self.problems(), [])
+
+    def test_a_due_time_that_counts_is_missed(self):
+        self.drain(True)
+        self.job("all", "db-*", all=True, schedule=EACH_10_S, every_run_counts=True)
+        self.job("one", schedule=EACH_10_S, every_run_counts=True)
+        self.job("covered", "db-*", all=True, schedule=EACH_10_S)
+        self.step_to(32)
+        self.assertEqual(sorted(problem["job_name"] for problem in self.listed()), ["all", "one"])
+        self.repair()
+        self.assertEqual([self.times("all", host) for host in ("db-1", "db-2", "db-3")], [[10, 20, 30]] * 3)
+        self.assertEqual(sorted(self.times("one")), [10, 20, 30])
+
+    def test_a_job_that_runs_once_is_missed_and_stays(self):
+        self.drain(True)
+        once = {"schedule": f"@at {rfc3339(START + 10)}", "after_last": "delete_on_success"}
+        self.job("all", "db-*", all=True, **once)
+        self.job("one", **once)
+        self.step_to(3700)
+        self.assertEqual(self.fleet.results(self.node.executions("all")[0]["id"])["db-1"], ("skipped", "missed"))
+        self.assertEqual(sorted(problem["job_name"] for problem in self.listed()), ["all", "one"])
+        self.repair()
+        self.assertEqual((sorted(host for _, host in self.starts("all")), self.times("one")), (["db-1", "db-2", "db-3"], [10]))
+
     def test_autonomous_jobs_follow_their_policy(self):
         policies = {"ignore": [40], "execute_one": [30, 40], "execute_all": [10, 20, 30, 40]}
         for policy in policies:

@@ -338,7 +338,7 @@ class Mixed(TestCase):
     def test_the_retry_of_a_missed_time_leaves_it_open_for_a_drained_host(self):
         self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, missed_run_policy="ignore", every_run_counts=True)
         self.outage(5, 90)
-        for is_drained, until_s, causes in ((True, 100, ["1 due time had no run: drained hosts still lack it"]), (False, 105, [])):
+        for is_drained, until_s, causes in ((True, 100, ["1 of 2 hosts missed the run: web-2"]), (False, 105, [])):
             self.until(until_s)
             self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
             plan = self.node.post("/api/v1/jobs/job/retry", {}).json["plan"]

@@ -230,9 +230,21 @@ bool spec_has_schedule(const struct job_spec *spec)
     return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
 }
 
+static bool has_macro(const char *schedule, const char *macro)
+{
+    return strncasecmp(schedule + strspn(schedule, " \t"), macro, strlen(macro)) == 0;
+}
+
 bool spec_counts_from_end(const struct job_spec *spec)
 {
-    static const char after[] = "@after";
-    const char *text = spec->schedule_count == 1 ? spec->schedules[0] : "";
-    return strncasecmp(text + strspn(text, " \t"), after, sizeof after - 1) == 0;
+    return spec->schedule_count == 1 && has_macro(spec->schedules[0], "@after");
+}
+
+bool spec_has_only_instants(const struct job_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->schedule_count; i++) {
+        if (!has_macro(spec->schedules[i], "@at"))
+            return false;
+    }
+    return spec->schedule_count > 0;
 }

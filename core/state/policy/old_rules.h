@@ -136,8 +136,8 @@ enum rule {
     /* The last run to arrive counts as the newest. A failure on a host counts only when its whole run has ended. A
      * run awaits a report for up to an hour, even if an edit has taken its due time from the agent. */
     RULE_DUE_ORDER = 5,
-    /* Overlaps, edits, disabled steps, restores and jobs that disable or delete themselves drop work without a problem.
-     */
+    /* Overlaps, edits, disabled steps, restores, drains of hosts, and jobs that disable or delete themselves drop work
+     * without a problem. */
     RULE_DROPPED_WORK = 5,
     RULE_HIDES_IN_ANY_SENTENCE = 5, /* a message hides a private "NAME=" only at the beginning of a word */
 };

@@ -153,6 +153,9 @@ class Ledger:
     def outlasts_overlap(self, work):
         return work.job.fields.get("every_run_counts") and work.origin == "schedule"
 
+    def outlasts_drain(self, work):
+        return self.outlasts_overlap(work) and not work.job.parent and not work.job.fields.get("autonomous")
+
     def is_switched_off(self, work):
         job = work.job
         is_off = any(self.holds(what, job.key, work.time) for what in ("paused", "disabled"))
@@ -183,7 +186,11 @@ class Ledger:
         if placement == "all":
             return MAYBE if self.met("outage", None, work.open) else NO  # a node that is down owes nothing
         host = work.machine or (placement and placement["hosts"][0])
+        if self.outlasts_drain(work) and not self.met("outage", None, work.open):
+            return NO
         if any(span.begin <= work.open.begin and work.open.end <= span.end for span in self.spans["drained", work.machine]):
+            if work.job.fields.get("every_run_counts"):
+                return MAYBE
             return MAYBE if self.met("absent", host, work.open) or self.met("outage", None, work.open) else YES
         return MAYBE if self.met("drained", host, work.open) else NO
 

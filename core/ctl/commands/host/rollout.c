@@ -187,7 +187,8 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
     const bool has_missed =
         is_terminal(run) && !has_failed && json_get_int(counts, "skipped", 0) > 0 &&
         (json_has_string(run, "reason", "host_absent") || json_has_string(run, "reason", "host_paused") ||
-         json_has_string(run, "reason", "host_lost") || json_has_string(run, "reason", "rollout"));
+         json_has_string(run, "reason", "host_lost") || json_has_string(run, "reason", "rollout") ||
+         json_has_string(run, "reason", "missed"));
     if ((has_unknown || has_failed || has_missed || is_restored) && is_of_watched_job(invocation, run))
         return; /* nothing can repeat it */
     buffer_append_string(

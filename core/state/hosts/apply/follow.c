@@ -1,6 +1,7 @@
 /* What becomes of a host run, by the present state of its host, its rollout and its timer. */
 #include <stdio.h>
 
+#include "state/jobs/selection.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
 
@@ -157,6 +158,31 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
 
 /* --- a host run without an attempt --- */
 
+/* A drain excuses a host only if a later run makes up for this one. A person who starts or repeats a run sees which
+ * hosts it leaves out, and the agent keeps the due times of an autonomous job for the end of the drain. */
+static bool drain_loses_work(const struct rollout *r, const struct host_row *host)
+{
+    if (!has_rule(r->a, RULE_DROPPED_WORK))
+        return false;
+    if (host->is_ephemeral || r->row.is_autonomous)
+        return false;
+
+    const int64_t of_person = ROUND_IS_MANUAL | ROUND_IS_OLD | ROUND_IS_REPAIR | STEP_ONLY_MISSING;
+    if ((r->row.round_flags & of_person) != 0 || !id_is_zero(&r->row.failed_of))
+        return false;
+    return r->plan.rules.every_run_counts || spec_has_only_instants(&r->plan);
+}
+
+static void leave_out_host(struct rollout *r, struct host_run *run, const struct host_row *host, enum reason obstacle)
+{
+    const bool has_no_attempt = run->outcome == RUN_PENDING;
+    if (obstacle == REASON_HOST_DRAINING && has_no_attempt && drain_loses_work(r, host)) {
+        (void)snprintf(run->error, sizeof run->error, "the host was drained");
+        obstacle = REASON_MISSED;
+    }
+    host_run_give_up(r, run, obstacle);
+}
+
 /* True: it has ended or waits. Only the steps of the rollout know the job's next due time, so a step comes first. */
 static bool is_held_by_host(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
@@ -166,7 +192,7 @@ static bool is_held_by_host(struct rollout *r, struct host_run *run, const struc
     if (obstacle == REASON_NONE && !(run->phase == HOST_ABSENT && is_over))
         return false;
     if (is_over || (r->row.is_all && obstacle != REASON_HOST_ABSENT)) {
-        host_run_give_up(r, run, obstacle != REASON_NONE ? obstacle : run->reason);
+        leave_out_host(r, run, host, obstacle != REASON_NONE ? obstacle : run->reason);
         return true;
     }
     set_phase(run, HOST_ABSENT, obstacle, r->row.knows_next_time ? r->row.absent_until_ms : r->a->now_ms);

@@ -13,7 +13,7 @@ const NAMED = 12; // hosts of a group
 const GROUPS = 5; // before "Show all"
 const POLL_MS = 2000; // no event tells of a single host
 
-const MISSED = ["host_absent", "host_paused", "host_lost", "rollout"]; // reasons of a run that hosts have missed
+const MISSED = ["host_absent", "host_paused", "host_lost", "rollout", "missed"]; // reasons of a run that hosts have missed
 
 const isOpen = (run) => run.status === "running" || run.status === "pending";
 
