@@ -32,6 +32,13 @@ class Image(unittest.TestCase):
     def state(self, member):
         return call(*DOCKER, "inspect", "--format", "{{.State.%s}}" % member, "chronos").decode().strip()
 
+    def await_health(self):
+        try:
+            wait_for(lambda: self.state("Health.Status") == "healthy", "the health check")
+        except AssertionError as error:
+            checks = call(*DOCKER, "inspect", "--format", "{{json .State.Health}}", "chronos").decode()
+            raise AssertionError(checks) from error
+
     def ctl(self, token, *arguments):
         return call(*DOCKER, "exec", "--env", f"CHRONOS_TOKEN={token}", "chronos", "chronosctl", *arguments).decode()
 
@@ -49,7 +56,7 @@ class Image(unittest.TestCase):
         self.assertEqual(sign_in(code), 401)
         self.ctl(token, "job", "create", "--name", "hello", "--schedule", "0 4 * * *", "--timezone", "Europe/Berlin", "--command", "echo hello from $(id -u)")
         self.assertIn("hello from 10001", self.ctl(token, "job", "trigger", "hello", "--wait"))
-        wait_for(lambda: self.state("Health.Status") == "healthy", "the health check")
+        self.await_health()
         call(*DOCKER, "stop", "chronos")
         self.assertEqual(self.state("ExitCode"), "0")
         self.assertNotIn("chr_", self.log())
