@@ -62,11 +62,11 @@ static bool read_files(struct client *client)
 static void refresh(void *arg);
 
 /* After a failure, the timer tries again only while there is something to renew. Later, transfers do. */
-static void renew_after(struct client *client, int64_t pause_ms)
+static void renew_after(struct client *client, int64_t now_ms, int64_t pause_ms)
 {
     struct login *login = &client->login;
 
-    login->renews_ms = client_now_ms() + pause_ms;
+    login->renews_ms = now_ms + pause_ms;
     if (login->renews_ms <= login->expires_ms && !login->is_refused) {
         timer_start(client, &login->renewal, pause_ms, refresh, client);
     } else {
@@ -76,7 +76,7 @@ static void renew_after(struct client *client, int64_t pause_ms)
 
 static void back_off(struct client *client)
 {
-    renew_after(client, client_backoff_ms(client, ++client->login.failures));
+    renew_after(client, client_now_ms(), client_backoff_ms(client, ++client->login.failures));
 }
 
 /* A plugin with a cache gives the same token until shortly before its end, so each pause is a part of the rest. One
@@ -95,8 +95,11 @@ static void take_issued(struct client *client, const struct credentials *issued,
     login->generation++;
     login->is_refused = false;
     login->trouble[0] = '\0';
-    login->expires_ms = client_now_ms() + (life_ms > RENEWAL_PAUSE_MIN_MS ? life_ms : RENEWAL_PAUSE_MIN_MS);
-    renew_after(client, life_ms * 3 / 4 > RENEWAL_PAUSE_MIN_MS ? life_ms * 3 / 4 : RENEWAL_PAUSE_MIN_MS);
+
+    /* The clock is read once, because a short token expires in the same millisecond in which its renewal is due. */
+    const int64_t now_ms = client_now_ms();
+    login->expires_ms = now_ms + (life_ms > RENEWAL_PAUSE_MIN_MS ? life_ms : RENEWAL_PAUSE_MIN_MS);
+    renew_after(client, now_ms, life_ms * 3 / 4 > RENEWAL_PAUSE_MIN_MS ? life_ms * 3 / 4 : RENEWAL_PAUSE_MIN_MS);
 }
 
 static void on_plugin_end(struct client *client, char *output, const char *why)
@@ -171,7 +174,7 @@ void login_learn(const struct transfer *transfer)
     if (transfer->status == 401 && login->expires_ms != 0 && transfer->generation == login->generation &&
         !login->is_refused) {
         login->is_refused = true;
-        renew_after(client, login->failures > 0 ? client_backoff_ms(client, login->failures) : 0);
+        renew_after(client, client_now_ms(), login->failures > 0 ? client_backoff_ms(client, login->failures) : 0);
         login->failures++;
     }
 }
