@@ -17,6 +17,7 @@ offer() {
         rpmbuild -bb --quiet --define '_rpmdir /empty' /tmp/empty.spec
     done
     createrepo_c --quiet /empty
+    dnf clean --quiet all # otherwise dnf can use the metadata that it has just read
 }
 
 # shellcheck disable=SC2046 # a list
