@@ -7,6 +7,7 @@ import re
 import shlex
 import signal
 import subprocess
+import time
 import unittest
 
 from agents import LISTENS, Agent
@@ -116,6 +117,17 @@ class HostsTest(CtlCase):
         node.spawn()
         port = wait_for(node._port, "the node to listen")[1]
         self.assertTrue(self.out("host", "token", "create", "web", "-o", "name", server=f"127.0.0.1:{port}").strip())
+
+    def test_a_request_for_a_token_waits_for_the_key_of_the_cluster(self):
+        node = Node(LISTENS, environment={"CHRONOS_CLUSTER_RAFT_ADDRESS": f"127.0.0.1:{free_port('127.0.0.1')}"})
+        self.addCleanup(node.close)
+        node.spawn()
+        node.port = int(wait_for(node._port, "the node to listen")[1])
+        deadline = time.monotonic() + DEADLINE_S
+        # Without a pause, because the cluster has its key a few milliseconds after its leader.
+        while (answer := node.post("/api/v1/host-tokens", {"name": "web"})).json.get("code") == "NO_LEADER":
+            self.assertLess(time.monotonic(), deadline)
+        self.assertEqual(answer.status, 201, answer)
 
     def test_host_run_within_a_scope(self):
         node, secret = Node(), "administrator-" + "0" * 32

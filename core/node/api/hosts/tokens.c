@@ -216,7 +216,13 @@ static enum status make_secret(struct change *change, struct host_token *token, 
     if (status == STATUS_OK)
         status = change_keep_secret(change, secret, err);
     explicit_bzero(secret, sizeof secret);
-    return status;
+    if (status != STATUS_NOT_READY)
+        return status;
+
+    /* A new cluster makes its key within moments. If it does not, `err` says what the request has waited for. */
+    struct error too_late;
+    const enum status waited = change_wait(change, &too_late);
+    return waited == STATUS_CONFLICT ? status : waited;
 }
 
 static enum status encode_token(struct change *change, struct host_token *token, const struct audit_target *target,
