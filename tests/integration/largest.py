@@ -176,7 +176,8 @@ def store_runs(admin):
     for i in range(BUSY_JOBS):
         admin.ask("POST", f"jobs/busy-{i}/backfill", {**span(RUNS // BUSY_JOBS), "parallel": LIMITS["BACKFILL_PARALLEL_MAX"]})
     wait_for(lambda: not any(admin.ask("GET", f"jobs/busy-{i}/backfills").json["backfills"] for i in range(BUSY_JOBS)), "the runs", DEADLINE_S)
-    for_each(lambda i: admin.ask("POST", "jobs/stuck/backfill", span(10 + i)), range(many("BACKFILLS_MAX")))
+    open_to_scopes = LIMITS["BACKFILLS_MAX"] * 9 // 10  # a scoped token must be able to begin one more
+    for_each(lambda i: admin.ask("POST", "jobs/stuck/backfill", span(10 + i)), range(min(many("BACKFILLS_MAX"), open_to_scopes - 8)))
 
 
 def store_resources(admin):
