@@ -110,19 +110,20 @@ class HostsTest(CtlCase):
         shown = self.on_a_terminal("host", "run", "web-07", "--", r"printf '\033]0;title\007'")
         self.assertTrue(shown.endswith(b"\x1b[32mweb-07: success\x1b[0m\r\n  \r\n"), shown)
 
-    def test_a_token_waits_for_a_cluster_that_is_starting(self):
+    def starting_node(self):
         """A node with a Raft address first listens for other nodes, and refuses requests meanwhile."""
         node = Node(LISTENS, environment={"CHRONOS_CLUSTER_RAFT_ADDRESS": f"127.0.0.1:{free_port('127.0.0.1')}"})
         self.addCleanup(node.close)
         node.spawn()
-        port = wait_for(node._port, "the node to listen")[1]
+        node.port = int(wait_for(node._port, "the node to listen")[1])
+        return node
+
+    def test_a_token_waits_for_a_cluster_that_is_starting(self):
+        port = self.starting_node().port
         self.assertTrue(self.out("host", "token", "create", "web", "-o", "name", server=f"127.0.0.1:{port}").strip())
 
     def test_a_request_for_a_token_waits_for_the_key_of_the_cluster(self):
-        node = Node(LISTENS, environment={"CHRONOS_CLUSTER_RAFT_ADDRESS": f"127.0.0.1:{free_port('127.0.0.1')}"})
-        self.addCleanup(node.close)
-        node.spawn()
-        node.port = int(wait_for(node._port, "the node to listen")[1])
+        node = self.starting_node()
         deadline = time.monotonic() + DEADLINE_S
         # Without a pause, because the cluster has its key a few milliseconds after its leader.
         while (answer := node.post("/api/v1/host-tokens", {"name": "web"})).json.get("code") == "NO_LEADER":
