@@ -158,8 +158,8 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
 
 /* --- a host run without an attempt --- */
 
-/* A drain excuses a host only if a later run makes up for this one. A person who starts or repeats a run sees which
- * hosts it leaves out, and the agent keeps the due times of an autonomous job for the end of the drain. */
+/* A drain excuses a host only if a later run makes up for this one. Old times and repetitions keep the excuse, and the
+ * agent keeps the due times of an autonomous job for the end of the drain. A trigger can miss a drained host, too. */
 static bool drain_loses_work(const struct rollout *r, const struct host_row *host)
 {
     if (!has_rule(r->a, RULE_DROPPED_WORK))
