@@ -189,8 +189,9 @@ class Ledger:
         if self.outlasts_drain(work) and not self.met("outage", None, work.open):
             return NO
         if any(span.begin <= work.open.begin and work.open.end <= span.end for span in self.spans["drained", work.machine]):
-            if work.job.fields.get("every_run_counts"):
-                return MAYBE
+            is_first_run = work.origin == "trigger" or (work.origin == "schedule" and not work.job.fields.get("autonomous"))
+            if is_first_run and work.job.fields.get("every_run_counts"):
+                return MAYBE  # a trigger, a step, or a due time in an outage
             return MAYBE if self.met("absent", host, work.open) or self.met("outage", None, work.open) else YES
         return MAYBE if self.met("drained", host, work.open) else NO
 
