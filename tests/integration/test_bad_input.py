@@ -547,7 +547,11 @@ class GarbageTest(BadInputCase):
         while any(t.is_alive() for t in threads):
             self.assertEqual(self.node.get("/health").status, 200)
         self.assertEqual(errors, [])
-        wait_for(lambda: self.node.metric("chronos_http_connections") <= 2, "every connection to be closed")
+
+        def are_closed():
+            count = self.node.metric("chronos_http_connections")  # None: 503, because the request has queued behind the garbage
+            return count is not None and count <= 2
+        wait_for(are_closed, "every connection to be closed")
 
     def test_idle_connections_cost_little(self):
         before = self.node.metric("process_resident_memory_bytes")
