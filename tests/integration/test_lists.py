@@ -5,13 +5,13 @@ import gzip
 import io
 import json
 import random
-import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 from clock import Clock
-from harness import Node, TestCase, rfc3339, wait_for
+from harness import DEADLINE_S, Node, TestCase, rfc3339, wait_for
 
 JOBS = "/api/v1/jobs"
 RUNS = "/api/v1/executions"
@@ -58,16 +58,14 @@ class CompressionTest(ListCase):
 
 class MinIndexTest(ListCase):
     def test_a_read_waits_for_the_entry(self):
-        wanted = int(self.node.get(JOBS).headers["X-Chronos-Applied-Index"]) + 50
-        answers = []
-        reader = threading.Thread(
-            target=lambda: answers.append(self.node.get(JOBS, headers={"X-Chronos-Min-Index": str(wanted)})))
-        reader.start()
-        for i in range(50):  # each is an entry at least
+        wanted = int(self.node.get(JOBS).headers["X-Chronos-Applied-Index"]) + 2
+        reader = self.enterContext(closing(self.node.connect(DEADLINE_S)))
+        reader.request("GET", JOBS, headers={"X-Chronos-Min-Index": str(wanted)})  # the node has it before the changes
+        for i in range(2):  # each is an entry at least
             self.job(f"awaited-{i}")
-        reader.join()
-        self.assertEqual(answers[0].status, 200, answers)
-        self.assertGreaterEqual(int(answers[0].headers["X-Chronos-Applied-Index"]), wanted)
+        answer = reader.getresponse()
+        self.assertEqual(answer.status, 200, answer.read())
+        self.assertGreaterEqual(int(answer.headers["X-Chronos-Applied-Index"]), wanted)
 
     def test_the_answer_to_a_change_names_its_entry(self):
         for i in range(20):
