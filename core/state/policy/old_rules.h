@@ -140,6 +140,7 @@ enum rule {
      * without a problem. */
     RULE_DROPPED_WORK = 5,
     RULE_HIDES_IN_ANY_SENTENCE = 5, /* a message hides a private "NAME=" only at the beginning of a word */
+    RULE_NO_MARK_AHEAD = 5,         /* an edit through a node whose time is ahead drops the due times until then */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

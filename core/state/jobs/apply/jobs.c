@@ -166,11 +166,14 @@ static bool lies_far_ahead(int64_t ms, int64_t of_ms)
     return ms > of_ms && (uint64_t)ms - (uint64_t)of_ms > MARK_AHEAD_MENDED_MS;
 }
 
-/* Moves the mark to the proposer's clock, but not before due times that are already decided: a small step of the clock
- * would decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (ADR 0009). */
+/* Moves the mark to the proposer's clock, but not beyond the leader's: a follower only estimates that, and the due
+ * times in between would have no record. Nor before due times that are already decided: a small step of the clock would
+ * decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (ADR 0009). */
 static void reset_mark(const struct apply *a, struct job_marks *marks, struct job_spec *spec, int64_t mark_ms)
 {
     int64_t wanted = mark_ms != 0 ? mark_ms : a->wall_ms;
+    if (has_rule(a, RULE_NO_MARK_AHEAD) && wanted > a->wall_ms)
+        wanted = a->wall_ms;
     if (marks->mark_ms < wanted || lies_far_ahead(marks->mark_ms, wanted))
         marks->mark_ms = wanted;
     if (lies_far_ahead(spec->anchor_ms, marks->mark_ms)) /* otherwise @every would not be due until then */

@@ -135,6 +135,36 @@ static void mark_follows_the_edit(void **state)
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 }
 
+/* The node that takes the request believes that the leader's clock is ahead. Level 4 must keep its result. */
+static void mark_is_not_beyond_the_leader(void **state)
+{
+    struct fixture *f = *state;
+    for (uint32_t level = 4; level <= 5; level++) {
+        struct buffer command = command_buffer();
+        feature_level_encode(level, &command);
+        assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+        f->is_tagged = true;
+
+        const int64_t ahead_ms = 10000, lost_ms = level == 4 ? ahead_ms : 0;
+        struct job_spec spec = spec_named(level == 4 ? "old" : "new");
+        struct id id;
+        f->mark_ms = f->now_ms + ahead_ms;
+        const uint64_t serial = create_job(f, &spec, &id);
+        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
+
+        f->now_ms += 60000;
+        f->mark_ms = f->now_ms + ahead_ms;
+        assert_int_equal(put_job(f, &spec, &id, 1, true, NULL).status, STATUS_OK);
+        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
+
+        assert_int_equal(enable_job(f, &id, false, NULL).status, STATUS_OK);
+        f->now_ms += 60000;
+        f->mark_ms = f->now_ms + ahead_ms;
+        assert_int_equal(enable_job(f, &id, true, NULL).status, STATUS_OK);
+        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
+    }
+}
+
 /* ADR 0009. A mark that is ahead by up to MARK_AHEAD_MENDED_MS may be correct; above that a clock was wrong. */
 static void mark_far_ahead_is_mended(void **state)
 {
@@ -368,6 +398,7 @@ int main(void)
         T(jobs_limit),
         T(replace_and_rename),
         T(mark_follows_the_edit),
+        T(mark_is_not_beyond_the_leader),
         T(mark_far_ahead_is_mended),
         T(edit_with_due_due_times),
         T(versions_are_pruned_but_not_used_ones),
