@@ -257,17 +257,19 @@ class Node:
 
     def executions(self, job=None, **query):
         """All runs of the job, newest first."""
-        runs, cursor = [], None
-        base = f"/api/v1/jobs/{job}/executions" if job else "/api/v1/executions"
+        return self.all_pages(f"/api/v1/jobs/{job}/executions" if job else "/api/v1/executions", "executions", **query)
+
+    def all_pages(self, path, member, **query):
+        items, cursor = [], None
         while True:
             fields = {"limit": 1000, **query, **({"cursor": cursor} if cursor else {})}
-            answer = self.get(base + "?" + "&".join(f"{k}={v}" for k, v in fields.items()))
+            answer = self.get(path + "?" + "&".join(f"{k}={v}" for k, v in fields.items()))
             assert answer.status == 200, answer
             page = answer.json
-            runs += page["executions"]
+            items += page[member]
             cursor = page["next_cursor"]
             if cursor is None:
-                return runs
+                return items
 
     def ended(self, identifier, deadline_s=None):
         """Waits until the run has ended and returns it."""

@@ -57,7 +57,7 @@ class Autonomous(TestCase):
 
     def make_due(self, copies):
         def are_active():
-            return [copy["stage"] for copy in self.node.get(f"/api/v1/host-jobs?host={self.host}&limit=1000").json["copies"]] == ["active"] * copies
+            return [copy["stage"] for copy in self.node.all_pages("/api/v1/host-jobs", "copies", host=self.host)] == ["active"] * copies
         wait_for(are_active, "the host to have the jobs", DEADLINE_S + copies // 5)
         self.clock.set(self.due)
 

@@ -12,7 +12,7 @@ import urllib.parse
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import DEADLINE_S, Node, TestCase, rfc3339
+from harness import DEADLINE_S, Node, TestCase, rfc3339, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 JOBS, PAUSES, STATUS = "/api/v1/jobs", "/api/v1/pauses", "/api/v1/cluster/status"
@@ -181,6 +181,7 @@ class Cost(Case):
         self.must(self.a, "PATCH", f"{JOBS}/job-0", {"name": "renamed"})
         self.must(self.a, "DELETE", f"{JOBS}/job-1")
         self.assertTrue(self.is_paused("renamed"))
+        wait_for(lambda: self.node.get(f"{JOBS}?sort=next_run&limit=1").status == 200, "the order of the jobs")
         for who in (self.a, narrow, self.b, self.root):
             for path in (STATUS, f"{PAUSES}?limit=5", f"{JOBS}?limit=1000", f"{JOBS}?health=paused", f"{JOBS}?sort=next_run", "/api/v1/attention"):
                 self.must(who, "GET", path)
