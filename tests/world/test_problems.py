@@ -270,6 +270,26 @@ class Hosts(Case):
         self.node.delete("/api/v1/hosts/web-2")
         self.assertEqual(([kind for kind, in self.problems("kind") if kind != "held"], self.told()[:2]), ([], ["failed who=us", "recovered who=us"]))
 
+    def test_hosts_that_leave_with_their_token_take_their_problems_along(self):
+        self.fleet.add("web-3", "web-4", name="few")
+        self.fleet.add("web-5", "web-6", name="rest")
+        self.job("each", every_run_counts=True, schedule="* * * * *", placement={"hosts": ["web-*"], "all": True})
+        self.fails("web-3", "web-4", "web-5", "web-6")
+        self.node.clock.step(MINUTE_S)
+        self.trigger("a")
+        self.fails()
+        self.assertEqual(sorted(self.problems("job_name", "kind")), [("a", "work"), ("each", "times")])
+
+        self.api("DELETE", "/host-tokens/few?remove_hosts=true")
+        self.node.clock.step(2)
+        self.assertEqual(sorted(self.problems("job_name", "kind")), [("a", "work"), ("each", "times")])
+        self.assertEqual(self.api("GET", "/problems?job=a")["problems"][0]["hosts"], ["web-5", "web-6"])
+
+        self.api("DELETE", "/host-tokens/rest?remove_hosts=true")
+        self.node.clock.step(2)
+        self.assertEqual(self.problems(), [])
+        self.assertEqual(sorted(event["job"] for event in self.events() if event["event"] == "recovered"), ["a", "each"])
+
     def test_a_host_that_has_joined_writes_no_further_entry(self):
         self.fleet.add("web-3")
         self.node.clock.step(5)

@@ -65,7 +65,8 @@ static enum status recount(struct apply *a, const struct host_row *before, const
     return status || memcmp(&stored, &census, sizeof census) == 0 ? status : save_census(a, &census);
 }
 
-enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after)
+static enum status store_host(struct apply *a, const struct host_row *before, const struct host_row *after,
+                              bool follows_problems)
 {
     const uint32_t serial = after != NULL ? after->serial : before->serial;
     const bool keeps_key =
@@ -87,13 +88,29 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
     status = recount(a, before, after);
     if (!status)
         status = copies_follow_host(a, before, after);
-    if (!status && before != NULL && (after == NULL || after->version != before->version) && has_rule(a, RULE_PROBLEMS))
-        status = problems_follow_host(a, serial);
+    if (!status && before != NULL && (after == NULL || after->version != before->version) && follows_problems)
+        status = problems_follow_hosts(a, &serial, 1);
     if (!status && after == NULL)
         status = inventory_forget_host(a, serial);
     if (!status && after == NULL)
         status = usual_forget_host(a, serial);
     return status ? status : ask_for_visit(a, serial, 0);
+}
+
+enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after)
+{
+    return store_host(a, before, after, has_rule(a, RULE_PROBLEMS));
+}
+
+enum status remove_hosts(struct apply *a, const uint32_t *serials, uint32_t count)
+{
+    const bool are_together = has_rule(a, RULE_HOSTS_LEAVE_TOGETHER) && count > 1;
+    for (uint32_t i = 0; i < count; i++) {
+        struct host_row host;
+        TRY(load_host(a, serials[i], &host));
+        TRY(are_together ? store_host(a, &host, NULL, false) : write_host(a, &host, NULL));
+    }
+    return are_together ? problems_follow_hosts(a, serials, count) : STATUS_OK;
 }
 
 bool host_lists_fit(struct bytes tags, struct bytes scopes)

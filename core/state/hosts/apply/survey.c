@@ -195,7 +195,6 @@ enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event 
 enum status survey_hosts(struct apply *a)
 {
     struct survey s = {.a = a};
-    struct host_row host;
     enum status status = load_census(a, &s.census);
     if (status || s.census.survey_ms == 0 || s.census.survey_ms > a->now_ms)
         return status;
@@ -207,11 +206,8 @@ enum status survey_hosts(struct apply *a)
     const bool is_back = s.lost == 0 && s.census.told_ms != 0;
     if (!status && a->state->work.notifier_count > 0 && (s.newly_lost > 0 || is_back))
         status = tell(a, &s, is_back, 0);
-    for (uint32_t i = 0; i < s.leaving_count && !status; i++) {
-        status = load_host(a, s.leaving[i], &host);
-        if (!status)
-            status = write_host(a, &host, NULL);
-    }
+    if (!status)
+        status = remove_hosts(a, s.leaving, s.leaving_count);
     if (!status && s.revoked.is_revoked && s.leaving_count < HOST_BATCH_MAX)
         status = apply_drop(a, KEY(&host_tokens_table, s.revoked.digest));
     if (!status)

@@ -615,12 +615,14 @@ static enum status prune_problems(struct apply *a, const struct row_key *prefix,
     return rows_end(&rows, status);
 }
 
-enum status problems_follow_host(struct apply *a, uint32_t host)
+/* A problem that loses a host reads the rows of all its hosts, so several hosts share one pass. */
+enum status problems_follow_hosts(struct apply *a, const uint32_t *hosts, uint32_t count)
 {
-    enum status status = prune_problems(a, KEY(&host_problems_table), host);
-    if (!status)
-        status = narrowed_follow_hosts(a, 0);
-    return status ? status : times_follow_hosts(a, 0, host);
+    TRY(prune_problems(a, KEY(&host_problems_table), count == 1 ? hosts[0] : 0));
+    TRY(narrowed_follow_hosts(a, 0));
+    for (uint32_t i = 0; i < count; i++)
+        TRY(times_follow_hosts(a, 0, hosts[i]));
+    return STATUS_OK;
 }
 
 enum status problems_follow_placement(struct apply *a, uint64_t serial)

@@ -226,7 +226,8 @@ must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const
 must_use enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution);
 must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
 must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *after); /* it is stored */
-must_use enum status problems_follow_host(struct apply *a, uint32_t host);                /* removed or edited */
+/* The hosts are removed or edited. */
+must_use enum status problems_follow_hosts(struct apply *a, const uint32_t *hosts, uint32_t count);
 must_use enum status problems_forget(struct apply *a, uint64_t serial);
 /* Adds the event for the newest problem with this trouble. `notifier` 0: for all. */
 must_use enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier);
