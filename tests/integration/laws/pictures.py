@@ -22,10 +22,15 @@ def without_names(seen):
 
 
 def check_rename(world):
-    """Law 5: a rename changes nothing but the name. The other laws judge what follows later, such as alerts."""
+    """Law 5: a rename changes nothing but the name, and is drift for a source. The other laws judge what follows later, such as alerts."""
     if renamed := world.memory.pop("rename", None):
         key, before, after = renamed
+        source = after.get(f"managed_by of {key}")
+        if source and source["edited_at"] is None:
+            yield f"the rename of {key} outside of its source is no drift"
         for seen in (before, after):
             for member in ("version", "updated_at"):
                 del seen[f"{member} of {key}"]
+            if seen.get(f"managed_by of {key}"):
+                seen[f"managed_by of {key}"].update(edited_at=None, edited_by=None)
         yield from (f"after the rename of {key}, {text}" for text in differences(without_names(before), without_names(after)))
