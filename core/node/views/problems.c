@@ -307,7 +307,8 @@ static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, con
                            document_member(run.json, "hosts").size > 0;
     const struct bytes hosts = has_hosts ? document_member_text(run.json, "error") : (struct bytes){NULL, 0};
     if (hosts.size > 0) {
-        say(text, "%.*s", (int)hosts.size, (const char *)hosts.data);
+        const bool follows_subject = text[0] != '\0'; /* "the newest" */
+        say(text, "%s%.*s", follows_subject ? "is incomplete: " : "", (int)hosts.size, (const char *)hosts.data);
     } else if (part->reason == REASON_VALUES_DIFFER) {
         say(text, "skipped, because %s", part->error);
     } else if (part->reason == REASON_APPROVAL_TIMEOUT) {
@@ -340,14 +341,16 @@ static void say_work(char text[HEALTH_REASON_SIZE], struct state_view *view, con
 {
     const int64_t count = problem->count;
     enum job_event event;
+    /* A failure is shown in place of a later miss. */
+    const struct problem_part *shown = problem_shown_part(problem, &event);
+    const char *subject = shown->due_ms < problem_newest_ms(problem) ? "one of them" : "the newest";
     if (problem->key.kind == PROBLEM_REST)
-        say(text, "%" PRId64 " more beyond the limits of the list; the newest ", count);
+        say(text, "%" PRId64 " more beyond the limits of the list; %s ", count, subject);
     else if (problem->key.kind == PROBLEM_TIMES && problem->total >= count)
-        say(text, "%" PRId64 " of %" PRId64 " backfilled times %s not done; the newest ", count, problem->total,
-            count == 1 ? "is" : "are");
+        say(text, "%" PRId64 " of %" PRId64 " backfilled times %s not done; %s ", count, problem->total,
+            count == 1 ? "is" : "are", subject);
     else if (problem->key.kind == PROBLEM_TIMES && count > 1)
-        say(text, "%" PRId64 " due times are not done; the newest ", count);
-    (void)problem_shown_part(problem, &event);
+        say(text, "%" PRId64 " due times are not done; %s ", count, subject);
     if (event == EVENT_FAILED)
         say_failure(text, owner, problem);
     else if (event == EVENT_MISSED)
