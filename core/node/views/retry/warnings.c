@@ -1,5 +1,9 @@
 #include "node/views/retry/warnings.h"
 
+#include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "state/hosts/match.h"
 #include "state/problems/problems.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
@@ -72,4 +76,48 @@ enum status warn_of_uncounted_steps(struct warnings *warnings, struct state_view
             "succeed for every due time",
             counts ? "this job but not on a step below it" : "a job above this step but not here");
     return link_walk_end(&walk, status);
+}
+
+/* `ret_drained` names a matching host that is drained, or stays empty. */
+static enum status find_free_host(struct state_view *view, const struct job_spec *spec, bool *ret_is_found,
+                                  char ret_drained[HOST_NAME_TEXT_SIZE], struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    struct host_row host;
+    while (!*ret_is_found && rows_next(&rows, &host)) {
+        if (!host_matches(&host, spec))
+            continue;
+        if (host.is_draining)
+            memcpy(ret_drained, host.name, HOST_NAME_TEXT_SIZE);
+        else
+            *ret_is_found = true;
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
+enum status warn_of_no_host(struct warnings *warnings, struct state_view *view, uint64_t serial, struct error *err)
+{
+    struct job_spec spec;
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    if (!job_runs_on_hosts(&spec.rules) || spec.rules.on_all_hosts)
+        return STATUS_OK;
+
+    char drained[HOST_NAME_TEXT_SIZE] = "";
+    bool is_found = false;
+    TRY(find_free_host(view, &spec, &is_found, drained, err));
+    if (is_found)
+        return STATUS_OK;
+
+    if (drained[0] != '\0')
+        warnings_add_about(warnings, "host_drained", "", SUBJECT("host", drained),
+                           "each host of %s is drained, so its run is skipped unless the drain ends in time: "
+                           "chronosctl host drain %s --undo",
+                           spec.name, drained);
+    else
+        warnings_add_about(warnings, "no_host_matches", "", SUBJECT("job", spec.name),
+                           "no host matches %s, so its run is skipped unless one joins in time; add a host, or "
+                           "change the job's placement",
+                           spec.name);
+    return STATUS_OK;
 }

@@ -5,6 +5,7 @@
 #include "node/views/backfill/joins.h"
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
+#include "node/views/retry/warnings.h"
 #include "state/calls/calls.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
@@ -17,7 +18,7 @@ void plan_words_init(struct plan_words *words)
     warnings_init(&words->warnings);
     words->line_count = 0;
     words->reader = NULL;
-    words->backfilled = words->followed = 0;
+    words->backfilled = words->followed = words->placed = 0;
 }
 
 void plan_words_deinit(struct plan_words *words)
@@ -188,6 +189,17 @@ static void add_change(struct plan_words *words, const struct job_spec *spec)
                  spec->version);
 }
 
+/* The advice of a list of problems shows no warnings, and could not afford to read all hosts for each problem. */
+static enum status add_missing_host(struct plan_words *words, struct state_view *view, uint64_t serial,
+                                    struct error *err)
+{
+    const bool is_for_list = words->reader != NULL && words->reader->advice_work != NULL;
+    if (is_for_list || words->placed == serial)
+        return STATUS_OK;
+    words->placed = serial;
+    return warn_of_no_host(&words->warnings, view, serial, err);
+}
+
 enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct scope *scope,
                                const struct repeated_work *work, struct error *err)
 {
@@ -225,7 +237,7 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
         status = warn_of_restore(&words->warnings, view, spec.name, found_ms, err);
     buffer_deinit(&subject);
     buffer_deinit(&rest);
-    return status;
+    return status ? status : add_missing_host(words, view, work->serial, err);
 }
 
 /* --- failed calls --- */

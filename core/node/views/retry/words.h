@@ -13,6 +13,7 @@ struct plan_words {
     struct warnings lines, warnings;
     uint64_t backfilled; /* serial of the job whose joins the warnings name; 0: none */
     uint64_t followed;   /* likewise, whose disabled steps they name */
+    uint64_t placed;     /* likewise, whose hosts were looked at last */
     uint32_t line_count;
     const struct health_reader *reader; /* knows the pauses; NULL: they are not named */
 };
