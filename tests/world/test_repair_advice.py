@@ -136,6 +136,36 @@ class Advice(AdviceCase):
         self.follow_advice(r"retry \w+ --include-lost")
         self.assertEqual(([instant(time) - START for time in self.did()], self.problems()), (list(range(60, 360)), []))
 
+    def test_a_retry_on_one_host_warns_if_no_host_can_take_it(self):
+        self.hosts("web-1", "web-2")
+        self.fail_for("web-1", "web-2")
+        self.node.create(name="job", schedule="@manually", placement={"hosts": ["web-*"]}, retry_policy={"max_attempts": 1}, command=self.command())
+        self.trigger("job")
+        [problem] = self.problems()
+
+        def codes():
+            answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry?dry_run=true", {})
+            self.assertEqual(answer.status, 200, answer)
+            return [(one["code"], one["subject"]["name"]) for one in answer.json.get("warning_details", [])]
+
+        self.say("host", "drain", "web-1")
+        self.assertEqual(codes(), [])
+        self.say("host", "delete", "web-2")
+        self.assertEqual(codes(), [("host_drained", "web-1")])
+        self.say("host", "delete", "web-1")
+        self.assertEqual(codes(), [("no_host_matches", "job")])
+
+    def test_a_failure_is_not_called_the_newest_time_after_a_miss(self):
+        self.hosts("web-1")
+        self.fail_for("web-1")
+        self.node.create(name="job", schedule="* * * * *", every_run_counts=True, placement={"hosts": ["web-1"]}, retry_policy={"max_attempts": 1},
+                         command=self.command())
+        self.until(130)
+        self.assertIn("2 due times are not done; the newest failed", self.problems()[0]["cause"])
+        self.say("host", "delete", "web-1")
+        self.until(310)
+        self.assertIn("due times are not done; one of them failed", "\n".join(one["cause"] for one in self.problems()))
+
     def test_work_that_cannot_be_repeated_is_dismissed(self):
         self.node.create(name="job", schedule="@manually", params=REGION, command="false")
         self.trigger("job", params={"region": "us"})
@@ -189,6 +219,19 @@ class Dropped(AdviceCase):
         for job, warning in closes.items():
             self.assertIn(warning, self.dropped("PATCH", f"jobs/{job}", {"placement": {"hosts": ["web-5"]}}))
         self.assertEqual(self.problems(), [])
+
+    def test_the_hosts_of_a_deleted_token_leave_their_problem_with_a_warning(self):
+        self.hosts("web-1", "web-2", "web-3")
+        self.fail_for("web-1", "web-2")
+        self.node.create(name="job", schedule="@manually", every_run_counts=True, placement=ALL_HOSTS, command=self.command())
+        self.trigger("job")
+        [problem] = self.problems()
+        [token] = self.node.get("/api/v1/host-tokens").json["host_tokens"]
+        path = f"host-tokens/{token['name']}?dry_run=true"
+        self.assertEqual(self.dropped("DELETE", path), [])
+        self.assertEqual(self.dropped("DELETE", f"{path}&remove_hosts=true"), [("closes_problem", problem["id"])])
+        said = self.say("host", "token", "delete", token["name"], "--delete-hosts")
+        self.assertRegex(said, rf"drops unfinished work of the problem {problem['id']}: job .* on web-[12], web-[12]\n")
 
 
 class AfterRetention(AdviceCase):

@@ -163,8 +163,10 @@ struct closing {
     uint32_t named;
     int64_t reads;
     struct job_spec before;           /* the job of the problem; not borrowed from the view */
-    const struct job_spec *job_after; /* NULL: the job stays as it is, and one host changes */
+    const struct job_spec *job_after; /* NULL: the job stays as it is, and hosts change */
     const struct host_row *host_before, *host_after;
+    const uint32_t *removed; /* serials of hosts, in place of these two */
+    size_t removed_count;
 };
 
 static bool is_at_limit(const struct closing *c)
@@ -289,8 +291,20 @@ static enum status add_if_leaving(struct closing *c, const struct problem *probl
     return STATUS_OK;
 }
 
+static enum status find_removed_hosts(struct closing *c, const struct problem *problem, struct host_names *ret)
+{
+    for (size_t i = 0; i < c->removed_count && !ret->is_full && !is_at_limit(c); i++) {
+        struct host_row host;
+        const enum status status = row_get(c->d->view, KEY(&hosts_table, c->removed[i]), &host, c->d->err);
+        TRY(status ? or_absent(status) : add_if_leaving(c, problem, &host, NULL, ret));
+    }
+    return STATUS_OK;
+}
+
 static enum status find_leaving_hosts(struct closing *c, const struct problem *problem, struct host_names *ret)
 {
+    if (c->removed != NULL)
+        return find_removed_hosts(c, problem, ret);
     if (c->host_before != NULL)
         return add_if_leaving(c, problem, c->host_before, c->host_after, ret);
     if (specs_have_same_place(&c->before, c->job_after))
@@ -339,6 +353,14 @@ enum status dropped_with_host(const struct dropping *d, uint32_t serial, const s
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(row_load(d->view, KEY(&hosts_table, serial), &kept, &before, d->err));
     return name_left_problems(&(struct closing){.d = d, .host_before = &before, .host_after = after},
+                              KEY(&problems_table));
+}
+
+enum status dropped_with_hosts(const struct dropping *d, const uint32_t *serials, size_t count)
+{
+    if (count == 0)
+        return STATUS_OK;
+    return name_left_problems(&(struct closing){.d = d, .removed = serials, .removed_count = count},
                               KEY(&problems_table));
 }
 

@@ -237,6 +237,7 @@ static int run_token_delete(struct invocation *invocation)
         code = host_call(invocation, "DELETE", collection, name, removes ? "?remove_hosts=true" : NULL, NULL, &answer);
     if (code != EXIT_CODE_OK)
         return code;
+    show_warnings(name, json_get(answer, "warnings"));
     if (invocation->format == FORMAT_TABLE)
         describe_revoked(invocation, name, answer);
     else if (invocation->format == FORMAT_NAME)

@@ -11,6 +11,8 @@
 #include "node/api/request/change.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/views/dropped_work.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "state/hosts/match.h"
 #include "model/tags.h"
@@ -386,17 +388,36 @@ static enum status answer_revocation(struct change *change, struct state_view *v
     (void)view;
     (void)err;
     buffer_appendf(change->out, "{\"removed_hosts\":%u,\"hosts\":%u}", revoking->removed, revoking->kept);
+    warnings_append(&change->warnings, change->out);
     return STATUS_OK;
+}
+
+/* Counts the hosts that joined with the token, and warns of the work that their removal drops. */
+static enum status look_at_joined(struct token_change *revoking, struct state_view *view, const char *token,
+                                  bool removes, struct error *err)
+{
+    struct change *change = &revoking->change;
+    const struct host_entry *host;
+    auto_buffer struct buffer serials = {.limit = HOSTS_MAX * sizeof host->serial};
+    for (uint32_t cursor = 0; (host = map_next(&change->api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (strcmp(host->token, token) == 0)
+            buffer_append(&serials, &host->serial, sizeof host->serial);
+    if (serials.failed)
+        return error_no_memory(err);
+
+    const uint32_t count = (uint32_t)(serials.size / sizeof host->serial);
+    revoking->removed = removes ? count : 0;
+    revoking->kept = count - revoking->removed;
+    const struct dropping dropping = {view, &change->caller->scope, &change->warnings, err};
+    return dropped_with_hosts(&dropping, (const void *)serials.data, revoking->removed);
 }
 
 static enum status build_revocation(struct change *change, struct state_view *view, struct error *err)
 {
     struct token_change *revoking = (struct token_change *)change;
-    const struct host_entry *host;
     struct host_token token;
     struct buffer after;
     bool removes = false;
-    uint32_t count = 0;
     enum status status;
     host_name_copy(change->match.params[0], revoking->name);
     (void)query_bool(&change->request, "remove_hosts", &removes, &status, err);
@@ -404,10 +425,7 @@ static enum status build_revocation(struct change *change, struct state_view *vi
         status = find_token(view, revoking->name, &token, err);
     if (status)
         return status;
-    for (uint32_t cursor = 0; (host = map_next(&change->api->indexes.hosts.entries, &cursor)) != NULL;)
-        count += strcmp(host->token, token.name) == 0;
-    revoking->removed = removes ? count : 0;
-    revoking->kept = count - revoking->removed;
+    TRY(look_at_joined(revoking, view, token.name, removes, err));
     host_token_revoke_encode(token.name, removes, change->command);
     buffer_init(&after, TEXTS_MAX);
     buffer_appendf(&after, "{\"removed_hosts\":%u}", revoking->removed);

@@ -2378,6 +2378,8 @@ types:
   RevokedHostToken:
     removed_hosts: integer
     hosts: integer - that stay
+    warnings?: list of text
+    warning_details?: list of Warning
   HostInstaller:
     command: text or null - null if no node serves the agent
     reason: text or null - why no node serves the agent, and what to do

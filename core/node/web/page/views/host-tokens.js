@@ -5,7 +5,7 @@ import {readLabels} from "../document.js";
 import {count, number, pairs, when} from "../words.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {LISTED} from "../parts/lists.js";
-import {act, Action, Button, Check, Confirm, copy, explain, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, Check, Confirm, copy, explain, noted, say, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 
 const ENDS = [["1h", "an hour"], ["24h", "a day"], ["30d", "30 days"], ["365d", "a year"]];
@@ -49,7 +49,7 @@ function Revoke({token: {name, hosts}, onClose}) {
   const [isRemoving, setRemoving] = useState(false);
   const revoke = () =>
     act("DELETE", `host-tokens/${encodeURIComponent(name)}?remove_hosts=${isRemoving}`, undefined, (answer) =>
-      say(`${name} is deleted.${answer.removed_hosts ? ` Deleted ${count(answer.removed_hosts, "host")}.` : ""}`),
+      say(`${name} is deleted.${answer.removed_hosts ? ` Deleted ${count(answer.removed_hosts, "host")}.` : ""}`, null, noted(answer)),
     );
   return h(Confirm, {title: `Delete the host token ${name}?`, action: `Delete ${name}`, onConfirm: revoke, onClose},
     h("p", null, "No further machine can join with it. This cannot be undone."),
