@@ -144,7 +144,9 @@ def dismiss(story):
         return None
     for work in (work for work in story.ledger.work if shows(story.ledger, problem, work)):
         is_in_others = work in story.in_progress or [other for other in story.problems if is_about(other, work)] != [problem]
-        work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
+        is_held_back = story.ledger.holds("drained", work.machine, story.now) and not story.ledger.attempts(work)
+        may_fail_anew = is_held_back and work.job.fields.get("autonomous")  # its agent catches up after the drain
+        work.dismissed = max(work.dismissed, MAYBE if is_in_others or may_fail_anew else YES)
     since = instant(problem["since"])
     for work in (work for work in story.in_progress if problem["kind"] == "work" and work.time < since and story.ledger.failures(work)):
         if is_about(problem, replace(work, time=since)):  # it would be in the problem if its run had ended on the other hosts
