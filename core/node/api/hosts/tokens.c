@@ -388,7 +388,8 @@ static enum status answer_revocation(struct change *change, struct state_view *v
     (void)view;
     (void)err;
     buffer_appendf(change->out, "{\"removed_hosts\":%u,\"hosts\":%u}", revoking->removed, revoking->kept);
-    warnings_append(&change->warnings, change->out);
+    if (!warnings_empty(&change->warnings))
+        warnings_append(&change->warnings, change->out);
     return STATUS_OK;
 }
 
