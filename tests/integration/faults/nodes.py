@@ -99,8 +99,8 @@ class Machine:
             try:
                 return self.size_disk(size)
             except RuntimeError:
-                if self.used_disk() <= size:  # otherwise the node has written in the meantime
-                    raise
+                # The node has written in the meantime, and may have deleted that again. Any other cause makes this fail, too.
+                self.size_disk()
 
     def size_disk(self, size=DISK):
         run("mount", "-o", f"remount,size={size}", self.data)
