@@ -335,6 +335,8 @@ static int run(struct join *join)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     join->is_updated |= join->arguments->replaces_cron && access(join->paths->replace_cron, F_OK) != 0;
     print_result(join);
+    if (!join->is_running) /* one that has started meanwhile may have been refused, and would not call again */
+        ask_keeper(join);
     code = start_agent(join);
     if (code == AGENT_EXIT_OK && join->arguments->replaces_cron)
         code = replace_cron_main(join->paths, true);

@@ -249,6 +249,24 @@ class WithOneNode(AgentCase):
             os.kill(network, signal.SIGCONT)
         self.finish(self.begin("unaware", "true"), "success")
 
+    def test_join_tells_an_agent_that_has_started_meanwhile(self):
+        agent = self.agent("meanwhile")
+        word = self.node.post("/api/v1/hosts/meanwhile/replace", {}).json["token"]
+        os.kill(self.node.process.pid, signal.SIGSTOP)
+        try:
+            join = subprocess.Popen(agent.line("join", word), env=agent.environment, stdout=subprocess.DEVNULL)
+            self.addCleanup(join.wait)
+            self.addCleanup(join.kill)
+            wait_for(Path(f"/proc/{join.pid}/task/{join.pid}/children").read_text, "the join to call the node")
+            join.send_signal(signal.SIGSTOP)
+        finally:
+            os.kill(self.node.process.pid, signal.SIGCONT)
+
+        agent.spawn().wait_state("refused")
+        join.send_signal(signal.SIGCONT)
+        self.assertEqual(join.wait(), 0)
+        agent.wait_state("connected")
+
     def test_mistakes_at_join_get_words(self):
         agent, word = Agent("mistaken"), token(self.node, names="shared")
         self.addCleanup(agent.close)
