@@ -347,8 +347,54 @@ static enum status name_left_problems(struct closing *c, const struct row_key *p
     return rows_end(&rows, status);
 }
 
+/* --- commands on hosts that are removed --- */
+
+static enum status name_command(struct closing *c, uint64_t serial, const struct host_run *run)
+{
+    if (!host_run_is_sent(run) || !scope_has_job(c->d->view, serial, c->d->scope))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    char id[ID_TEXT_SIZE];
+    TRY(state_get_spec(c->d->view, serial, &spec, c->d->err));
+    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
+
+    const char *code = run->is_movable ? "may_repeat_work" : "deletes_open_runs";
+    const char *effect = run->is_movable ? "another host may repeat it" : "its result is lost";
+    warnings_add_about(c->d->warnings, code, "", SUBJECT("run", id), "the run %s of %s may continue on %s, and %s", id,
+                       spec.name, run->name, effect);
+    c->named++;
+    return STATUS_OK;
+}
+
+static enum status name_commands(const struct dropping *d, const uint32_t *hosts, size_t count)
+{
+    struct closing c = {.d = d};
+    struct open_host_cursor cursor = {.job = 0};
+    for (size_t index = 0; index < count; c.reads++) {
+        if (c.named == DROPPED_NAMED_MAX || c.reads >= READS_MAX) {
+            add_more(d->warnings, "deletes_open_runs", "runs");
+            break;
+        }
+
+        struct host_run run;
+        const enum status status = state_next_open_host_run(d->view, hosts[index], &cursor, &run, d->err);
+        if (status == STATUS_NOT_FOUND) {
+            cursor = (struct open_host_cursor){.job = 0};
+            index++;
+            continue;
+        }
+        TRY(status);
+        TRY(or_absent(name_command(&c, cursor.job, &run)));
+    }
+    return STATUS_OK;
+}
+
 enum status dropped_with_host(const struct dropping *d, uint32_t serial, const struct host_row *after)
 {
+    if (after == NULL)
+        return dropped_with_hosts(d, &serial, 1);
+
     struct host_row before;
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(row_load(d->view, KEY(&hosts_table, serial), &kept, &before, d->err));
@@ -360,6 +406,7 @@ enum status dropped_with_hosts(const struct dropping *d, const uint32_t *serials
 {
     if (count == 0)
         return STATUS_OK;
+    TRY(name_commands(d, serials, count));
     return name_left_problems(&(struct closing){.d = d, .removed = serials, .removed_count = count},
                               KEY(&problems_table));
 }
