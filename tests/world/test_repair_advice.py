@@ -24,6 +24,11 @@ class AdviceCase(RetryCase):
         fleet.add(*names)
         return fleet
 
+    def dropped(self, method, path, body=None, status=200):
+        answer = self.node.request(method, f"/api/v1/{path}", body, headers=PREFER)
+        self.assertEqual(answer.status, status, answer)
+        return [(one["code"], one.get("subject", {}).get("name")) for one in answer.json.get("warning_details", [])]
+
     def follow_advice(self, wanted=r"retry \w+"):
         [problem] = self.problems()
         self.assertRegex(problem["command"], f"^chronosctl {wanted}$", problem.get("retry_refusal"))
@@ -179,11 +184,6 @@ class Advice(AdviceCase):
 
 
 class Dropped(AdviceCase):
-    def dropped(self, method, path, body=None, status=200):
-        answer = self.node.request(method, f"/api/v1/{path}", body, headers=PREFER)
-        self.assertEqual(answer.status, status, answer)
-        return [(one["code"], one.get("subject", {}).get("name")) for one in answer.json.get("warning_details", [])]
-
     def test_deletions_and_cancels_list_their_work_on_request(self):
         self.node.create(name="job", schedule="0 2 * * *", concurrency="queue_all", retry_policy={"max_attempts": 1}, command="sleep 5; false")
         self.node.post("/api/v1/jobs/job/calls", {"calls": [{"key": "failed"}, *({"key": key, "at": rfc3339(START + 900)} for key in "abc")]})
@@ -232,6 +232,55 @@ class Dropped(AdviceCase):
         self.assertEqual(self.dropped("DELETE", f"{path}&remove_hosts=true"), [("closes_problem", problem["id"])])
         said = self.say("host", "token", "delete", token["name"], "--delete-hosts")
         self.assertRegex(said, rf"drops unfinished work of the problem {problem['id']}: job .* on web-[12], web-[12]\n")
+
+
+class DeletedDuringRun(AdviceCase):
+    def begin(self, name, placement, **fields):
+        self.node.create(name=name, schedule="@manually", placement=placement, command=f"{self.command()}; sleep 10", **fields)
+        run = self.node.trigger(name)["id"]
+        self.node.clock.step(2)
+        return run
+
+    def test_the_response_names_the_commands_that_continue(self):
+        self.hosts("web-1", "web-2")
+        fixed = self.begin("fixed", {**ALL_HOSTS, "hosts": ["web-1"]})
+        self.assertEqual(self.dropped("DELETE", "hosts/web-2"), [])
+        movable = self.begin("movable", {"hosts": ["web-*"]})
+        self.assertEqual(self.dropped("PATCH", "hosts/web-1", {"tags": {"role": "db"}}), [])
+        [token] = self.node.get("/api/v1/host-tokens").json["host_tokens"]
+        path = f"host-tokens/{token['name']}?dry_run=true"
+        wanted = [("deletes_open_runs", fixed), ("may_repeat_work", movable)]
+        self.assertEqual(self.dropped("DELETE", path), [])
+        self.assertEqual(self.dropped("DELETE", f"{path}&remove_hosts=true"), wanted)
+        self.assertEqual(self.dropped("DELETE", "hosts/web-1"), wanted)
+
+    def test_a_retry_on_another_host_needs_include_lost(self):
+        self.hosts("web-1", "web-2")
+        self.begin("job", {**ALL_HOSTS, "hosts": ["web-1"]})
+        self.say("host", "delete", "web-1")
+        self.node.clock.step(20)
+        self.say("job", "update", "job", "--hosts", "web-2")
+        self.assertIn("may have been done", self.say("retry", "job", code=1))
+        self.assertEqual(self.did(), ["web-1"])
+        self.follow_advice(r"retry \w+ --include-lost")
+        self.node.clock.step(20)
+        self.assertEqual((self.did(), self.problems()), (["web-2"], []))
+
+    def test_a_retry_says_why_it_marks_the_step_as_done(self):
+        self.hosts("web-1", "web-2")
+        self.begin("job", ALL_HOSTS, every_run_counts=True)
+        self.say("host", "delete", "web-1")
+        self.node.clock.step(20)
+        self.assertIn("a host that was deleted or has left the job does not count", self.say("retry", "job"))
+
+
+class OneTime(AdviceCase):
+    def test_a_retry_advises_neither_a_trigger_beside_the_run_nor_enabling(self):
+        self.node.create(name="job", schedule=f"@at {rfc3339(START + 30)}", command="sleep 10; false")
+        self.until(35)
+        self.assertIn("is still open; see chronosctl job explain job", self.say("retry", "job", code=1))
+        self.until(50)
+        self.assertNotIn("job enable", self.say("retry", "job"))
 
 
 class AfterRetention(AdviceCase):

@@ -32,6 +32,7 @@ struct counted_hosts {
 struct missing_hosts {
     struct counted_hosts lacking, lost;
     uint32_t done, absent; /* `absent`: of `lacking`, those that take no run now */
+    bool has_lost_result;  /* of any host of the run, even if that host has left the job */
 };
 /* Of the hosts that match the job now. Reads each host, so it belongs on the thread pool. */
 must_use enum status state_count_missing_hosts(struct state_view *view, const struct host_work *work,

@@ -206,7 +206,8 @@ static enum status find_missing(struct planner *p, struct node *node, enum repea
         *ret_runs = false;
         return STATUS_OK;
     }
-    planned->is_lost = has_hosts ? hosts.lost.count > 0 : work_may_be_done(step.end.status, step.end.reason);
+    const bool may_be_done = hosts.has_lost_result || work_may_be_done(step.end.status, step.end.reason);
+    planned->is_lost = has_hosts ? hosts.lost.count > 0 : may_be_done;
     planned->repeat = has_hosts || step.nodes[0] != '\0' ? repeat : REPEAT_EVERYWHERE;
     *ret_runs = !planned->is_lost || repeat == REPEAT_MISSING_AND_LOST || hosts.lacking.count > 0;
     p->has_left_out |= !*ret_runs;

@@ -518,6 +518,21 @@ static enum status plan_later_steps(struct retry_planner *p, uint64_t serial)
     return status;
 }
 
+/* A trigger beside an open run would do its work twice. */
+static enum status refuse_without_work(struct retry_planner *p, uint64_t serial)
+{
+    const char *name = p->plan->job_name;
+    struct job_marks marks;
+    TRY(state_get_marks(p->view, serial, &marks, p->err));
+
+    if (marks.active > 0)
+        return error_set(
+            p->err, STATUS_CONFLICT,
+            "the job %s has no unfinished work to retry, but a run is still open; see chronosctl job explain %s", name,
+            name);
+    return error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
+}
+
 static enum status plan_job(struct retry_planner *p)
 {
     const char *name = p->plan->job_name;
@@ -532,8 +547,7 @@ static enum status plan_job(struct retry_planner *p)
     if (!status && found.count == 0 && !p->has_waiting &&
         (status = plan_after_drain(p, job.serial)) == STATUS_NOT_FOUND &&
         (status = plan_later_steps(p, job.serial)) == STATUS_NOT_FOUND)
-        status =
-            error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
+        status = refuse_without_work(p, job.serial);
     if (!status && found.count > 1 && p->request->params != NULL)
         status = error_set(
             p->err, STATUS_CONFLICT,

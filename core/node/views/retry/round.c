@@ -240,6 +240,18 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
     return STATUS_OK;
 }
 
+static enum status explain_settled(struct survey *s)
+{
+    for (uint32_t i = 0; i < s->settled; i++) {
+        struct job_spec spec;
+        TRY(state_get_spec(s->r->view, s->marks[i].serial, &spec, s->r->err));
+        warnings_add(&s->p->plan->words.lines, "step", "",
+                     "no current host of %s lacks the work; a host that was deleted or has left the job does not count",
+                     spec.name);
+    }
+    return STATUS_OK;
+}
+
 /* `correction` NULL: none. */
 static enum status add_action(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
                               const struct resume_plan *plan, const struct correction *correction)
@@ -295,6 +307,8 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
         status = judge_overwrites(s, &request, &plan);
     if (!status)
         status = add_resume(s->p, s->r, &request, &plan);
+    if (!status)
+        status = explain_settled(s);
     resume_plan_deinit(&plan);
     return status;
 }

@@ -7,6 +7,7 @@
 #include "node/views/problems.h"
 #include "node/views/retry/warnings.h"
 #include "state/calls/calls.h"
+#include "state/jobs/selection.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
 
@@ -106,7 +107,11 @@ static enum status warn_of_own_disabling(struct warnings *warnings, struct state
                                          const struct job_spec *spec, struct error *err)
 {
     struct job_marks marks = {.flags = 0};
-    const enum status status = spec->enabled ? STATUS_OK : state_get_marks(view, spec->serial, &marks, err);
+    const bool is_one_time = spec->schedule_count == 1 && spec_has_only_instants(spec);
+    if (spec->enabled || is_one_time)
+        return STATUS_OK;
+
+    const enum status status = state_get_marks(view, spec->serial, &marks, err);
     if (!status && (marks.flags & MARKS_DISABLED_ITSELF) != 0)
         warnings_add_about(warnings, "stays_disabled", "", SUBJECT("job", spec->name),
                            "%s has disabled itself, and stays disabled; enable it with job enable", spec->name);

@@ -532,6 +532,7 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
         return status;
     if (hosts.done > 0 && hosts.lacking.count + hosts.lost.count == 0)
         return plan_settled(p, work, e);
+    const bool may_be_done = hosts.has_lost_result || work_may_be_done(work->part->status, work->part->reason);
     struct repeated_work shown = {.serial = work->serial,
                                   .due_ms = work->part->due_ms,
                                   .params = buffer_bytes(&e->params),
@@ -541,9 +542,7 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
                                   .hosts = &hosts,
                                   .nodes = work->nodes,
                                   .execution = work->part->execution,
-                                  .is_lost = cause.repeat != REPEAT_EVERYWHERE
-                                                 ? hosts.lost.count > 0
-                                                 : work_may_be_done(work->part->status, work->part->reason)};
+                                  .is_lost = cause.repeat != REPEAT_EVERYWHERE ? hosts.lost.count > 0 : may_be_done};
     if ((status = find_lost_node(p->view, work->serial, &work->part->execution, work->nodes, &shown.is_lost, p->err)))
         return status;
     p->plan->needs_lost |= shown.is_lost;
