@@ -14,7 +14,8 @@ CHANGES = (instant("2035-03-25T01:00:00.000Z"), instant("2035-10-28T01:00:00.000
 ZONES = ("Europe/Berlin", "Europe/Berlin", "Europe/London", "UTC")
 JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
-KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532)  # each has failed once
+KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532,
+                                                           25831356)  # each has failed once
 
 
 class Story:
@@ -31,6 +32,15 @@ class Story:
         for job in list(self.jobs.values())[:JOBS]:
             # A round can end one commit after its last run has freed a lock. Whether the next round gets that lock is a tie, too.
             job |= self.maybe(one_round_at_a_time=(0 if "locks" in job else 0.6, True))
+        self.separate_deferred_jobs()
+
+    def separate_deferred_jobs(self):
+        """A calendar defers @after to the moment at which it opens, so two such jobs with one calendar would ask for a lock together."""
+        rivals = [job for job in self.jobs.values() if job.get("schedule", "").startswith("@after") and "locks" in job]
+        for field, calendar in ("exclude", "periods"), ("exclude", "weekly"), ("only", "weekly"):
+            deferred = [job for job in rivals if job.get(field) == [calendar]]
+            for job in deferred[1:]:
+                del job[field]
 
     def moment(self):
         return rfc3339(self.random.randrange(int(self.begin), int(self.end), MINUTE) + 1)
