@@ -142,6 +142,7 @@ enum rule {
     RULE_HIDES_IN_ANY_SENTENCE = 5, /* a message hides a private "NAME=" only at the beginning of a word */
     RULE_NO_MARK_AHEAD = 5,         /* an edit through a node whose time is ahead drops the due times until then */
     RULE_HOSTS_LEAVE_TOGETHER = 5,  /* problems follow each host of a batch that is removed, in quadratic time */
+    RULE_REPLACED_HOSTS_LACK = 5,   /* the problem of a replaced run on chosen hosts ignores their later results */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

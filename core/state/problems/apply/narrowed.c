@@ -19,7 +19,8 @@ static bool judge_host(void *arg, const struct host_run *run)
 {
     struct judging *j = arg;
     enum narrowed_work work = NARROWED_DONE;
-    if (!host_run_lacks_work(run))
+    const bool is_replaced = run->reason == REASON_REPLACED && has_rule(j->a, RULE_REPLACED_HOSTS_LACK);
+    if (!is_replaced && !host_run_lacks_work(run))
         return true;
     j->has_host = true;
     j->status = job_find_host(j->a, &j->spec, run->host);
