@@ -7,9 +7,21 @@ import time
 import unittest
 
 from harness import ENDED, Node, TestCase, instant, wait_for
+from members import NETWORK, free_port
 
 ROUNDS = int(os.environ.get("CHRONOS_TEST_KILLS", "20"))
 SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", "1")), int(os.environ.get("CHRONOS_TEST_SEEDS", "1"))
+
+
+class NodeWithOwnAddress(Node):
+    """The writers continue while the node is down. On 127.0.0.1, the node of another test could take its port and acknowledge their changes."""
+    HOST = f"{NETWORK}.1"
+
+    def __init__(self, config):
+        super().__init__(config, environment={"CHRONOS_SERVER_HTTP_ADDRESS": f"{self.HOST}:{free_port(self.HOST)}"})
+
+    def connect(self, timeout):
+        return http.client.HTTPConnection(self.HOST, self.port, timeout=timeout)
 
 
 class Writer(threading.Thread):
@@ -77,7 +89,7 @@ class CrashTest(TestCase):
         rng = random.Random(seed)
         # With a high catch-up limit every slot during the downtime gets its own run.
         config = "storage: {executions_per_job: 100000}\nscheduler: {catchup_limit: 10000}\nexecutors: {max_concurrent: 64}\n"
-        node = Node(config).start()
+        node = NodeWithOwnAddress(config).start()
         self.addCleanup(node.close)
         for i in range(4):
             node.create(name=f"tick-{i}", schedule="* * * * * *", command="true", missed_run_policy="execute_all",

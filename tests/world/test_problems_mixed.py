@@ -3,7 +3,7 @@ import unittest
 
 from world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, rfc3339
+from harness import ENDED, TestCase, instant, rfc3339, wait_for
 from laws.inbox import Inbox
 
 EACH_MINUTE = "* * * * *"
@@ -338,11 +338,11 @@ class Mixed(TestCase):
     def test_the_retry_of_a_missed_time_leaves_it_open_for_a_drained_host(self):
         self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, missed_run_policy="ignore", every_run_counts=True)
         self.outage(5, 90)
-        for is_drained, until_s, causes in ((True, 100, ["1 of 2 hosts missed the run: web-2"]), (False, 105, [])):
-            self.until(until_s)
+        self.until(100)
+        for is_drained, causes in ((True, ["1 of 2 hosts missed the run: web-2"]), (False, [])):
             self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
             plan = self.node.post("/api/v1/jobs/job/retry", {}).json["plan"]
-            self.node.clock.step(1)
+            wait_for(lambda: self.node.executions("job")[0]["status"] in ENDED, "the agents to reconnect and end the run")
             self.assertEqual([problem["cause"] for problem in self.problems()], causes)
             self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
         self.assertRegex(plan[0], "runs on 1 host: web-2$")
