@@ -59,6 +59,12 @@ def is_resumed(story, step):
     return any(step.open.begin <= time <= start and was_blocked(time) for start in starts for time in ledger.retries)
 
 
+def is_triggered_again(ledger, work):
+    """It has begun, or waits to begin behind its successful parents, after a trigger that repairs a round."""
+    is_free = work.parents and all(ledger.is_done(parent) == YES for parent in work.parents)
+    return work.repairs and (ledger.attempts(work) or is_free)
+
+
 def awaits_backlog(story, work):
     """The late results of an autonomous job count together, once the runs of that outage or absence have ended."""
     away = story.ledger.spans["outage", None] + story.ledger.spans["absent", work.machine]
@@ -147,6 +153,6 @@ def alerts_match(story, problems):
         is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) and not quiet.may_be_withheld(story, problem) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
-        is_on_its_way = any(work.job is job and (is_resumed(story, work) or (work.repairs and story.ledger.attempts(work))) for work in story.in_progress)
+        is_on_its_way = any(work.job is job and (is_resumed(story, work) or is_triggered_again(story.ledger, work)) for work in story.in_progress)
         if is_open == {True} and not own and not is_on_its_way and not any(job.name in problem["blocks"] for problem in problems):
             yield f"a job without a problem has an open alert: {job.key}"
