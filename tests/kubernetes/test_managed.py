@@ -48,15 +48,17 @@ class ManagedCase(ApiCase):
 class Kueue(threading.Thread):
     """Does to the Jobs of a namespace what Kueue's reconciler does: it resumes those that are admitted, and suspends the others."""
 
-    def __init__(self, cluster, namespace):
+    def __init__(self, cluster, namespace, manages_all):
         super().__init__()
+        self.manages_all = manages_all  # also the Jobs without the label of a queue
         self.cluster, self.namespace, self.admits, self.is_over = cluster, namespace, False, threading.Event()
         self.start()
 
     def run(self):
         while not self.is_over.wait(0.1):
             for job in self.cluster.jobs(self.namespace):
-                if job["spec"]["suspend"] == (admits := self.admits):
+                is_managed = self.manages_all or QUEUE in job["metadata"]["labels"]
+                if is_managed and job["spec"]["suspend"] == (admits := self.admits):
                     path = f"/apis/batch/v1/namespaces/{self.namespace}/jobs/{job['metadata']['name']}"
                     changes = {"metadata": {"resourceVersion": job["metadata"]["resourceVersion"]}, "spec": {"suspend": not admits}}
                     self.cluster.request("PATCH", path, changes, content_type="application/merge-patch+json")
@@ -70,7 +72,7 @@ class Kueue(threading.Thread):
 class Queue(ManagedCase):
     def start_queue(self, **options):
         self.own_node(**options)
-        self.kueue = Kueue(self.cluster, self.namespace)
+        self.kueue = Kueue(self.cluster, self.namespace, manages_all=options.get("queue", False))
         self.addCleanup(self.kueue.close)
 
     def started_pod(self, run, attempt=1):
