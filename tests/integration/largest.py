@@ -322,7 +322,8 @@ def runs(c, admin):
 def rounds(c, admin):
     name = f"fan-of-{c.name}"
     below = [f"{name}-{i}" for i in range(PARENTS if IS_FULL else 100)]
-    store_jobs(admin, [job(name)] + [job(one, depends_on=[name]) for one in below])
+    admin.ask("POST", "jobs", job(name))  # first, because the imports run side by side
+    store_jobs(admin, [job(one, depends_on=[name]) for one in below])
     admin.ask("POST", "jobs", job(f"{name}-join", depends_on=below))
     path = "rounds/" + c.ask("POST", f"jobs/{name}/trigger").json["id"]
     ended = lambda: c.ask("GET", f"rounds?job={name}").json["rounds"][0]["completed_at"]
