@@ -3,7 +3,7 @@ import unittest
 
 from world import START, Fleet, Node, listens
 
-from harness import ENDED, TestCase, instant, rfc3339, wait_for
+from harness import TestCase, instant, rfc3339
 from laws.inbox import Inbox
 
 EACH_MINUTE = "* * * * *"
@@ -342,7 +342,7 @@ class Mixed(TestCase):
         for is_drained, causes in ((True, ["1 of 2 hosts missed the run: web-2"]), (False, [])):
             self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
             plan = self.node.post("/api/v1/jobs/job/retry", {}).json["plan"]
-            wait_for(lambda: self.node.executions("job")[0]["status"] in ENDED, "the agents to reconnect and end the run")
+            self.node.ended(self.node.executions("job")[0]["id"])  # the agents may still have to reconnect
             self.assertEqual([problem["cause"] for problem in self.problems()], causes)
             self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
         self.assertRegex(plan[0], "runs on 1 host: web-2$")
