@@ -57,7 +57,7 @@ static struct id shape_of(const struct cron_entry *entry)
 static struct crontab_masking keep_masking(struct crontab *crontab, const struct cron_line *read)
 {
     struct crontab_masking masking = {.entry = read->id, .shape = shape_of(&read->entry)};
-    cJSON *document = id_is_zero(&read->job) ? NULL : cron_job_document(&read->entry, &read->id, "");
+    cJSON *document = cron_job_document(&read->entry, &read->id, "");
     masking.work = cron_job_work(document);
     cJSON_Delete(document);
     keep_secrets(crontab, &read->masks->values, &masking);

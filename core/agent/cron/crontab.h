@@ -10,7 +10,7 @@ struct crontab_line {
     uint32_t number;
     struct id entry;
     struct id shape; /* a digest of the texts with numbered masks; while it stays, each number keeps its meaning */
-    struct id wording, work; /* lib/crontab/work.h; `work` only with a marker */
+    struct id wording, work; /* lib/crontab/work.h */
     char zone[CRON_ZONE_MAX + 1];
     struct id job;     /* of its marker; zero: cron runs the line */
     struct id new_job; /* for crontab_store; zero: no new marker */

@@ -103,6 +103,7 @@ static void plan_adoption(struct edit *edit, struct adoption *adoption, const ui
     adoption->shape = line->shape;
     adoption->has_old_masks = false;
     adoption->wording = line->wording;
+    adoption->work = line->work;
     adoption->intent_ms = edit->now_ms;
     edit->adoptions->ledger.is_dirty = true;
     edit->adopted++;

@@ -17,6 +17,7 @@
 
 #include "../seeds.h"
 #include "lib/base/codec.h"
+#include "agent/cron/adoptions_internal.h"
 #include "agent/cron/handover.h"
 #include "agent/cron/ledger.h"
 #include "agent/supervisor/as_cron.h"
@@ -243,6 +244,24 @@ static void a_slow_write_waits_for_the_next_minute(void **state)
 static void save_ledger(void)
 {
     assert_int_equal(file_copy(at("/adoptions"), at("/saved"), &err), STATUS_OK);
+}
+
+/* Without it, the agent could not tell an edit of the line from an edit of the job. */
+static void the_work_of_a_line_is_on_disk_before_its_marker(void **state)
+{
+    struct crontab *crontab = NULL;
+    (void)state;
+    with_draft = save_ledger;
+    adopt_first();
+    assert_int_equal(crontab_load(root, TAB, &crontab, &err), STATUS_OK);
+    const struct id work = crontab_find_marked(crontab, &job_1)->work;
+    crontab_free(crontab);
+    assert_false(id_is_zero(&work));
+
+    put(TAB, HEAD MARK_1 "* * * * * root edited\n" SECOND);
+    assert_int_equal(file_copy(at("/saved"), at("/adoptions"), &err), STATUS_OK);
+    restart();
+    assert_memory_equal(&cron_ledger_find(&adoptions->ledger, &job_1)->work, &work, sizeof work);
 }
 
 static void the_file_decides_after_a_crash(void **state)
@@ -895,6 +914,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(lines_change_hands_between_seconds_10_and_45),
         CASE(a_slow_write_waits_for_the_next_minute),
+        CASE(the_work_of_a_line_is_on_disk_before_its_marker),
         CASE(the_file_decides_after_a_crash),
         CASE(the_host_has_the_last_word),
         CASE(no_link_is_followed),
