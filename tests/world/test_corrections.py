@@ -79,6 +79,43 @@ class Corrections(RetryCase):
             self.assertEqual(self.did(), did)
         self.assertEqual(self.problems(), [])
 
+    def block_join(self, *failing, **fields_of_a):
+        self.first("a", f"a-{WORD}", **fields_of_a)
+        self.first("b", f"b-{WORD}")
+        self.step("join", "a", "b")
+        self.fail_for(*failing)
+        self.trigger("a")
+        self.trigger("b")
+        self.did()
+
+    def test_a_join_gets_no_result_of_another_round_for_the_old_value(self):
+        self.block_join("b-eu")
+        self.assertIn("join would combine the new values", self.say("retry", "b", "-p", "region=us", "--comment", "a typo", code=1))
+        for job in "ab":
+            self.trigger(job, params={"region": "us"})
+        [problem] = self.problems()
+        self.say("problem", "dismiss", problem["id"], "--comment", "a typo")
+        self.assertEqual((self.did(), self.problems()), (["a-us", "b-us", "join-us"], []))
+
+    def test_a_join_follows_if_its_other_parent_lacks_the_parameter(self):
+        self.block_join("b-eu", params={})
+        self.correct("b", "us")
+        self.assertEqual((self.did(), self.problems()), (["b-us", "join-us"], []))
+
+    def correct_both(self, first, second):
+        self.block_join("a-eu", "b-eu")
+        self.correct(first, "us")
+        self.correct(second, "us")
+        self.assertEqual((self.did(), self.problems()), (["a-us", "b-us", "join-us"], []))
+        self.trigger("b", params={"region": "us"})
+        self.assertEqual(self.did(), ["b-us"])
+
+    def test_a_join_follows_the_corrections_of_both_parents(self):
+        self.correct_both("a", "b")
+
+    def test_a_join_follows_them_in_the_other_order(self):
+        self.correct_both("b", "a")
+
     def test_a_later_step_that_fails_has_a_problem_with_the_new_value(self):
         self.first("extract")
         self.step("load", "extract")

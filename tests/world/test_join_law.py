@@ -10,7 +10,7 @@ import simulation
 from work_law.joins import JoinStory
 
 SEEDS = 12
-KEPT_SEEDS = (263877570,)  # each has failed once
+KEPT_SEEDS = (263877570, 733851965)  # each has failed once
 
 
 def failure_of(seed):

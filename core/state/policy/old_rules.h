@@ -143,6 +143,7 @@ enum rule {
     RULE_NO_MARK_AHEAD = 5,         /* an edit through a node whose time is ahead drops the due times until then */
     RULE_HOSTS_LEAVE_TOGETHER = 5,  /* problems follow each host of a batch that is removed, in quadratic time */
     RULE_REPLACED_HOSTS_LACK = 5,   /* the problem of a replaced run on chosen hosts ignores their later results */
+    RULE_CORRECTED_PAIRS = 5,       /* a join is skipped if each of its parents was corrected in a round of its own */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -1,12 +1,14 @@
 /* Plans the correction of values in a round (state/rounds/correction.h). */
 #include <stdio.h>
 
+#include "lib/base/cleanup.h"
 #include "node/job/given.h"
 #include "model/lineage.h"
 #include "model/read_member.h"
 #include "node/views/private_params.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/joined.h"
 
 enum { KEPT_STEPS_NAMED_MAX = 10 };
 
@@ -155,6 +157,48 @@ static enum status check_new_work(struct retry_planner *p, struct round_reader *
     return status;
 }
 
+/* --- joins across rounds --- */
+
+/* Whether a parent outside the round has ended with a value of the join that the correction changes. */
+static enum status find_if_mixed(struct round_reader *r, uint64_t join, struct bytes after, bool *ret)
+{
+    auto_buffer struct buffer before = {.limit = ENTRY_SIZE_MAX};
+    TRY(state_get_passed_params(r->view, &r->round.id, join, &before, r->err));
+
+    struct rows rows = rows_of(r->view, KEY(&joined_ends_table, join), r->err);
+    struct joined_end end;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &end)) {
+        struct step_row step;
+        if (values_agree(end.params, buffer_bytes(&before)) && !values_agree(end.params, after))
+            status = state_get_step(r->view, &r->round.id, end.parent, &step, r->err);
+    }
+    *ret = status == STATUS_NOT_FOUND;
+    return rows_end(&rows, or_absent(status));
+}
+
+/* A join keeps the inputs that it has collected. It looks for others only if a parent in another round has blocked it.
+ */
+static enum status check_join(struct round_reader *r, uint64_t serial, struct bytes after)
+{
+    struct step_row step;
+    TRY(row_get_or_zeros(r->view, KEY(&steps_table, &r->round.id, serial), &step, r->err));
+    if ((step.flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED)) != STEP_IS_COLLECTED)
+        return STATUS_OK;
+
+    bool is_mixed = false;
+    TRY(find_if_mixed(r, serial, after, &is_mixed));
+    if (!is_mixed)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    return error_set(r->err, STATUS_CONFLICT,
+                     "%s would combine the new values with another parent's result for the old ones; trigger its "
+                     "parents with the new values, and dismiss the problem",
+                     spec.name);
+}
+
 /* --- approval --- */
 
 /* A job above keeps its result, so the repeated steps ask in its place. */
@@ -228,6 +272,8 @@ enum status plan_correction(struct retry_planner *p, struct round_reader *r, con
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++)
         if (step->action == RESUME_RUN)
             status = check_new_work(p, r, step->serial, buffer_bytes(&ret->after));
+        else if (step->action == RESUME_FOLLOW)
+            status = check_join(r, step->serial, buffer_bytes(&ret->after));
     if (status || (status = find_approval(p, plan, &ret->row)))
         return status;
     ret->row.before = buffer_bytes(&ret->before);

@@ -532,6 +532,23 @@ enum status pairs_collect_again(struct apply *a, const struct step *arrived, uin
     return collect(&t, &ignored);
 }
 
+/* A parent that was corrected first has found no partner, so its end is still fresh. It now pairs with `own`. */
+static enum status use_corrected_end(struct pairing *p, const struct joined_end *own, uint64_t parent,
+                                     struct bytes params, struct joined_end *ret)
+{
+    for (struct joined_end *end = p->ends; end < p->ends + p->count; end++) {
+        if (end->parent != parent || !joined_end_is_fresh(end) || !values_agree(end->params, params))
+            continue;
+        if (end->values != own->values)
+            continue;
+        end->used_ms = own->used_ms;
+        end->used_sum = own->used_sum;
+        *ret = *end;
+        return ends_save(p, end);
+    }
+    return STATUS_OK;
+}
+
 enum status pairs_find_used(struct apply *a, const struct step *step, uint64_t parent, struct joined_end *ret)
 {
     struct pairing p = {.a = a, .serial = step->serial};
@@ -549,6 +566,8 @@ enum status pairs_find_used(struct apply *a, const struct step *step, uint64_t p
         if (end->parent == parent && end->used_sum == own->used_sum && end->number > ret->number &&
             values_agree(end->params, buffer_bytes(params)))
             *ret = *end;
+    if (!status && ret->parent == 0 && step->row.correction != 0 && has_rule(a, RULE_CORRECTED_PAIRS))
+        status = use_corrected_end(&p, own, parent, buffer_bytes(params), ret);
     ret->params = NO_BYTES;
     ends_deinit(&p);
     return status || ret->parent != 0 ? status : STATUS_NOT_FOUND;

@@ -10,7 +10,8 @@
 must_use enum status pairs_collect(struct apply *a, const struct arrival *arrival, uint64_t serial,
                                    uint32_t parent_count, bool *ret_is_taken);
 must_use enum status pairs_collect_again(struct apply *a, const struct step *arrived, uint64_t serial);
-/* The end of a parent in another round with which this step of the join was decided. NOT_FOUND. */
+/* The end of a parent in another round with which this step of the join was decided. A corrected step can also take a
+ * fresh end with its new values, which is used from then on. NOT_FOUND. */
 must_use enum status pairs_find_used(struct apply *a, const struct step *step, uint64_t parent, struct joined_end *ret);
 /* ends.c: an edit has changed the sets of this parent, or of a job above it. The join forgets the unused ends of the
  * removed sets, unless one of its parents still runs that set. */
