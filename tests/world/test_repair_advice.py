@@ -271,10 +271,42 @@ class DeletedDuringRun(AdviceCase):
         self.begin("job", ALL_HOSTS, every_run_counts=True)
         self.say("host", "delete", "web-1")
         self.node.clock.step(20)
-        self.assertIn("a host that was deleted or has left the job does not count", self.say("retry", "job"))
+        self.assertIn("a host that was deleted or has left the job does not count", self.say("retry", "job", "--include-lost"))
+
+    def test_the_next_step_needs_include_lost(self):
+        self.hosts("web-1", "web-2")
+        self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command="sleep 10")
+        self.node.create(name="step", depends_on=["job"], command=self.command("step"))
+        self.node.trigger("job")
+        self.node.clock.step(2)
+        self.say("host", "delete", "web-1")
+        self.node.clock.step(20)
+        self.assertIn("deleted host web-1 is lost, and its command may still run", self.say("retry", "job", code=1))
+        self.assertEqual(self.did(), [])
+        self.follow_advice(r"retry \w+ --include-lost")
+        self.assertEqual((self.did(), self.problems()), (["step"], []))
+
+    def test_a_run_that_fails_on_node_loss_is_not_said_to_be_repeated(self):
+        self.hosts("web-1")
+        run = self.begin("job", {"hosts": ["web-*"]}, on_node_loss="fail")
+        self.assertEqual(self.dropped("DELETE", "hosts/web-1"), [("deletes_open_runs", run)])
 
 
 class OneTime(AdviceCase):
+    def test_a_step_below_it_misses_a_drained_host(self):
+        self.hosts("web-1", "web-2")
+        self.say("host", "drain", "web-2")
+        for name, schedule in ("once", f"@at {rfc3339(START + 30)}"), ("hourly", "30 35 * * * *"):
+            self.node.create(name=name, schedule=schedule, command="true")
+            self.node.create(name=f"{name}-middle", depends_on=[name], command="true")
+            self.node.create(name=f"{name}-step", depends_on=[f"{name}-middle"], placement=ALL_HOSTS, command=self.command())
+        self.until(40)
+        self.assertEqual(self.did(), ["web-1", "web-1"])
+        self.assertEqual([(one["job_name"], one["hosts"]) for one in self.problems()], [("once-step", ["web-2"])])
+        self.say("host", "drain", "web-2", "--undo")
+        self.follow_advice(r"retry \w+")
+        self.assertEqual((self.did(), self.problems()), (["web-2"], []))
+
     def test_a_retry_advises_neither_a_trigger_beside_the_run_nor_enabling(self):
         self.node.create(name="job", schedule=f"@at {rfc3339(START + 30)}", command="sleep 10; false")
         self.until(35)

@@ -359,8 +359,9 @@ static enum status name_command(struct closing *c, uint64_t serial, const struct
     TRY(state_get_spec(c->d->view, serial, &spec, c->d->err));
     id_format(EXECUTION_ID_PREFIX, &run->execution, id);
 
-    const char *code = run->is_movable ? "may_repeat_work" : "deletes_open_runs";
-    const char *effect = run->is_movable ? "another host may repeat it" : "its result is lost";
+    const bool may_move = run->is_movable && spec.on_node_loss == NODE_LOSS_RETRY;
+    const char *code = may_move ? "may_repeat_work" : "deletes_open_runs";
+    const char *effect = may_move ? "another host may repeat it" : "its result is lost";
     warnings_add_about(c->d->warnings, code, "", SUBJECT("run", id), "the run %s of %s may continue on %s, and %s", id,
                        spec.name, run->name, effect);
     c->named++;

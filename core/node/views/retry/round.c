@@ -1,4 +1,6 @@
 /* Plans the retry of a round: a resume in which the steps that lack nothing any more count as done. */
+#include <stdio.h>
+
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/rows/members.h"
@@ -49,6 +51,42 @@ static enum status add_mark(struct survey *s, uint64_t serial, const struct id *
     return copy->failed ? error_no_memory(s->r->err) : STATUS_OK;
 }
 
+struct deleted_host {
+    struct round_reader *r;
+    enum status status; /* NOT_FOUND: `name` is a deleted host with a lost result */
+    char name[HOST_NAME_TEXT_SIZE];
+};
+
+static bool look_for_deleted_host(void *arg, const struct host_run *run)
+{
+    struct deleted_host *found = arg;
+    const unsigned result = host_run_status(run);
+    if (result != RUN_LOST && result != HOST_STATUS_UNKNOWN)
+        return true;
+
+    struct host_row host;
+    (void)snprintf(found->name, sizeof found->name, "%s", run->name);
+    found->status = state_get_host(found->r->view, run->host, &host, found->r->err);
+    return found->status == STATUS_OK;
+}
+
+/* Deleting a host does not stop its command, so only a person can say that the steps below may start. */
+static enum status check_deleted_hosts(struct survey *s, const struct id *run)
+{
+    struct deleted_host found = {.r = s->r};
+    TRY(state_walk_host_runs(s->r->view, run, 0, look_for_deleted_host, &found, s->r->err));
+    if (found.status != STATUS_NOT_FOUND)
+        return found.status;
+
+    s->p->plan->needs_lost = true;
+    if (s->p->request->includes_lost)
+        return STATUS_OK;
+    return error_set_field(s->r->err, STATUS_CONFLICT, "/include_lost",
+                           "the result on the deleted host %.64s is lost, and its command may still run; check that, "
+                           "then continue without this host with include_lost (--include-lost)",
+                           found.name);
+}
+
 static enum status survey_hosts(struct survey *s, uint64_t serial)
 {
     struct round_reader *r = s->r;
@@ -70,6 +108,8 @@ static enum status survey_hosts(struct survey *s, uint64_t serial)
     }
     if (status || lacks)
         return status;
+    if (hosts.has_lost_result)
+        TRY(check_deleted_hosts(s, &work.run));
     if ((step.flags & (STEP_IS_PARTIAL | STEP_IS_COMPLETING)) == 0)
         return run_status_is_failure((enum run_status)step.end.status) ? add_mark(s, serial, &r->round.id) : STATUS_OK;
     s->completed = serial;

@@ -4,6 +4,7 @@
 #include "state/jobs/selection.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 static void set_phase(struct host_run *run, enum host_phase phase, enum reason reason, int64_t timer_ms)
 {
@@ -160,23 +161,35 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
 
 /* A drain excuses a host only if a later run makes up for this one. Old times and repetitions keep the excuse, and the
  * agent keeps the due times of an autonomous job for the end of the drain. A trigger can miss a drained host, too. */
-static bool drain_loses_work(const struct rollout *r, const struct host_row *host)
+static enum status find_if_drain_loses_work(const struct rollout *r, const struct host_row *host, bool *ret)
 {
-    if (!has_rule(r->a, RULE_DROPPED_WORK))
-        return false;
+    *ret = false;
+    if (!host->is_draining || !has_rule(r->a, RULE_DROPPED_WORK))
+        return STATUS_OK;
     if (host->is_ephemeral || r->row.is_autonomous)
-        return false;
+        return STATUS_OK;
 
     const int64_t of_person = ROUND_IS_MANUAL | ROUND_IS_OLD | ROUND_IS_REPAIR | STEP_ONLY_MISSING;
     if ((r->row.round_flags & of_person) != 0 || !id_is_zero(&r->row.failed_of))
-        return false;
-    return r->plan.rules.every_run_counts || spec_has_only_instants(&r->plan);
+        return STATUS_OK;
+    *ret = r->plan.rules.every_run_counts || spec_has_only_instants(&r->plan);
+    if (*ret || r->plan.rules.depends_count == 0)
+        return STATUS_OK;
+
+    /* A step runs as often as the schedule above it is due. */
+    uint64_t source = 0;
+    struct job_spec spec = {.schedule_count = 0};
+    TRY(find_source(r->a, (uint64_t)r->row.serial, &source));
+    if (source != 0)
+        TRY(glance_spec(r->a, source, &spec));
+    *ret = spec_has_only_instants(&spec);
+    return STATUS_OK;
 }
 
-static void leave_out_host(struct rollout *r, struct host_run *run, const struct host_row *host, enum reason obstacle)
+static void leave_out_host(struct rollout *r, struct host_run *run, enum reason obstacle, bool drain_loses_work)
 {
     const bool has_no_attempt = run->outcome == RUN_PENDING;
-    if (obstacle == REASON_HOST_DRAINING && has_no_attempt && drain_loses_work(r, host)) {
+    if (obstacle == REASON_HOST_DRAINING && has_no_attempt && drain_loses_work) {
         (void)snprintf(run->error, sizeof run->error, "the host was drained");
         obstacle = REASON_MISSED;
     }
@@ -184,7 +197,7 @@ static void leave_out_host(struct rollout *r, struct host_run *run, const struct
 }
 
 /* True: it has ended or waits. Only the steps of the rollout know the job's next due time, so a step comes first. */
-static bool is_held_by_host(struct rollout *r, struct host_run *run, const struct host_row *host)
+static bool is_held_by_host(struct rollout *r, struct host_run *run, const struct host_row *host, bool drain_loses_work)
 {
     const enum reason obstacle = host_obstacle(host);
     const bool owes_nothing = r->row.catches_up && r->row.is_all && host->is_ephemeral && !host->is_up;
@@ -192,7 +205,7 @@ static bool is_held_by_host(struct rollout *r, struct host_run *run, const struc
     if (obstacle == REASON_NONE && !(run->phase == HOST_ABSENT && is_over))
         return false;
     if (is_over || (r->row.is_all && obstacle != REASON_HOST_ABSENT)) {
-        leave_out_host(r, run, host, obstacle != REASON_NONE ? obstacle : run->reason);
+        leave_out_host(r, run, obstacle != REASON_NONE ? obstacle : run->reason, drain_loses_work);
         return true;
     }
     set_phase(run, HOST_ABSENT, obstacle, r->row.knows_next_time ? r->row.absent_until_ms : r->a->now_ms);
@@ -271,7 +284,9 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         host_run_give_up(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_NO_HOST);
         return STATUS_OK;
     }
-    if (is_held_by_host(r, run, host))
+    bool drain_loses_work = false;
+    TRY(find_if_drain_loses_work(r, host, &drain_loses_work));
+    if (is_held_by_host(r, run, host, drain_loses_work))
         return STATUS_OK;
     if (rollout_awaits_reports_until(r, host) != 0) {
         set_phase(run, HOST_DELAYED, REASON_WAITING, rollout_awaits_reports_until(r, host));
