@@ -1,9 +1,23 @@
 /* Any text as mounts, as a command and as output: each obstacle that is found has a sentence. */
 #include <string.h>
 
+#include "lib/sandbox/command_words.h"
 #include "lib/sandbox/obstacles.h"
 #include "lib/sandbox/probe.h"
 #include "check.h"
+
+/* Callers do not initialise a word, and also read the text of an operator. */
+static void check_that_words_are_set(const char *text)
+{
+    struct command_words words = {.at = text, .end = text + strlen(text)};
+    struct command_word word;
+    do {
+        memset(&word, 'x', sizeof word);
+        command_words_next(&words, &word);
+        CHECK(memchr(word.text, '\0', sizeof word.text) != NULL);
+        CHECK(word.is_cut || !word.is_pattern);
+    } while (word.kind != WORD_END);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -12,6 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buffer out;
     char *text = strndup((const char *)data, size);
     CHECK(text != NULL);
+    check_that_words_are_set(text);
     sandbox_init(&sandbox, text, true);
     buffer_init(&out, 1 << 20);
     obstacles_in_command(&sandbox, text, "/home/ann", "/srv", &obstacles);

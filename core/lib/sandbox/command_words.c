@@ -30,6 +30,14 @@ static void skip_blanks(struct command_words *words)
 
 /* --- one word --- */
 
+static void clear_text(struct command_word *word)
+{
+    word->text[0] = '\0';
+    word->is_cut = false;
+    word->is_pattern = false;
+    word->has_tilde = false;
+}
+
 static void add(struct command_word *word, char c)
 {
     size_t size = word->is_cut ? 0 : strlen(word->text);
@@ -144,8 +152,7 @@ static void read_word(struct command_words *words, struct command_word *word)
 {
     char quote = '\0';
     const char *opening = NULL;
-    word->text[0] = '\0';
-    word->is_cut = word->is_pattern = false;
+    clear_text(word);
     word->has_tilde = is_at(words, "~");
     while (words->at < words->end && (quote != '\0' || !is_at(words, " \t\r\n;&|()<>"))) {
         if (quote != '\'' && (take(words, "\\\n") || read_expansion(words, word)))
@@ -238,4 +245,6 @@ void command_words_next(struct command_words *words, struct command_word *ret)
     ret->kind = take_operator(words);
     if (ret->kind == WORD_PLAIN)
         read_word(words, ret);
+    else
+        clear_text(ret);
 }
