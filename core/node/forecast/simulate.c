@@ -269,13 +269,16 @@ static void order_ties(struct forecast_simulation *s)
     s->lacks_memory |= heap_set(&s->events, first, s->tie_key) != STATUS_OK;
 }
 
-/* The steps after a run queue up before another run gets its locks, and so do all runs whose pause ends now. */
+/* The steps after a run queue up before another run gets its locks, and so do all runs whose pause ends now. All runs
+ * whose pause begins now leave the queue first. */
 static bool precedes_grants(const struct forecast_simulation *s, const struct heap_node *event)
 {
     const int64_t rank = event->key % EVENT_RANKS;
     if (rank != RANK_RUN)
         return rank == RANK_RESULT;
-    return event->key / EVENT_RANKS == s->now_ms && ((const struct forecast_run *)event)->stage == STAGE_DELAYED;
+    const struct forecast_run *run = (const struct forecast_run *)event;
+    const bool is_waiting = run->stage == STAGE_DELAYED || run->stage == STAGE_LOCKED_OUT;
+    return is_waiting && event->key / EVENT_RANKS == s->now_ms;
 }
 
 /* NULL: there is no further event. */
