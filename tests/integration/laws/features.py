@@ -200,7 +200,10 @@ def it_runs_where_it_is_placed(world, job, placement):
         attempts = list(group)
         used = {attempt.node for attempt in attempts}
         is_stopped = any(world.runs[attempt.execution].get("hosts", {}).get("stopped") for attempt in attempts)
-        if used - places or (job.is_on_all and is_calm and not is_stopped and used != places):
+        replaced = set()  # a newer run has taken the turn of these hosts
+        if job.fields.get("concurrency") == "replace":
+            replaced = {host for attempt in attempts for host in hosts_with(world.runs[attempt.execution], "reason", "superseded")}
+        if used - places or (job.is_on_all and is_calm and not is_stopped and used | replaced != places):
             yield f"{sorted(used)} ran it for {rfc3339(time)}"
 
 

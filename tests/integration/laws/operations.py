@@ -265,8 +265,10 @@ def hour(world):
 @operation(0.3)
 def calm(world):
     """Ends each disturbance, and lets two hours pass."""
-    for undo in ("mend", "enable", "resume", "receivers_work"):
+    for undo in ("mend", "enable", "resume"):
         perform(world, {"do": undo})
+    world.settle()  # the next operation can move the clock, and a tick must know which jobs are enabled
+    perform(world, {"do": "receivers_work"})
     world.settle()
     while world.next_due_time() % HOUR_S:
         tick(world)
