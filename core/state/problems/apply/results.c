@@ -245,8 +245,8 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
     bool is_over = false;
     if (end == WORK_FAILED)
         TRY(follow_early_failure(p, work, &gap, &is_over));
-    if (is_over)
-        return STATUS_OK;
+    if (is_over) /* the last hosts may have made up for an earlier time */
+        return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
     if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))
         return status;
     if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST)
