@@ -127,6 +127,16 @@ static void follow_reports(struct sim *sim, struct node *node, struct host_round
     state_view_end(&view);
 }
 
+/* A report can end an attempt and leave the row of its rollout as it was. Then the entry has no change for it. */
+void hosts_end_entry(struct sim *sim, struct node *node)
+{
+    if (sim->model->type != COMMAND_HOST_REPORT)
+        return;
+    for (struct host_round *round = hosts_of(sim)->rounds; round != NULL; round = round->next)
+        if (round->sent != 0)
+            follow_reports(sim, node, round);
+}
+
 bool hosts_take_change(struct sim *sim, struct node *node, const struct state_change *change)
 {
     const struct host_job *job = sim->options.hosts ? job_of(sim, change) : NULL;

@@ -413,6 +413,7 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     for (uint32_t i = 0; i < node->stack->changes.count; i++)
         if (!hosts_take_change(sim, node, &node->stack->changes.items[i]))
             change_one(sim, node, &node->stack->changes.items[i]);
+    hosts_end_entry(sim, node);
 }
 
 /* Each attempt of a run starts at most once in the whole run of the simulator. */

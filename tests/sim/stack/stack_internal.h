@@ -265,6 +265,7 @@ void flow_job(struct sim *sim, struct model_job *job);                         /
 void hosts_run(struct sim *sim, struct node *node); /* the node's agents, and users */
 bool hosts_take_change(struct sim *sim, struct node *node,
                        const struct state_change *change); /* false: of another job */
+void hosts_end_entry(struct sim *sim, struct node *node);  /* after the changes of each entry */
 
 /* --- rounds.c: rules for rounds and joins --- */
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */
