@@ -208,7 +208,8 @@ class Ledger:
         if work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}:  # a host waits for the others
             others = self.attempts_in_line(replace(work, machine=None))
         is_plain = work.job.concurrency == "forbid" and not any(self.met(*what, work.open) for what in self.spans)
-        if is_plain and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
+        has_waited = "each" in work.job.fields and self.attempts(replace(work, machine=None))  # for a place, and then ran on another host
+        if is_plain and not has_waited and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
             return YES
         if "each" in work.job.fields:  # a set has one run for all hosts
             others = self.attempts_in_line(replace(work, machine=None))
