@@ -170,9 +170,11 @@ def each_due_time_has_a_run(world, job, _):
         then = tick.jobs[job.key]
         is_dropped = tick.was_outage and (job.fields.get("missed_run_policy") == "ignore" or "catchup_window" in job.fields)
         is_due = then.is_active and then.is_scheduled_at(tick.time) and not then.left_out_by(tick.time) and not is_dropped
-        has_run = any(run["key"] == job.key and run["time"] == tick.time and run["trigger"] in ("schedule", "catchup") for run in world.runs.values())
-        if is_due != has_run:
-            yield f"it has {'a' if has_run else 'no'} run for {rfc3339(tick.time)}"
+        runs = [run for run in world.runs.values() if run["key"] == job.key and run["time"] == tick.time and run["trigger"] in ("schedule", "catchup")]
+        if is_dropped and "autonomous" in job.fields:  # the agent reports a dropped time as a skipped run
+            runs = [run for run in runs if run["status"] != "skipped" or run["reason"] not in ("catchup_window", "ignore_missed")]
+        if is_due != bool(runs):
+            yield f"it has {'a' if runs else 'no'} run for {rfc3339(tick.time)}"
 
 
 def check_chain(world, job):
