@@ -58,12 +58,22 @@ def is_met(on, result):
     return result in {"success": ("success",), "failed": ("failed",), "any": ("success", "failed")}[on]
 
 
+def lacks_output(one, job):
+    return any(key not in one.round.outputs for key in job.fields.get("env", ()))
+
+
+def begins_without_output(world, one):
+    """Whether a step that would start at once needs an output that the round lacks. The node refuses such a resume."""
+    begins = one.forced | one.marks.keys()
+    jobs = [world.jobs[key] for key in one.forced]
+    return any(lacks_output(one, job) for job in jobs if not begins & world.above(job))
+
+
 def outcome(world, one, job):
     """Returns the result of a step that is to run, and whether its command starts."""
-    lacks_output = any(key not in one.round.outputs for key in job.fields.get("env", ()))
     if "approval" in job.fields and job.key in (one.refused, one.cancelled_at):
         return "cancelled", False
-    if lacks_output:
+    if lacks_output(one, job):
         return "failed", False
     if job.key == one.cancelled_at:
         return "cancelled", True

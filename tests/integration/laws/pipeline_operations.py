@@ -4,9 +4,10 @@ import copy
 from harness import rfc3339
 
 from laws.commands import HOSTS
-from laws.flow import CALLED, FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, is_met, steps_of
+from laws.flow import CALLED, FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, begins_without_output, follow, is_met, steps_of
 from laws.operations import KEYS, OPERATIONS, NothingToDo, edit, operation, perform, tick
 from laws.pipelines import runs_of_call
+from laws.stage import Refused
 
 SHARED = {"rename": 3, "export_and_import": 1, "failover": 0.5, "restart": 0.5, "restore": 0.7}  # other operations, with their weights
 MEANWHILE = {"rename": 2, "failover": 2, "restart": 1, "cancel_round": 4, "overtake": 3, "change_default": 1}
@@ -156,6 +157,15 @@ def begin_round(world, by, **way):
     go_through(world, Pass(new, {FIRST}), lambda: (await_schedule if is_due else trigger_round)(world, new), **way)
 
 
+def expect_refusal(request, cause):
+    try:
+        request()
+    except Refused as refused:
+        assert refused.answer.json.get("cause") == cause, refused
+    else:
+        raise AssertionError(f"the node accepted a request that it must refuse with {cause}")
+
+
 def draw_resume(random, keys):
     return {"back": random.choice((1, 1, 2, 3)), "begin": random.sample(keys, random.choice((1, 1, 2))), "is_from": random.random() < 0.3,
             "mark": random.choice((None, None, None, "with output", "with output", "without output")), **draw_way(random, keys)}
@@ -177,7 +187,14 @@ def resume_round(world, back, begin, is_from, mark, **way):
     body = {"from": [world.jobs[key].name for key in sorted(named)],
             "mark_done": [{"job": world.jobs[key].name, "outputs": {"made": made} if made else {}} for key, made in marks.items()]}
     one = Pass(old, named or old.broken() - marks.keys(), marks)
-    go_through(world, one, lambda: world.api("POST", f"/rounds/{old.id}/resume", {name: value for name, value in body.items() if value}), **way)
+
+    def resume():
+        world.api("POST", f"/rounds/{old.id}/resume", {name: value for name, value in body.items() if value})
+
+    if begins_without_output(world, one):
+        expect_refusal(resume, "cannot_repeat")
+    else:
+        go_through(world, one, resume, **way)
 
 
 # --- calls ---
