@@ -1,4 +1,6 @@
 """The process chronos-world and its simulated time. Importing this module makes wait_for and LocalServer of harness.py use that time."""
+from __future__ import annotations
+
 import http.client
 import io
 import os
