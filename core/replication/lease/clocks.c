@@ -23,12 +23,19 @@ static struct clock_seen *place_of(struct clocks *clocks, uint64_t node)
     return place;
 }
 
+/* A node's reports arrive in order, so no delay explains a time before the previous one. */
+static bool was_set_back(const struct clock_seen *seen, int64_t wall_ms)
+{
+    return wall_ms > 0 && wall_ms < seen->wall_ms;
+}
+
 void clocks_heard(struct clocks *clocks, uint64_t node, int64_t wall_ms, int64_t monotonic_ms)
 {
     struct clock_seen *seen = place_of(clocks, node);
-    if (monotonic_ms - seen->heard_ms > CLOCK_FRESH_MS)
+    if (monotonic_ms - seen->heard_ms > CLOCK_FRESH_MS || was_set_back(seen, wall_ms))
         seen->samples = 0; /* the clock may have been set meanwhile */
     seen->heard_ms = monotonic_ms;
+    seen->wall_ms = wall_ms;
     if (wall_ms > 0)
         seen->distances_ms[seen->samples++ % CLOCK_SAMPLES] = wall_ms - monotonic_ms;
 }

@@ -4,9 +4,9 @@
  *
  * A clock is kept as its difference from this node's monotonic clock, so it stays correct when this node's wall clock
  * is set. Transmission makes a clock seem late, never early, so the largest of several differences is the best one. If
- * another node's clock is set back, this node sees it after CLOCK_SAMPLES beats; a change of its own clock it sees at
- * once. The clock of a voter that has stopped answering still counts: if one of three nodes is down, it shows which of
- * the other two clocks was set. */
+ * another node's clock is set back, this node sees it with the next beat, or after CLOCK_SAMPLES beats if the step is
+ * smaller than the time between two. A change of its own clock it sees at once. The clock of a voter that has stopped
+ * answering still counts: if one of three nodes is down, it shows which of the other two clocks was set. */
 #ifndef CHRONOS_REPLICATION_LEASE_CLOCKS_H
 #define CHRONOS_REPLICATION_LEASE_CLOCKS_H
 
@@ -31,6 +31,7 @@ enum {
 struct clock_seen {
     uint64_t node;
     int64_t heard_ms;                    /* monotonic */
+    int64_t wall_ms;                     /* the time that it reported then */
     int64_t distances_ms[CLOCK_SAMPLES]; /* that node's wall clock minus this node's monotonic clock; a ring */
     uint32_t samples;                    /* 0: its clock is unknown, because it runs an older version */
     bool is_noted;                       /* logged its clock skew */

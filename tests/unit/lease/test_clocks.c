@@ -118,6 +118,22 @@ static void a_silent_one_still_counts(void **state)
     assert_int_equal(clocks_judge(&clocks, &conf, 1, wall + later, NOW + later, TOLERANCE, &middle), CLOCK_RIGHT);
 }
 
+/* A leader's clock is a minute ahead. It hands over, is corrected, and leads again some seconds later. */
+static void a_corrected_one_counts_at_once(void **state)
+{
+    struct clocks clocks = {.count = 0};
+    int64_t ahead;
+    (void)state;
+    clocks_heard(&clocks, 2, wall + 60000, NOW);
+    clocks_heard(&clocks, 2, wall + 7000, NOW + 7000);
+    assert_true(clocks_offset(&clocks, 2, wall + 7000, NOW + 7000, &ahead));
+    assert_int_equal(ahead, 0);
+
+    clocks_heard(&clocks, 2, wall + 8000, NOW + 15000); /* only delayed */
+    assert_true(clocks_offset(&clocks, 2, wall + 15000, NOW + 15000, &ahead));
+    assert_int_equal(ahead, 0);
+}
+
 /* More nodes than elements, as members join and leave. */
 static void who_has_left_makes_room(void **state)
 {
@@ -139,6 +155,7 @@ int main(void)
         cmocka_unit_test(not_of_everybody),
         cmocka_unit_test(when_the_own_one_is_set),
         cmocka_unit_test(a_silent_one_still_counts),
+        cmocka_unit_test(a_corrected_one_counts_at_once),
         cmocka_unit_test(who_has_left_makes_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
