@@ -155,7 +155,9 @@ class Run:
         """From the first start that a node reported to the end of the last command. A node may die before the command leaves its trace."""
         attempts = self.json["attempts"]
         if self.first and self.reason == "restored":  # its attempt was open in the snapshot, and has no record
-            return self.first[0], instant(self.json["completed_at"])
+            begin = self.first[0]
+            started = instant(self.json["started_at"]) if self.json["started_at"] else begin
+            return started if begin - SPAWN_S < started < begin else begin, instant(self.json["completed_at"])
         if not self.first or not attempts:
             return None, None
         begin, last = self.first[0], attempts[-1]

@@ -93,6 +93,14 @@ class Restored(Judged):
         self.add(2, status="lost", reason="restored", completed_at=rfc3339(BASE + 6.2))
         self.good()
 
+    def test_an_open_run_overlaps_from_its_reported_start(self):
+        self.document = {}
+        run = self.add(1, late=1.3, decided=0, status="lost", reason="restored", attempts=[], completed_at=rfc3339(BASE + 6.2))
+        self.skip(2)
+        self.only("overlap")
+        run["started_at"] = rfc3339(BASE + 1.6)
+        self.good()
+
     def test_a_forgotten_slot_runs_again(self):
         self.missed[0].update(first=rfc3339(BASE + 4), count=3)
         forgotten = [t for t in self.traces if t["slot"] == 3]
