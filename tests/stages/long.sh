@@ -68,12 +68,15 @@ part_faults() { # partitions, crashes and power cuts of real nodes and agents, a
     check "an upgrade of nodes" python3 -B tests/integration/faults/run.py --upgrade --seed 18
     check "an upgrade of nodes and hosts" python3 -B tests/integration/faults/run_hosts.py --upgrade
     check "disasters without tokens" python3 -B tests/integration/faults/run.py --no-tokens --fault disasters --faults 5
-    check "nodes without syncs lose changes" loses_changes_without_syncs
+    check "nodes without syncs lose changes" fails_without_syncs '^documents: .* lost or wrong [1-9]' run.py --fault power_cut_all --faults 1
+    check "agents without syncs repeat runs" fails_without_syncs '^WRONG: twice: ' run_hosts.py
 }
 
-loses_changes_without_syncs() {
-    CHRONOS_FAULTS_KEEP=$work python3 -B tests/integration/faults/run.py --no-syncs --fault power_cut_all --faults 1 >"$work/no-syncs" 2>&1
-    grep '^documents: .* lost or wrong [1-9]' "$work/no-syncs" && return
+fails_without_syncs() { # PATTERN SCRIPT [FLAG...]
+    finding=$1 script=tests/integration/faults/$2
+    shift 2
+    CHRONOS_FAULTS_KEEP=$work python3 -B "$script" --no-syncs "$@" >"$work/no-syncs" 2>&1
+    grep -m1 "$finding" "$work/no-syncs" && return
     cat "$work/no-syncs"
     return 1
 }

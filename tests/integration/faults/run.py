@@ -181,6 +181,8 @@ class Test:
         self.disturb()
         self.cluster.settle()
         self.cluster.await_level(releases.LEVEL)
+        if self.chosen.upgrade:  # commands survive from now on, and the mix may have had its restart already
+            self.happen([FAULTS["rolling_restart"]], 0)
         self.say("healed")
         calls.stop()  # its last calls become due meanwhile
         run_for(CALM_S)
@@ -221,7 +223,7 @@ class Test:
     def judge_starts(self, history):
         verdict = check_starts.judge(history)
         self.problems += verdict.lines()
-        has_restarts = not self.chosen.upgrade and any(self.count[name] for name in KINDS["restart"])
+        has_restarts = any(self.count[name] for name in KINDS["restart"])
         if has_restarts and not verdict.counts["survived a restart"]:
             self.problems.append("no command survived a restart")
         print("commands:  " + ", ".join(f"{what} {count}" for what, count in sorted(verdict.counts.items())), flush=True)

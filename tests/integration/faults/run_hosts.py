@@ -22,7 +22,7 @@ import check_hosts
 import network as net
 import releases
 from autonomous_jobs import AutonomousJobs, backlog
-from check_hosts import DELAYS, KILLS, MISDATES, OPEN, SILENCES
+from check_hosts import DELAYS, KILLS, MISDATES, OPEN, REPORT_S, SILENCES
 from faults import FAULTS, KINDS, UPGRADE, run_for
 from harness import BUILD, instant, wait_for
 from host_faults import HOST_FAULTS, NO_AGENTS
@@ -51,7 +51,7 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seed", type=int, default=int(os.environ.get("CHRONOS_TEST_SEED", "2")))
     parser.add_argument("--rounds", type=int, default=1)
-    parser.add_argument("--no-syncs", action="store_true", help="the agents skip their syncs, so that the power cuts must fail the test")
+    parser.add_argument("--no-syncs", action="store_true", help="the agents skip their syncs, and the only fault is a power cut, which must fail the test")
     add_shared_flags(parser)
     return parser.parse_args()
 
@@ -235,6 +235,16 @@ class Test:
                 host.await_link()
         say("all are back")
 
+    def black_out_without_syncs(self):
+        """The agents forget their starts, so the check must find due times that ran twice."""
+        self.autonomous.await_copies("own")
+        for host in self.hosts:
+            host.skip_syncs()
+        self.autonomous.await_run("own", time.time() + REPORT_S)
+        self.black_out()
+        self.autonomous.finish()
+        self.judge_autonomous("autonomous.json", ())
+
     def restart(self):
         """Nodes, then agents, restart one by one. That upgrades the remaining agents."""
         with self.node_fault(FAULTS["rolling_restart"]):
@@ -309,8 +319,9 @@ class Test:
         self.autonomous.create()
         self.operated.create()
         say("all hosts have joined")
-        for host in self.hosts if self.chosen.no_syncs else ():
-            host.skip_syncs()
+        if self.chosen.no_syncs:
+            self.black_out_without_syncs()
+            return
         rotations.start()
         run_for(3)
         for _ in range(self.chosen.rounds):
