@@ -215,6 +215,8 @@ def the_node(c, admin):
     c.ask("POST", "cluster/join", {"node_id": "n" * 63, "address": f"127.0.0.1:{c.node.port}"}, status=(409,))  # this node has no links
     c.ask("POST", "cluster/transfer-leadership", {"node_id": "n" * 63}, status=(404, 409))
     c.get("node-tokens", "cluster/keys")
+    c.get("cluster/settings", "cluster/failover", "cluster/failover?node=node-1")
+    c.ask("DELETE", "cluster/settings/" + "n" * 63, status=(404,))
     c.ask("POST", "node-tokens", {"address": "n" * 1000}, status=(422,))
     c.ask("DELETE", "node-tokens/" + "n" * 63, status=(404,))
     c.ask("POST", "node/join", {"token": "chronosnode1_" + "n" * 1000}, status=(422,))
@@ -464,6 +466,8 @@ def pauses(c, admin):
     for document in (pause(5), {"tags": {"team": "a"}}):
         made = c.ask("POST", "pauses", document).json["id"]
         c.get(f"pauses/{made}")
+        if "jobs" in document:
+            c.ask("DELETE", f"pauses/{made}/jobs/{document['jobs'][-1]}")
         c.ask("DELETE", f"pauses/{made}")
 
 
