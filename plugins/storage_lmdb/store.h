@@ -1,7 +1,7 @@
 /* One LMDB environment that implements chronos/storage.h. Private to this plugin.
  *
  * Threads: reader_lock protects the members under "readers". Everything else belongs to the writer thread, except env,
- * tables and table_count, which never change after the first transaction has begun. */
+ * table_count and the definitions of the tables, which never change after the first transaction has begun. */
 #ifndef STORAGE_LMDB_STORE_H
 #define STORAGE_LMDB_STORE_H
 
@@ -36,6 +36,7 @@ struct store_table {
     uint32_t flags;        /* CHRONOS_TABLE_*, as the table was created */
     uint32_t append_pause; /* number of puts before MDB_APPEND is tried again without a hint */
     char name[STORE_TABLE_NAME_SIZE];
+    MDB_cursor *position; /* [writer] at the last get or put of the open WRITE transaction; may be NULL */
 };
 
 struct chronos_txn {

@@ -28,6 +28,9 @@ static int32_t begin_write(struct store *store, uint32_t flags, struct chronos_t
     if (rc != 0) {
         return fault_lmdb(err, rc, "begin a WRITE transaction");
     }
+    for (uint32_t i = 0; i < store->table_count; i++) {
+        store->tables[i].position = NULL; /* LMDB has freed it with the previous transaction */
+    }
     store->writing = true;
     *out = txn;
     return CHRONOS_OK;
@@ -207,6 +210,22 @@ static bool key_can_exist(const struct store_table *table, const struct chronos_
            ((table->flags & CHRONOS_TABLE_SEQUENTIAL) == 0 || key->size == 8);
 }
 
+/* A batch mostly reads and writes neighbouring rows. A cursor finds those in its page, without a search from the root.
+ */
+static int open_position(MDB_txn *handle, struct store_table *table)
+{
+    return table->position != NULL ? 0 : mdb_cursor_open(handle, table->dbi, &table->position);
+}
+
+/* Call this before each write that does not use the position, because such a write can move or free its page. */
+static void close_position(struct store_table *table)
+{
+    if (table->position != NULL) {
+        mdb_cursor_close(table->position);
+        table->position = NULL;
+    }
+}
+
 struct lookup {
     MDB_txn *txn;
     MDB_dbi table;
@@ -220,10 +239,17 @@ static int look_up(void *arg)
     return mdb_get(lookup->txn, lookup->table, &lookup->key, &lookup->value);
 }
 
+static int look_up_nearby(struct store_table *table, struct lookup *lookup)
+{
+    const int rc = open_position(lookup->txn, table);
+
+    return rc != 0 ? rc : mdb_cursor_get(table->position, &lookup->key, &lookup->value, MDB_SET);
+}
+
 int32_t txn_get(struct chronos_txn *txn, uint32_t table_id, const struct chronos_bytes *key,
                 struct chronos_bytes *out_value, struct chronos_error *err)
 {
-    const struct store_table *table = table_of(txn, table_id, err);
+    struct store_table *table = table_of(txn, table_id, err);
     struct lookup lookup = {.txn = txn->handle, .key = value_of(key)};
     int rc;
 
@@ -234,7 +260,7 @@ int32_t txn_get(struct chronos_txn *txn, uint32_t table_id, const struct chronos
         return CHRONOS_NOTFOUND;
     }
     lookup.table = table->dbi;
-    rc = (txn->flags & CHRONOS_TXN_WRITE) != 0 ? look_up(&lookup) : damage_read(look_up, &lookup);
+    rc = (txn->flags & CHRONOS_TXN_WRITE) != 0 ? look_up_nearby(table, &lookup) : damage_read(look_up, &lookup);
     if (rc == MDB_NOTFOUND) {
         return CHRONOS_NOTFOUND;
     }
@@ -270,6 +296,7 @@ static int put_row(MDB_txn *handle, struct store_table *table, MDB_val *key, con
     int rc;
 
     if (should_append(table, flags)) {
+        close_position(table);
         rc = mdb_put(handle, table->dbi, key, &copy, MDB_APPEND);
         if (rc != MDB_KEYEXIST) {
             return rc;
@@ -277,7 +304,8 @@ static int put_row(MDB_txn *handle, struct store_table *table, MDB_val *key, con
         table->append_pause = APPEND_PAUSE;
         copy = *value;
     }
-    return mdb_put(handle, table->dbi, key, &copy, options);
+    rc = open_position(handle, table);
+    return rc != 0 ? rc : mdb_cursor_put(table->position, key, &copy, options);
 }
 
 int32_t txn_put(struct chronos_txn *txn, uint32_t table_id, const struct chronos_bytes *key,
@@ -314,7 +342,7 @@ int32_t txn_put(struct chronos_txn *txn, uint32_t table_id, const struct chronos
 
 int32_t txn_del(struct chronos_txn *txn, uint32_t table_id, const struct chronos_bytes *key, struct chronos_error *err)
 {
-    const struct store_table *table = table_of(txn, table_id, err);
+    struct store_table *table = table_of(txn, table_id, err);
     MDB_val name = value_of(key);
     int32_t status;
     int rc;
@@ -329,6 +357,7 @@ int32_t txn_del(struct chronos_txn *txn, uint32_t table_id, const struct chronos
     if (!key_can_exist(table, key)) {
         return CHRONOS_NOTFOUND;
     }
+    close_position(table);
     rc = mdb_del(txn->handle, table->dbi, &name, NULL);
     if (rc == MDB_NOTFOUND) {
         return CHRONOS_NOTFOUND;
@@ -369,7 +398,7 @@ static int delete_from(MDB_cursor *cursor, const struct chronos_bytes *from, con
 int32_t txn_del_range(struct chronos_txn *txn, uint32_t table_id, const struct chronos_bytes *from,
                       const struct chronos_bytes *to, uint64_t max, uint64_t *out_n, struct chronos_error *err)
 {
-    const struct store_table *table = table_of(txn, table_id, err);
+    struct store_table *table = table_of(txn, table_id, err);
     MDB_cursor *cursor;
     uint64_t count = 0;
     int32_t status;
@@ -382,6 +411,7 @@ int32_t txn_del_range(struct chronos_txn *txn, uint32_t table_id, const struct c
     if (status != CHRONOS_OK) {
         return status;
     }
+    close_position(table);
     rc = mdb_cursor_open(txn->handle, table->dbi, &cursor);
     if (rc == 0) {
         rc = delete_from(cursor, from, to, max, &count);
