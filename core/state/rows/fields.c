@@ -1,15 +1,9 @@
 #include "state/rows/fields.h"
 
 #include <endian.h>
-#include <string.h>
+#include "state/rows/field_codec.h"
 
 enum { TAIL_SIZE = 4 };
-
-/* Read and written in one piece, because apply spends much of its time on fields. */
-struct __attribute__((packed)) field_head {
-    uint16_t tag;
-    uint32_t size;
-};
 
 size_t fields_begin(const struct buffer *out)
 {
@@ -23,10 +17,7 @@ void put_field(struct buffer *out, uint16_t tag, struct bytes value)
 
     const struct field_head head = {htole16(tag), htole32((uint32_t)value.size)};
     buffer_append(out, &head, sizeof head);
-    if (value.size == sizeof(uint64_t))
-        buffer_append(out, value.data, sizeof(uint64_t)); /* Most fields are numbers, which need no call of memcpy. */
-    else
-        buffer_append(out, value.data, value.size);
+    buffer_append(out, value.data, value.size);
 }
 
 void fields_end(struct buffer *out, size_t begin)
@@ -48,21 +39,5 @@ struct reader take_fields(struct reader *r)
 
 bool next_field(struct reader *fields, uint16_t *tag, struct bytes *ret_value)
 {
-    if (fields->failed || fields->at == fields->end)
-        return false;
-    struct field_head head;
-    const size_t left = (size_t)(fields->end - fields->at);
-    fields->failed = left < sizeof head;
-    if (fields->failed)
-        return false;
-    memcpy(&head, fields->at, sizeof head);
-    const uint16_t next = le16toh(head.tag);
-    const uint32_t size = le32toh(head.size);
-    fields->failed = size > left - sizeof head || next <= *tag;
-    if (fields->failed)
-        return false;
-    *tag = next;
-    *ret_value = (struct bytes){fields->at + sizeof head, size};
-    fields->at += sizeof head + size;
-    return true;
+    return field_take(fields, tag, ret_value);
 }

@@ -1,9 +1,9 @@
 #include "state/rows/members.h"
 
-#include <endian.h>
 #include <string.h>
 
 #include "lib/base/id.h"
+#include "state/rows/field_codec.h"
 
 static const void *place(const void *from, const struct member_field *field)
 {
@@ -42,12 +42,10 @@ void put_members(struct buffer *out, const void *from, const struct member_field
     for (size_t i = 0; i < count; i++) {
         if (!is_used(from, &table[i]))
             continue;
-        if (table[i].type != MEMBER_INT64) {
+        if (table[i].type == MEMBER_INT64)
+            field_put_number(out, table[i].tag, *(const int64_t *)place(from, &table[i]));
+        else
             put_field(out, table[i].tag, value_of(from, &table[i]));
-            continue;
-        }
-        const uint64_t number = htole64(*(const uint64_t *)place(from, &table[i]));
-        put_field(out, table[i].tag, (struct bytes){&number, sizeof number});
     }
 }
 
@@ -55,7 +53,7 @@ static void take_member(struct reader *fields, struct bytes value, const struct 
 {
     char *to = (char *)ret + field->offset;
     if (field->type == MEMBER_INT64 && value.size == 8)
-        *(int64_t *)(void *)to = (int64_t)load_le64(value.data);
+        *(int64_t *)(void *)to = field_load_number(value.data);
     else if (field->type == MEMBER_BYTES ||
              (field->type == MEMBER_TEXTS && value.size > 0 && ((const char *)value.data)[value.size - 1] == '\0'))
         *(struct bytes *)(void *)to = value;
@@ -72,7 +70,7 @@ void take_members(struct reader *fields, void *ret, const struct member_field *t
 {
     struct bytes value;
     const struct member_field *field = table, *const end = table + count;
-    for (uint16_t tag = 0; next_field(fields, &tag, &value);) {
+    for (uint16_t tag = 0; field_take(fields, &tag, &value);) {
         while (field < end && field->tag < tag)
             field++;
         if (field < end && field->tag == tag) {
