@@ -199,6 +199,10 @@ bool networks_deny_origin(const struct networks *n, const char *origin, char ret
         begin++;
     }
     size_t size = strcspn(begin, a.family == AF_INET6 ? "]%" : ":");
-    (void)snprintf(text, sizeof(text), "%.*s", size < sizeof(text) ? (int)size : 0, begin);
+    if (size >= sizeof(text)) {
+        return false;
+    }
+    memcpy(text, begin, size);
+    text[size] = '\0';
     return inet_pton(a.family, text, a.bytes) == 1 && judge(n, &a, ret);
 }

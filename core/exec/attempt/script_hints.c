@@ -178,6 +178,9 @@ static bool begins_with(const struct script_token *word, const char *prefix)
 
 enum script_errors script_find_errors(const char *command)
 {
+    if (strchr(command, '>') == NULL)
+        return SCRIPT_ERRORS_CAPTURED;
+
     auto_script struct script script;
     script_read(command, &script);
     if (script.state == SCRIPT_UNREAD)

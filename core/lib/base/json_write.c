@@ -21,7 +21,7 @@ static void append_escape(struct buffer *out, unsigned char c)
 }
 
 /* False: the text needs escapes, or the buffer has to grow. */
-static bool append_plain(struct buffer *out, const char *text, size_t size)
+static inline bool append_plain(struct buffer *out, const char *text, size_t size)
 {
     if (out->failed || size + 2 >= out->capacity - out->size || plain_text_size(text, size) < size)
         return false;
@@ -36,11 +36,9 @@ static bool append_plain(struct buffer *out, const char *text, size_t size)
 }
 
 /* Appends runs of plain characters at once. */
-static void append_quoted(struct buffer *out, const char *text, size_t size)
+static void append_escaped(struct buffer *out, const char *text, size_t size)
 {
     size_t from = 0, at = 0;
-    if (append_plain(out, text, size))
-        return;
     buffer_append_char(out, '"');
     while (at < size) {
         at += plain_text_size(text + at, size - at);
@@ -61,6 +59,12 @@ static void append_quoted(struct buffer *out, const char *text, size_t size)
     if (size > from)
         buffer_append(out, text + from, size - from);
     buffer_append_char(out, '"');
+}
+
+static inline void append_quoted(struct buffer *out, const char *text, size_t size)
+{
+    if (!append_plain(out, text, size))
+        append_escaped(out, text, size);
 }
 
 /* Uses the fewest of 15 to 17 digits that read back as the same double. Whole numbers have no exponent as long as a

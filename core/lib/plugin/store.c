@@ -58,6 +58,8 @@ static enum status from_abi(const struct store *store, const struct chronos_byte
 /* For calls whose NOTFOUND is a normal result: err stays untouched. */
 static enum status answer(int32_t code, const struct chronos_error *from, struct error *err)
 {
+    if (code == CHRONOS_OK)
+        return STATUS_OK;
     return code == CHRONOS_NOTFOUND ? STATUS_NOT_FOUND : plugin_status(code, from, err);
 }
 
