@@ -33,6 +33,8 @@ WARM_UP = 10  # the first requests and runs initialise libraries
 STEPS = 100
 FIRST_CHECK_S = 30  # a node checks each job so long after its creation, which must not count
 IDLE_SHARE = 0.01  # of a CPU
+# Callgrind counts each byte of `rep stosb` and `rep movsb` as an instruction, so memset and memcpy must use their loops.
+TUNABLES = "GLIBC_TUNABLES=glibc.cpu.x86_rep_stosb_threshold=0x40000000:glibc.cpu.x86_rep_movsb_threshold=0x40000000"
 YEARLY = "15 4 2 1 *"
 WEBHOOK_JOB = {"description": "x" * 70, "timezone": "Europe/Berlin", "enabled": True, "executor": "http", "timeout": "5m",
                "config": {"url": "http://127.0.0.1:9/report", "method": "POST"}, "tags": {"team": "backend"}}  # as in wrk/job.lua
@@ -56,7 +58,7 @@ class Counted(Plain):
 
     def command(self):
         # The guardian starts from a descriptor. It needs clone3, which valgrind lacks.
-        return ["valgrind", "--tool=callgrind", "--fair-sched=yes", "--trace-children=yes", "--trace-children-skip=/proc/self/fd/*",
+        return ["env", TUNABLES, "valgrind", "--tool=callgrind", "--fair-sched=yes", "--trace-children=yes", "--trace-children-skip=/proc/self/fd/*",
                 f"--vgdb-prefix={self.work}/vgdb", f"--callgrind-out-file={self.work}/counts.%p", *super().command()]
 
     def pids(self):
