@@ -36,13 +36,15 @@ random.Random(1).shuffle(CASES)
 
 
 class Kills(JoinCase):
-    def advance(self, member, new, step, chance):
+    def advance(self, line, member, new, step, chance):
         """Lets the new node run in short slices, so that it cannot get far beyond the step. It is stopped afterwards."""
         deadline = time.monotonic() + 3 * DEADLINE_S
         while True:
             new.process.send_signal(signal.SIGSTOP)
             if STEPS[step](member, new):
                 return
+            if line.poll():
+                self.fail(f"the join has failed: {line.communicate()}")
             self.assertLess(time.monotonic(), deadline, new.log())
             new.process.send_signal(signal.SIGCONT)
             time.sleep(chance.uniform(0.001, 0.01))
@@ -57,7 +59,7 @@ class Kills(JoinCase):
         victim = new if side == "new" else member
         line = self.enterContext(new.begin_ctl("node", "join", token, "--address", new.link, "--name", "new"))
         self.addCleanup(line.kill)
-        self.advance(member, new, step, random.Random(seed))
+        self.advance(line, member, new, step, random.Random(seed))
         victim.kill9()
         new.process.send_signal(signal.SIGCONT)
 

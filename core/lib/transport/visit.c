@@ -21,6 +21,21 @@ static void format_host(const void *address, int family, char ret[ADDRESS_HOST_S
         (void)uv_ip4_name(address, ret, ADDRESS_HOST_SIZE);
 }
 
+/* Returns 0 or an errno. With a time limit, even SIGSTOP and SIGCONT interrupt connect(2); a repeated call waits for
+ * the same connection. */
+static int connect_in_time(int fd, const struct addrinfo *to)
+{
+    const struct timeval limit = {.tv_sec = CONNECT_MS / 1000};
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit); /* it also limits connect(2) */
+    while (connect(fd, to->ai_addr, to->ai_addrlen) != 0) {
+        if (errno == EINPROGRESS || errno == EALREADY)
+            return ETIMEDOUT;
+        if (errno != EINTR)
+            return errno;
+    }
+    return 0;
+}
+
 static enum status connect_to(struct visit *visit, const struct addrinfo *to, struct error *err)
 {
     visit_close(visit);
@@ -28,10 +43,9 @@ static enum status connect_to(struct visit *visit, const struct addrinfo *to, st
     if (visit->fd < 0)
         return error_set_errno(err, STATUS_IO, errno, "open a socket");
 
-    const struct timeval limit = {.tv_sec = CONNECT_MS / 1000};
-    (void)setsockopt(visit->fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit); /* it also limits connect(2) */
-    if (connect(visit->fd, to->ai_addr, to->ai_addrlen) != 0)
-        return error_set_errno(err, STATUS_IO, errno == EINPROGRESS ? ETIMEDOUT : errno, "connect");
+    const int failed = connect_in_time(visit->fd, to);
+    if (failed != 0)
+        return error_set_errno(err, STATUS_IO, failed, "connect");
 
     struct sockaddr_storage own;
     socklen_t size = sizeof own;
