@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/guides/container-cron.md").read_text(), re.DOTALL)
 CRONTAB, DOCKERFILE, START, LOOK, _, COMPOSE, JOBS, UP = BLOCKS
 PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
-PROGRAMS = ["bin/chronos", "bin/chronosctl", *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
+PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
 # Debian 12 has Compose only as a program of its own.
 PRELUDE = 'docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }\n'
 
