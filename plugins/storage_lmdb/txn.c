@@ -210,8 +210,7 @@ static bool key_can_exist(const struct store_table *table, const struct chronos_
            ((table->flags & CHRONOS_TABLE_SEQUENTIAL) == 0 || key->size == 8);
 }
 
-/* A batch mostly reads and writes neighbouring rows. A cursor finds those in its page, without a search from the root.
- */
+/* A batch mostly reads and writes neighbouring rows. A cursor finds those without a search from the root. */
 static int open_position(MDB_txn *handle, struct store_table *table)
 {
     return table->position != NULL ? 0 : mdb_cursor_open(handle, table->dbi, &table->position);

@@ -1,6 +1,7 @@
 #include "state/rows/fields.h"
 
 #include <endian.h>
+
 #include "state/rows/field_codec.h"
 
 enum { TAIL_SIZE = 4 };
