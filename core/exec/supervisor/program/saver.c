@@ -72,7 +72,7 @@ static bool has_room(const struct saver *saver)
 /* Returns the size of the text that the file should have. */
 static uint64_t save_output(const struct saver *saver, struct saved_run *run, struct capture *capture, bool is_durable)
 {
-    struct buffer nothing = {.size = 0};
+    auto_buffer struct buffer nothing = {.size = 0};
     const uint64_t text_bytes = capture_read(capture, 0, 0, &nothing);
     const bool is_behind = run->spool.offset < text_bytes || run->spool.pending.size > 0;
     if (!is_behind && !is_durable)

@@ -80,7 +80,7 @@ static void attach_or_end(struct runner *runner, const struct run_file_name *nam
 static bool was_reported(struct runner *runner, struct state_view *view, const struct id *execution, uint32_t number)
 {
     struct error ignored; /* the attempt then counts as lost */
-    struct buffer nothing = {.size = 0};
+    auto_buffer struct buffer nothing = {.size = 0};
     uint64_t size;
     const struct local_key key = local_key(execution, number);
     if (local_read_output(runner->local, &key, 0, 0, &nothing, &size, &ignored) == STATUS_OK)
