@@ -32,6 +32,20 @@ def due_after_absence(story):
     return next((time for time in times if time > story.asked_until and any(-0.01 < time - end < WAIT_S for end in ends)), None)
 
 
+def due_in_pause(story):
+    """A paused job announces nothing, but the times that it drops can count."""
+    for dropped in reversed(story.api("GET", f"/jobs/{story.first.id}/missed")["missed"]):
+        if dropped["reason"] == "paused":
+            times = (round(instant(dropped["last"]) - WAIT_S * back, 3) for back in reversed(range(dropped["count"])))
+            yield from (time for time in times if time > story.asked_until)
+
+
+def ask(story, time):
+    for region in story.regions({}):
+        story.ask(story.first, "schedule", time, region)
+    story.asked_until = time
+
+
 def is_postponed(story):
     """Since the last look, a call has come just before the announced time."""
     runs = story.node.executions(story.first.id)
@@ -47,10 +61,11 @@ def follow(story):
     if not story.announced and story.ledger.spans["outage", None] and not story.is_now("outage", None):
         story.announced = due_in_outage(story)
     if story.announced and story.announced <= story.now:
-        for region in story.regions({}):
-            story.ask(story.first, "schedule", story.announced, region)
-        story.asked_until, story.announced = story.announced, None
+        ask(story, story.announced)
+        story.announced = None
     if not story.is_now("outage", None):
+        for time in due_in_pause(story):
+            ask(story, time)
         time = story.api("GET", f"/jobs/{story.first.id}")["next_run"]
         story.announced = instant(time) if time and instant(time) > story.asked_until else None
 

@@ -258,6 +258,7 @@ class Ledger:
 
     def is_replaced(self, work):
         has_lost_attempt = sum(not one.result for one in self.attempts(work)) > 1  # that one comes after the failure, and hides it
+        has_lost_attempt |= all(self.may_be_lost(one) for one in self.attempts(work) if one.result == "failed")  # nobody has heard of the failure
         if work.job.concurrency != "replace" or work.origin == "call" or (self.failures(work) and not has_lost_attempt):
             return NO
         has_rival = any(other.job is work.job and other.time != work.time and other.open.meets(work.open) for other in self.work)
