@@ -98,7 +98,7 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
     log_stats(cluster->stores.log, &log);
     applier_stats(cluster->stores.applier, &state);
     *ret = (struct cluster_status){
-        .id = log_hard(cluster->stores.log)->cluster_id,
+        .id = consensus_cluster_id(cluster->consensus),
         .raft_id = status.core.id,
         .is_leader = status.is_leader,
         .is_ready = status.is_led && !status.is_cut_off && !cluster->stopping,

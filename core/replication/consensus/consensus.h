@@ -167,6 +167,7 @@ uint64_t consensus_find_edit(const struct consensus *consensus, struct bytes com
 
 /* Writes to the log that this node belongs to that cluster; calls `entered` when that is durable. */
 void consensus_enter(struct consensus *consensus, const struct id *cluster_id);
+struct id consensus_cluster_id(const struct consensus *consensus); /* zero: this node belongs to no cluster yet */
 /* This node leaves its cluster for another one: it refuses writes of clients. */
 void consensus_give_up(struct consensus *consensus);
 

@@ -260,6 +260,11 @@ void entries_note_removed(struct consensus *consensus, bool removed)
     log_append(consensus->config.log, batch);
 }
 
+struct id consensus_cluster_id(const struct consensus *consensus)
+{
+    return consensus->cluster_id;
+}
+
 void consensus_enter(struct consensus *consensus, const struct id *cluster_id)
 {
     struct entry_batch *batch = take_batch(consensus);
