@@ -7,7 +7,8 @@
 umask 022 # a node loads no plugin that others can change
 jobs=$(nproc)
 begun_s=$(date +%s)
-export TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp"
+# Otherwise a race shows only in the exit code, which a killed node lacks.
+export TSAN_OPTIONS="halt_on_error=1 suppressions=$PWD/tests/lib/tsan.supp"
 # A second run on one machine compiles only what has changed. "/": also in clones and temporary folders.
 # The compiler names the headers (DEPEND), so no file needs the preprocessor twice.
 export CCACHE_BASEDIR=/ CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale CCACHE_DEPEND=1
