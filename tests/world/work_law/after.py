@@ -40,12 +40,6 @@ def due_in_pause(story):
             yield from (time for time in times if time > story.asked_until)
 
 
-def ask(story, time):
-    for region in story.regions({}):
-        story.ask(story.first, "schedule", time, region)
-    story.asked_until = time
-
-
 def is_postponed(story):
     """Since the last look, a call has come just before the announced time."""
     runs = story.node.executions(story.first.id)
@@ -61,11 +55,11 @@ def follow(story):
     if not story.announced and story.ledger.spans["outage", None] and not story.is_now("outage", None):
         story.announced = due_in_outage(story)
     if story.announced and story.announced <= story.now:
-        ask(story, story.announced)
+        story.ask_due(story.announced)
         story.announced = None
     if not story.is_now("outage", None):
         for time in due_in_pause(story):
-            ask(story, time)
+            story.ask_due(time)
         time = story.api("GET", f"/jobs/{story.first.id}")["next_run"]
         story.announced = instant(time) if time and instant(time) > story.asked_until else None
 

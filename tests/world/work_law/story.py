@@ -154,6 +154,11 @@ class Story(contextlib.ExitStack):
             if step.parent is job and (origin != "call" or "calls" in job.fields):
                 self.ask(step, origin, time, region, parents=asked)
 
+    def ask_due(self, time):
+        for region in self.regions({}):
+            self.ask(self.first, "schedule", time, region)
+        self.asked_until = time
+
     def look(self):
         """Notes the due times that have passed, and what the commands did."""
         self.journal.read(self.now)
@@ -161,9 +166,7 @@ class Story(contextlib.ExitStack):
         if after.applies(self):
             return after.follow(self)
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:
-            for region in self.regions({}):
-                self.ask(self.first, "schedule", time, region)
-            self.asked_until = time
+            self.ask_due(time)
 
     def wait(self, seconds):
         end = self.now + seconds
