@@ -54,7 +54,7 @@ class Year(contextlib.ExitStack):
             self.installation.ask("PUT", f"/calendars/{name}", {"days": days})
         for job in self.jobs:
             self.installation.ask("POST", "/jobs", job.document(self.traces.path, self.traces.lock, self.traces.receiver.url))
-        self.installation.ask("POST", "/jobs", {"name": "large", "schedule": "@manually", "command": "true"})
+        self.installation.ask("POST", "/jobs", {"name": "large", "schedule": "@manually", "command": "true", "preflight": False})
         for job in (job for job in self.jobs if job.autonomous):
             wait_for(lambda job=job: self.has_copies(job.name, 2 if job.placement == "all-hosts" else 1), f"the copies of {job.name}")
 
