@@ -323,6 +323,15 @@ class Stops(Case):
         self.follow(warning)
         self.assertEqual((self.problems(), len(self.successes("dated")), self.api("GET", "/jobs/dated")["next_run"]), ([], 1, None))
 
+    def test_a_pause_of_many_jobs_warns_only_of_the_job_that_counts(self):
+        plain = [f"plain-{number}" for number in range(999)]
+        for name in plain:
+            self.job(name, schedule="@daily")
+        self.job("report", schedule="@daily", every_run_counts=True)
+        self.assertEqual(self.codes(self.api("POST", "/pauses", {"jobs": plain})), [])
+        warning, = self.api("POST", "/pauses", {"jobs": [*plain, "report"]})["warnings"]
+        self.assertIn("no later run of report", warning)
+
     def test_a_drain_warns_only_of_work_that_is_due_soon(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         for name, seconds in (("past", 30), ("far", 30 * DAY_S)):

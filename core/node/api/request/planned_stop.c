@@ -5,6 +5,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/time_order.h"
 #include "lib/schedule/schedule.h"
+#include "model/lookup.h"
 #include "model/scope.h"
 #include "node/api/request/context.h"
 #include "state/hosts/match.h"
@@ -201,13 +202,30 @@ static enum status warn_of_all(struct stop *stop)
     }
 }
 
+/* Most jobs have nothing to lose in a pause, and this finds out without a costly check. */
+static enum status find_if_exposed(const struct stop *stop, uint64_t serial, bool *ret)
+{
+    struct job_marks marks;
+    struct job_spec job;
+    TRY(state_get_marks(stop->view, serial, &marks, stop->err));
+    TRY(state_get_spec(stop->view, serial, &job, stop->err));
+
+    const bool is_in_pipeline = (marks.flags & MARKS_HAS_DEPENDENTS) != 0 || job.rules.depends_count > 0;
+    *ret = is_in_pipeline || job.rules.every_run_counts || job.rules.deadline != 0 || spec_is_one_off(&job);
+    return STATUS_OK;
+}
+
+/* warn_of_job checks the caller's scope. */
 static enum status warn_of_name(struct stop *stop, const char *name)
 {
     struct id id;
     struct job_row job;
-    TRY(scope_lookup(stop->view, (struct bytes){name, strlen(name)}, &stop->change->caller->scope, &id, stop->err));
+    TRY(job_lookup(stop->view, (struct bytes){name, strlen(name)}, &id, stop->err));
     TRY(state_get_job(stop->view, &id, &job, stop->err));
-    return warn_of_job(stop, job.serial);
+
+    bool is_exposed = false;
+    TRY(find_if_exposed(stop, job.serial, &is_exposed));
+    return is_exposed ? warn_of_job(stop, job.serial) : STATUS_OK;
 }
 
 static enum status warn_of_paused(struct stop *stop, struct bytes document)
