@@ -219,7 +219,7 @@ part_kubernetes() { # the executor and `migrate` on a real Kubernetes
 }
 
 part_chart() { # the Helm chart on a real Kubernetes
-    peers tests/kubernetes/test_chart.py
+    check "tools for the image" sh packaging/install-dependencies.sh long && peers tests/kubernetes/test_chart.py
 }
 
 part_compilers() { # musl, and the oldest supported libraries
