@@ -67,21 +67,27 @@ class ServiceTest(TestCase):
         node.port = int(wait_for(node._port, "the node to listen")[1])
 
     def test_told_from_start_to_end(self):
+        """The watchdog is slow, because the kernel may queue only ten datagrams, and a node that stops at once says so only once."""
         for abstract in (False, True):
             with self.subTest(abstract=abstract):
                 manager = self.manager(abstract=abstract)
-                node = self.node(manager.environment(watchdog_ms=30))
+                node = self.node(manager.environment(watchdog_ms=60_000))
                 manager.next("READY")
                 self.port(node)
                 self.assertEqual(node.get("/ready").status, 200, "ready is said once it is so")
                 self.assertIn({"READY": "1", "STATUS": "leads 1 node", "WATCHDOG": "1"}, manager.told)
-                manager.told.clear()
-                # The regular reports alone would not reach this count before the deadline.
-                wait_for(lambda m=manager: m.next("WATCHDOG") and len(m.told) > 2 * DEADLINE_S / TELL_S, "the watchdog to be fed")
                 node.terminate()
                 last = manager.next("STOPPING")
                 self.assertEqual(last["STATUS"], "stopping: runs may end")
                 self.assertEqual(node.wait_exit(60), 0)
+
+    def test_a_quick_watchdog_is_fed(self):
+        manager = self.manager()
+        self.node(manager.environment(watchdog_ms=30))
+        manager.next("READY")
+        manager.told.clear()
+        # The regular reports alone would not reach this count before the deadline.
+        wait_for(lambda: manager.next("WATCHDOG") and len(manager.told) > 2 * DEADLINE_S / TELL_S, "the watchdog to be fed")
 
     def test_a_long_stop_asks_for_time(self):
         """The manager must not kill a node that may still stop within server.shutdown_timeout; the node feeds the watchdog meanwhile."""
