@@ -68,8 +68,8 @@ part_faults() { # partitions, crashes and power cuts of real nodes and agents, a
     check "an upgrade of nodes" python3 -B tests/integration/faults/run.py --upgrade --seed 18
     check "an upgrade of nodes and hosts" python3 -B tests/integration/faults/run_hosts.py --upgrade
     check "disasters without tokens" python3 -B tests/integration/faults/run.py --no-tokens --fault disasters --faults 5
-    # If one disk has kept more than the others, its node finds the loss before the test does.
-    loss='^documents: .* lost or wrong [1-9]\|has committed entries that the leader lacks'
+    # If one disk has kept more than the others, its node finds the loss before the test does, and exits with 80.
+    loss='^documents: .* lost or wrong [1-9]\| ended \(by itself \)\?with 80:'
     check "nodes without syncs lose changes" fails_without_syncs "$loss" run.py --fault power_cut_all --faults 1
     check "agents without syncs repeat runs" fails_without_syncs '^WRONG: twice: ' run_hosts.py
 }
