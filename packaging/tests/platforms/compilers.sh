@@ -20,14 +20,14 @@ configure() { # folder, options
     cmake -G Ninja -S . -B "$folder" -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS="-O1 -idirafter /headers" -DCHRONOS_WERROR=ON "$@"
 }
 
-# Debian has no libraries for musl, so nothing is linked.
+# Debian has no libraries for musl, so nothing is linked, not even the programs that an object waits for.
 musl() {
     apt-get install -q -y --no-install-recommends musl-tools
     copy_headers linux-libc-dev
     # Debian builds libxcrypt for glibc, whose macros its header uses.
     sed -i 's|#include <sys/cdefs.h>|#define __BEGIN_DECLS\n#define __END_DECLS\n#define __THROW\n#define __nonnull(x)|' /headers/crypt.h
     export PKG_CONFIG_SYSTEM_INCLUDE_PATH=/usr/include:/usr/include/x86_64-linux-gnu # they have the headers of glibc
-    configure build-musl -DCMAKE_C_COMPILER=musl-gcc -DCHRONOS_TESTS=OFF
+    configure build-musl -DCMAKE_C_COMPILER=musl-gcc -DCMAKE_C_LINKER_LAUNCHER=true -DCHRONOS_TESTS=OFF
     ninja -C build-musl -t targets all | sed -n 's/^\(.*\.c\.o\): .*/\1/p' | xargs ninja -C build-musl -k 0
 }
 
