@@ -178,6 +178,57 @@ static void a_boot_and_an_outdated_schedule_concern_only_their_host(void **state
     assert_int_equal(troubles_of(s.w, s.serial), 0);
 }
 
+/* The job is edited. A host whose clock is a second ahead still runs the first version. */
+static struct scene report_early_after_edit(struct world *w, uint32_t level, const char *new_schedule)
+{
+    struct buffer command = command_buffer();
+    feature_level_encode(level, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    struct scene s = scene_begin(w, hourly_job("*", true));
+    scene_pass(&s, SECOND);
+
+    struct job_put put = {.id = s.job, .expected_version = 1, .spec = w->jobs[s.serial], .document = {"{}", 2}};
+    if (new_schedule != NULL) {
+        put.spec.schedules[0] = new_schedule;
+        put.resets_mark = true;
+    }
+    command = command_buffer();
+    job_put_encode(&put, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+
+    scene_pass(&s, due_of(&s, 1) - SECOND - w->f->now_ms);
+    succeed(&s, 2, 2, 1);
+    pass_to(&s, 1);
+    return s;
+}
+
+static void an_early_host_with_an_old_schedule_is_alone(void **state)
+{
+    const struct scene s = report_early_after_edit(*state, LEVEL_REPAIRS, "@manually");
+    assert_round(&s, 1, RUN_SUCCESS, "");
+}
+
+static void at_level_5_an_early_host_with_any_old_version_is_alone(void **state)
+{
+    const struct scene s = report_early_after_edit(*state, 5, NULL);
+    assert_round(&s, 1, RUN_SUCCESS, "");
+}
+
+static void an_early_host_with_an_old_version_hides_no_other_host(void **state)
+{
+    struct scene s = report_early_after_edit(*state, LEVEL_REPAIRS, NULL);
+    assert_round(&s, 1, RUN_PENDING, "");
+
+    const struct id id = run_of(&s, 1);
+    struct open_run run;
+    assert_true(get_open(s.w->f, &id, &run));
+    assert_int_equal(run.job_version, 2);
+    succeed(&s, 3, 6, 1);
+    scene_pass(&s, HOUR);
+    assert_round(&s, 1, RUN_SUCCESS, "not_reported");
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
+}
+
 static void impossible_reports_change_nothing(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("web-1", false));
@@ -539,6 +590,9 @@ int main(void)
         CASE(a_due_time_during_the_adoption_is_not_missed),
         CASE(a_cancel_reaches_the_hosts_that_run),
         CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
+        CASE(an_early_host_with_an_old_schedule_is_alone),
+        CASE(at_level_5_an_early_host_with_any_old_version_is_alone),
+        CASE(an_early_host_with_an_old_version_hides_no_other_host),
         CASE(impossible_reports_change_nothing),
         CASE(a_deleted_job_leaves_no_rows_and_its_run_ends),
         CASE(after_a_handover_an_awaited_host_gets_its_run),

@@ -216,6 +216,21 @@ static enum status take_version(struct apply *a, const struct job_spec *spec, co
     return or_absent(status);
 }
 
+/* Whether the host has an old version of the job, and no edit since then has moved the due times. */
+static enum status find_if_times_stayed(struct apply *a, const struct job_spec *spec, const struct due_report *item,
+                                        bool *ret)
+{
+    if (!has_rule(a, RULE_OLD_COPY_SHARES_RUN) || item->job_version >= spec->version)
+        return STATUS_OK;
+
+    struct job_copies copies;
+    TRY(state_get_job_copies(&a->view, &spec->id, &copies, a->err));
+    struct job_row held;
+    const enum status status = apply_get(a, KEY(&versions_table, spec->serial, item->job_version), &held);
+    *ret = status == STATUS_OK && copies.reset_ms <= held.updated_ms;
+    return or_absent(status);
+}
+
 /* Each host starts at its own time. Other schedules have only whole seconds. */
 static bool is_boot(const struct job_spec *spec, int64_t due_ms)
 {
@@ -246,11 +261,10 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
     struct job_marks marks;
     struct job_spec spec;
     struct host_row host;
-    bool exists, is_stale;
+    bool exists;
     enum status status = run_exists(a, &run.execution, &exists);
     if (status || exists || (status = load_backlog(a, job, &backlog)) || (status = need_marks(a, job, &marks)) ||
-        (status = load_host(a, item->host, &host)) || (status = need_spec(a, job, &spec)) ||
-        (status = take_version(a, &spec, item, &run, &is_stale)))
+        (status = load_host(a, item->host, &host)) || (status = need_spec(a, job, &spec)))
         return or_absent(status);
     const bool is_undecided = item->due_ms > marks.mark_ms && spec.enabled;
     const bool is_leaders = is_undecided && !spec.rules.is_autonomous && job_runs_on_hosts(&spec.rules) &&
@@ -261,8 +275,17 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
     if (spec.rules.cron_entry.size > 0 &&
         (status = or_absent(state_get_copy(&a->view, &item->job, item->host, &copy, a->err))))
         return status;
-    const bool is_alone = !spec.rules.on_all_hosts || copy_is_in_other_zone(&copy, spec.timezone) ||
-                          is_boot(&spec, item->due_ms) || is_stale || item->is_early;
+
+    const bool is_own_time = !spec.rules.on_all_hosts || copy_is_in_other_zone(&copy, spec.timezone) ||
+                             is_boot(&spec, item->due_ms) || item->is_early;
+    bool is_due_for_all = false;
+    if (!is_own_time && is_undecided && spec.rules.is_autonomous)
+        TRY(find_if_times_stayed(a, &spec, item, &is_due_for_all));
+    bool is_stale = false;
+    if (!is_due_for_all)
+        TRY(take_version(a, &spec, item, &run, &is_stale));
+    const bool is_alone = is_own_time || is_stale;
+
     make_plan(&spec, &host);
     begin_runs_of_job(a);
     status = due_run_insert(a, &spec, &marks, &run);
