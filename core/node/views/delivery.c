@@ -62,7 +62,7 @@ static void keep_best(struct inquiry *q, const struct job_spec *notifier, struct
 
     q->best = delivery;
     q->notifier = notifier->serial;
-    (void)snprintf(q->name, sizeof q->name, "%s", notifier->name + strlen(NOTIFIER_PREFIX));
+    (void)snprintf(q->name, sizeof q->name, "%.*s", (int)sizeof q->name - 1, notifier->name + strlen(NOTIFIER_PREFIX));
 }
 
 static enum status read_attempts(const struct inquiry *q, struct delivery_facts *facts)
