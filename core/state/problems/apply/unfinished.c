@@ -182,6 +182,13 @@ static enum status fits_problem_of_hosts(struct job_problems *p, const struct wo
         return status;
     const bool is_retry = work->trigger == TRIGGER_REPLAY && problem.host_count > 0 && gap->first_ms == problem.last_ms;
     *ret = problem.whole_ms == 0 && (is_retry || (gap->is_of_hosts && rollout_total(&rollout) > 0));
+    if (!*ret || !work->has_hosts || !has_rule(p->a, RULE_NARROWED_RETRY_CLOSES))
+        return STATUS_OK;
+
+    /* The failure of an old round reaches the rows only while their problem is open; see host_health_follow. */
+    struct owing_hosts hosts;
+    TRY(owing_hosts_sum(p->a, p->serial, work->values, &hosts));
+    *ret = hosts.count > 0;
     return STATUS_OK;
 }
 
