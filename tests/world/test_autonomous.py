@@ -69,6 +69,48 @@ class Start(TestCase):
             self.assertEqual([name for name in names if len(fleet.started(name)) > before[name]], ["unchanged"])
 
 
+class NewSchedule(TestCase):
+    """The schedule changes while the host is away."""
+
+    def begin(self, schedule):
+        self.node = self.enterContext(Node(listens()))
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add("web-1")
+        self.fleet.job("job", autonomous=True, schedule=schedule, concurrency="allow")
+        self.node.clock.step(10)
+
+    def edit_during_a_stop(self, old, new):
+        """The agent is stopped from minute 35 to minute 45. Returns the minutes and results of the runs until minute 55."""
+        self.begin(old)
+        self.fleet.agents["web-1"].stop()
+        self.assertEqual(self.node.patch("/api/v1/jobs/job", {"schedule": new}).status, 200)
+        self.node.clock.step(10 * MINUTE_S)
+        self.fleet.agents["web-1"].start()
+        self.node.clock.step(10 * MINUTE_S)
+        runs = sorted((int(run["scheduled_time"][14:16]), run["status"]) for run in self.node.executions("job"))
+        self.assertEqual(len(self.fleet.started("job")), sum(status == "success" for _, status in runs), runs)
+        return runs
+
+    def test_a_time_that_moves_earlier_is_caught_up(self):
+        self.assertEqual(self.edit_during_a_stop("50 * * * *", "40 * * * *"), [(40, "success")])
+
+    def test_a_time_that_moves_later_runs_once(self):
+        self.assertEqual(self.edit_during_a_stop("40 * * * *", "50 * * * *"), [(50, "success")])
+
+    def test_only_the_new_times_run(self):
+        runs = self.edit_during_a_stop("38,42 * * * *", "40,43,47 * * * *")
+        self.assertEqual(runs, [(40, "skipped"), (43, "success"), (47, "success")])
+
+    def test_an_old_time_before_the_edit_is_caught_up(self):
+        self.begin("37 * * * *")
+        self.fleet.agents["web-1"].stop()
+        self.node.clock.step(4 * MINUTE_S)
+        self.assertEqual(self.node.patch("/api/v1/jobs/job", {"schedule": "30 * * * *"}).status, 200)
+        self.fleet.agents["web-1"].start()
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual([run["status"] for run in self.node.executions("job")], ["success"])
+
+
 class Restore(TestCase):
     def test_a_report_corrects_a_run_that_the_restore_has_ended(self):
         for is_all in (False, True):

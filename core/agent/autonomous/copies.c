@@ -185,13 +185,20 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
     copy_changed(copies, copy);
 }
 
-/* An edit counts from its arrival, so a new schedule misses nothing. One that arrives in time counts from when it was
- * made, as on the leader. */
+/* A new schedule counts from its edit, as on the leader, unless the host has followed the old one since then. */
+static bool counts_from_edit(const struct copy *copy, const struct job_copy *job)
+{
+    const bool has_new_times = !copy->kept.is_adopted && job->start_after_ms > copy->start_after_ms;
+    return has_new_times && copy->last_due_ms <= job->start_after_ms;
+}
+
+/* Any other edit that arrives late counts from its arrival, so that no work is done by both schedules. */
 static void take_edit(struct copies *copies, struct copy *copy)
 {
     const struct job_copy *job = copy->job;
     const int64_t edited_ms = time_max(job->updated_ms, copies->now_ms - job->misfire_threshold_ms);
-    if (job->spec.version != copy->version || job->updated_ms != copy->updated_ms)
+    const bool is_edited = job->spec.version != copy->version || job->updated_ms != copy->updated_ms;
+    if (is_edited && !counts_from_edit(copy, job))
         copy->mark_ms = time_max(copy->mark_ms, time_min(edited_ms, copies->now_ms));
     if (!copy->kept.is_adopted && job->start_after_ms > copy->start_after_ms)
         move_mark_up(copy, job->start_after_ms);
@@ -235,11 +242,16 @@ static enum status store_job(struct copies *copies, struct copy *copy, const str
     return *ret_is_taken ? STATUS_OK : err->code;
 }
 
-/* What is due belongs to the job as it was. */
-static void catch_up(struct copies *copies, struct copy *copy)
+/* What is due belongs to the job as it was, up to the time from which a new schedule counts. */
+static void catch_up(struct copies *copies, struct copy *copy, const struct protocol_order *order)
 {
-    if (decide_follow_clock(copies) && decide_is_due(copies, copy))
-        decide_copy(copies, copy);
+    if (!decide_follow_clock(copies) || !decide_is_due(copies, copy))
+        return;
+
+    struct job_copy job;
+    struct error ignored; /* store_job reports it */
+    const bool ends_at_edit = job_copy_decode(order->copy, &job, &ignored) == STATUS_OK && counts_from_edit(copy, &job);
+    decide_copy_until(copies, copy, ends_at_edit ? job.start_after_ms : INT64_MAX);
 }
 
 enum status copies_put(struct copies *copies, const struct protocol_order *order, struct copy **ret, struct error *err)
@@ -249,7 +261,7 @@ enum status copies_put(struct copies *copies, const struct protocol_order *order
     if (is_new && add_copy(copies, &order->job, &copy, err) != STATUS_OK)
         return err->code;
     if (!is_new)
-        catch_up(copies, copy);
+        catch_up(copies, copy, order);
     bool is_taken = false;
     const enum status status = store_job(copies, copy, order, &is_taken, err);
     if (!is_taken) {

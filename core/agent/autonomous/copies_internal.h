@@ -216,7 +216,8 @@ void timetables_refresh(struct copies *copies); /* once a minute */
 /* --- decide.c --- */
 bool decide_follow_clock(struct copies *copies); /* false: it waits for the clock */
 void decide_copy(struct copies *copies, struct copy *copy);
-void decide_accepted(struct copies *copies, struct copy *copy); /* of an earlier boot */
+void decide_copy_until(struct copies *copies, struct copy *copy, int64_t until_ms); /* later times stay undecided */
+void decide_accepted(struct copies *copies, struct copy *copy);                     /* of an earlier boot */
 bool decide_is_due(const struct copies *copies, const struct copy *copy);
 
 /* --- runs.c --- */

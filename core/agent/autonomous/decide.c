@@ -73,6 +73,7 @@ struct part {
 struct deciding {
     struct copies *copies;
     struct copy *copy;
+    int64_t until_ms;
     bool is_boot;
     struct part parts[DECISION_PARTS_MAX];
     uint32_t count;
@@ -81,7 +82,7 @@ struct deciding {
 static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 {
     const struct deciding *deciding = arg;
-    return timetable_next(deciding->copy, from_ms, ret_ms) &&
+    return timetable_next(deciding->copy, from_ms, ret_ms) && *ret_ms <= deciding->until_ms &&
            (!deciding->copies->has_lines || *ret_ms <= deciding->copies->given.until_ms);
 }
 
@@ -224,9 +225,11 @@ static void walk(struct deciding *deciding)
     struct due_time_walk due_times = {.kept = NULL};
     uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
     const int64_t now_ms = time_max(deciding->copies->now_ms, deciding->copies->given.until_ms);
-    if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, now_ms) && due_time_walk_on(&due_times, &budget))
-        copy->mark_ms =
+    if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, now_ms) && due_time_walk_on(&due_times, &budget)) {
+        const int64_t walked_ms =
             due_time_walk_end(&due_times, room_of(copy), true, &(struct due_time_sink){note_run, note_range, deciding});
+        copy->mark_ms = time_min(walked_ms, time_max(deciding->until_ms, copy->mark_ms));
+    }
     due_time_walk_deinit(&due_times);
 }
 
@@ -261,7 +264,12 @@ bool decide_is_due(const struct copies *copies, const struct copy *copy)
 
 void decide_copy(struct copies *copies, struct copy *copy)
 {
-    struct deciding deciding = {.copies = copies, .copy = copy};
+    decide_copy_until(copies, copy, INT64_MAX);
+}
+
+void decide_copy_until(struct copies *copies, struct copy *copy, int64_t until_ms)
+{
+    struct deciding deciding = {.copies = copies, .copy = copy, .until_ms = until_ms};
     if (has_due_time(copies, copy)) {
         skip_passed(copies, copy);
         walk(&deciding);

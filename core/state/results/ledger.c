@@ -14,9 +14,22 @@ const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_
     return NULL;
 }
 
+bool result_range_is_outdated(const struct result_range *range)
+{
+    return range->outcome == RUN_SUCCESS && range->reason == REASON_SUPERSEDED;
+}
+
+enum reason result_range_reason(const struct result_range *range)
+{
+    return result_range_is_outdated(range) ? REASON_NONE : range->reason;
+}
+
 enum run_status result_range_outcome(const struct result_range *range, int64_t due_ms)
 {
-    return range != NULL && due_ms >= range->first_ms ? range->outcome : RUN_PENDING;
+    if (range == NULL || due_ms < range->first_ms)
+        return RUN_PENDING;
+    const bool is_inside = due_ms > range->first_ms && due_ms < range->last_ms;
+    return is_inside && result_range_is_outdated(range) ? RUN_PENDING : range->outcome;
 }
 
 int64_t ledger_last_ms(const struct ledger *ledger)
@@ -175,6 +188,23 @@ bool ledger_add(struct ledger *ledger, struct result_range range)
     while (fill_gap(ledger, &range))
         is_new = true;
     return is_new;
+}
+
+bool ledger_add_outdated(struct ledger *ledger, struct result_range range, int64_t edited_ms)
+{
+    if (range.outcome != RUN_SUCCESS || range.reason != REASON_NONE || range.last_ms <= edited_ms)
+        return ledger_add(ledger, range);
+
+    bool is_new = false;
+    if (range.first_ms <= edited_ms) {
+        const struct result_range before = part_of(&range, range.after_ms, edited_ms);
+        is_new = ledger_add(ledger, before);
+        range.after_ms = edited_ms;
+        range.first_ms = edited_ms + 1;
+        range.count = range.count > before.count ? range.count - before.count : 1;
+    }
+    range.reason = REASON_SUPERSEDED;
+    return ledger_add(ledger, range) || is_new;
 }
 
 /* --- the row --- */

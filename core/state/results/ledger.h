@@ -23,12 +23,17 @@ must_use enum status state_get_ledger(struct state_view *view, uint64_t job, uin
                                       struct error *err);
 /* The range with after_ms < due_ms <= last_ms; NULL: the host has not reported on that time. Borrowed. */
 const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_ms);
+/* Successes by a schedule that an edit had replaced. The new schedule may have other times between them. */
+bool result_range_is_outdated(const struct result_range *range);
+enum reason result_range_reason(const struct result_range *range); /* of each of its due times */
 /* PENDING: the range does not say, or is NULL. */
 enum run_status result_range_outcome(const struct result_range *range, int64_t due_ms);
 int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that is reported; 0: none */
 
 /* Adds what is new in `range`. False: nothing is. */
 bool ledger_add(struct ledger *ledger, struct result_range range);
+/* The same for a host whose schedule may be outdated after `edited_ms`. */
+bool ledger_add_outdated(struct ledger *ledger, struct result_range range, int64_t edited_ms);
 int64_t ledger_failures_in_row(const struct ledger *ledger); /* since the newest success */
 
 /* The due times since the newest success that have failed or were missed: from one time on, and after the other. */

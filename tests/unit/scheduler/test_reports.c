@@ -178,24 +178,68 @@ static void a_boot_and_an_outdated_schedule_concern_only_their_host(void **state
     assert_int_equal(troubles_of(s.w, s.serial), 0);
 }
 
-/* The job is edited. A host whose clock is a second ahead still runs the first version. */
-static struct scene report_early_after_edit(struct world *w, uint32_t level, const char *new_schedule)
+static struct scene begin_at_level(struct world *w, uint32_t level)
 {
     struct buffer command = command_buffer();
     feature_level_encode(level, &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     struct scene s = scene_begin(w, hourly_job("*", true));
     scene_pass(&s, SECOND);
+    return s;
+}
 
-    struct job_put put = {.id = s.job, .expected_version = 1, .spec = w->jobs[s.serial], .document = {"{}", 2}};
+static void edit_job(const struct scene *s, const char *new_schedule)
+{
+    struct job_put put = {.id = s->job, .expected_version = 1, .spec = s->w->jobs[s->serial], .document = {"{}", 2}};
     if (new_schedule != NULL) {
         put.spec.schedules[0] = new_schedule;
         put.resets_mark = true;
     }
-    command = command_buffer();
+    struct buffer command = command_buffer();
     job_put_encode(&put, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    assert_int_equal(world_apply(s->w, &command).status, STATUS_OK);
+}
 
+/* Host 1 reports single runs of the old schedule, and host 2 a range. Each has succeeded for the time before the edit.
+ * Returns the successes that they get for the new times. */
+static int count_unearned_successes(struct world *w, uint32_t level)
+{
+    struct scene s = begin_at_level(w, level);
+    pass_to(&s, 2);
+    scene_pass(&s, MINUTE);
+    edit_job(&s, "30 * * * *");
+    pass_to(&s, 4);
+    for (uint32_t number = 1; number <= 4; number++)
+        succeed(&s, 1, 1, number);
+    assert_int_equal(tell(&s, range_of(&s, 2, 1, 4, RUN_SUCCESS)), STATUS_OK);
+    assert_int_equal(tell(&s, range_of(&s, 2, 1, 4, RUN_SUCCESS)), STATUS_STALE);
+    scene_pass(&s, HOUR);
+
+    const struct id before = run_of(&s, 2);
+    assert_int_equal(hosts_of(w, &before, "success"), 2);
+    int count = 0;
+    for (uint32_t number = 2; number <= 3; number++) {
+        const struct id run = due_run_id(&s.job, due_of(&s, number) + 30 * MINUTE);
+        count += (int)hosts_of(w, &run, "success");
+    }
+    return count;
+}
+
+static void successes_by_an_old_schedule_cover_no_new_time(void **state)
+{
+    assert_int_equal(count_unearned_successes(*state, LEVEL_REPAIRS), 0);
+}
+
+static void at_level_5_successes_by_an_old_schedule_cover_new_times(void **state)
+{
+    assert_int_equal(count_unearned_successes(*state, 5), 3);
+}
+
+/* A host whose clock is a second ahead still runs the first version. */
+static struct scene report_early_after_edit(struct world *w, uint32_t level, const char *new_schedule)
+{
+    struct scene s = begin_at_level(w, level);
+    edit_job(&s, new_schedule);
     scene_pass(&s, due_of(&s, 1) - SECOND - w->f->now_ms);
     succeed(&s, 2, 2, 1);
     pass_to(&s, 1);
@@ -590,6 +634,8 @@ int main(void)
         CASE(a_due_time_during_the_adoption_is_not_missed),
         CASE(a_cancel_reaches_the_hosts_that_run),
         CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
+        CASE(successes_by_an_old_schedule_cover_no_new_time),
+        CASE(at_level_5_successes_by_an_old_schedule_cover_new_times),
         CASE(an_early_host_with_an_old_schedule_is_alone),
         CASE(at_level_5_an_early_host_with_any_old_version_is_alone),
         CASE(an_early_host_with_an_old_version_hides_no_other_host),

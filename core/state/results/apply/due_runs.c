@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "lib/base/time_order.h"
 #include "state/copies/read.h"
 #include "state/results/apply/results_internal.h"
 #include "state/retention/history.h"
@@ -216,19 +217,33 @@ static enum status take_version(struct apply *a, const struct job_spec *spec, co
     return or_absent(status);
 }
 
+enum status due_report_find_outdated(struct apply *a, uint64_t job, const struct due_report *item, int64_t *ret_ms)
+{
+    struct job_copies copies;
+    TRY(state_get_job_copies(&a->view, &item->job, &copies, a->err));
+    struct job_row version = {.updated_ms = 0};
+    TRY(or_absent(apply_get(a, KEY(&versions_table, job, item->job_version), &version)));
+    *ret_ms = INT64_MAX;
+    if (copies.reset_ms <= version.updated_ms)
+        return STATUS_OK;
+
+    /* Only the newest change of the due times is recorded, so any edit before it may have been another one. */
+    const enum status status = apply_get(a, KEY(&versions_table, job, item->job_version + 1), &version);
+    *ret_ms = status ? copies.reset_ms : earlier(version.updated_ms, copies.reset_ms);
+    return or_absent(status);
+}
+
 /* Whether the host has an old version of the job, and no edit since then has moved the due times. */
 static enum status find_if_times_stayed(struct apply *a, const struct job_spec *spec, const struct due_report *item,
                                         bool *ret)
 {
-    if (!has_rule(a, RULE_OLD_COPY_SHARES_RUN) || item->job_version >= spec->version)
+    if (!has_rule(a, RULE_OLD_COPIES) || item->job_version >= spec->version)
         return STATUS_OK;
 
-    struct job_copies copies;
-    TRY(state_get_job_copies(&a->view, &spec->id, &copies, a->err));
-    struct job_row held;
-    const enum status status = apply_get(a, KEY(&versions_table, spec->serial, item->job_version), &held);
-    *ret = status == STATUS_OK && copies.reset_ms <= held.updated_ms;
-    return or_absent(status);
+    int64_t outdated_ms;
+    TRY(due_report_find_outdated(a, spec->serial, item, &outdated_ms));
+    *ret = outdated_ms == INT64_MAX;
+    return STATUS_OK;
 }
 
 /* Each host starts at its own time. Other schedules have only whole seconds. */

@@ -22,6 +22,7 @@ struct reporting {
     /* Of the current item: */
     struct due_report item;
     uint64_t job;         /* 0: it is deleted, or the host has no copy; then only a round that waits takes it */
+    uint32_t job_version; /* the newest */
     bool tracks_hosts;    /* the health of the job follows from that of its hosts */
     bool is_old, is_late; /* is_late: a part of a backlog */
     bool is_new;          /* for the ledger */
@@ -255,6 +256,7 @@ static enum status read_job(struct reporting *p)
     if (status || (status = glance_spec(p->a, job.serial, &spec)))
         return status;
     p->job = job.serial;
+    p->job_version = job.version;
     p->tracks_hosts = job_tracks_hosts(&spec.rules);
     return STATUS_OK;
 }
@@ -311,14 +313,19 @@ static enum status enter_result(struct reporting *p)
 {
     const struct due_report *item = &p->item;
     const struct run_report *report = &item->report;
-    p->is_new = ledger_add(&p->ledger, (struct result_range){.after_ms = item->after_ms,
-                                                             .first_ms = item->due_ms,
-                                                             .last_ms = item->last_ms,
-                                                             .count = item->count,
-                                                             .failed = item->failed,
-                                                             .skipped = item->skipped,
-                                                             .outcome = report->outcome,
-                                                             .reason = report->reason});
+    int64_t outdated_ms = INT64_MAX;
+    if (item->job_version != 0 && item->job_version < p->job_version && has_rule(p->a, RULE_OLD_COPIES))
+        TRY(due_report_find_outdated(p->a, p->job, item, &outdated_ms));
+
+    const struct result_range range = {.after_ms = item->after_ms,
+                                       .first_ms = item->due_ms,
+                                       .last_ms = item->last_ms,
+                                       .count = item->count,
+                                       .failed = item->failed,
+                                       .skipped = item->skipped,
+                                       .outcome = report->outcome,
+                                       .reason = report->reason};
+    p->is_new = ledger_add_outdated(&p->ledger, range, outdated_ms);
     if (!p->is_new)
         return STATUS_OK;
     enum status status = apply_put(p->a, KEY(&ledgers_table, p->job, item->host), &p->ledger);

@@ -31,6 +31,9 @@ must_use enum status write_reported_run(struct rollout *r, const struct host_run
 
 /* Creates the round that a report is about, if it may have one. Changes nothing if the run exists. */
 must_use enum status due_run_create(struct apply *a, uint64_t job, const struct due_report *item);
+/* For a report of an old version: after which time the job may have had other due times. INT64_MAX: it never had. */
+must_use enum status due_report_find_outdated(struct apply *a, uint64_t job, const struct due_report *item,
+                                              int64_t *ret_ms);
 /* Begins a run that a host has already, at its place among the runs of the job. The caller saves the marks. */
 must_use enum status due_run_insert(struct apply *a, const struct job_spec *plan, struct job_marks *marks,
                                     struct open_run *run);

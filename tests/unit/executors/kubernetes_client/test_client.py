@@ -299,7 +299,9 @@ class Plugins(Case):
 
     def setUp(self):
         super().setUp()
-        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        home = tempfile.TemporaryDirectory()
+        self.addCleanup(home.cleanup)
+        self.home = Path(home.name)
         self.plugin = self.home / "plugin"
         self.plugin.write_text(PLUGIN)
         self.plugin.chmod(0o755)
