@@ -47,12 +47,9 @@ static enum status judge(const struct choice *choice, struct error *err)
                             : error_set_field(err, STATUS_INVALID, "/hosts", "leaves out all hosts of the job");
 }
 
-enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
-                               struct error *err)
+static enum status add_hosts(struct state_view *view, const struct job_spec *spec, struct choice *choice,
+                             struct error *err)
 {
-    struct choice choice = {.patterns = patterns};
-    if (!job_runs_on_hosts(&spec->rules))
-        return error_set_field(err, STATUS_INVALID, "/hosts", "needs a job that runs on hosts; this one runs on nodes");
     struct rows rows = rows_of(view, KEY(&hosts_table), err);
     struct host_row host;
     enum status status = STATUS_OK;
@@ -60,8 +57,28 @@ enum status hosts_check_choice(struct state_view *view, const struct job_spec *s
         bool is_of_job = false;
         status = budget_is_spent() ? budget_refusal(err) : is_host_of_job(view, spec, &host, &is_of_job, err);
         if (is_of_job)
-            add_host(&choice, host.name);
+            add_host(choice, host.name);
     }
-    status = rows_end(&rows, status);
-    return status ? status : judge(&choice, err);
+    return rows_end(&rows, status);
+}
+
+enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
+                               struct error *err)
+{
+    struct choice choice = {.patterns = patterns};
+    if (!job_runs_on_hosts(&spec->rules))
+        return error_set_field(err, STATUS_INVALID, "/hosts", "needs a job that runs on hosts; this one runs on nodes");
+    TRY(add_hosts(view, spec, &choice, err));
+    return judge(&choice, err);
+}
+
+enum status hosts_check_old_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
+                                   struct error *err)
+{
+    struct choice choice = {.patterns = patterns};
+    TRY(add_hosts(view, spec, &choice, err));
+    if (!choice.has_host)
+        return error_set(err, STATUS_CONFLICT,
+                         "the job has none of the hosts of this run any more; trigger it instead");
+    return STATUS_OK;
 }

@@ -5,11 +5,13 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "node/api/hosts/hosts.h"
 #include "node/views/run_json.h"
 #include "model/hosts.h"
 #include "node/job/masks.h"
 #include "model/tags.h"
 #include "state/restore/strays.h"
+#include "state/hosts/match.h"
 #include "state/hosts/read.h"
 #include "state/rounds/read.h"
 #include "exec/attempt/params.h"
@@ -97,6 +99,8 @@ static enum status read_job(struct state_view *view, struct job_replay *ret, str
         return status;
     if (spec.rules.ping_grace_ms > 0)
         return error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
+    if (ret->only_hosts.size > 0 && job_runs_on_hosts(&spec.rules))
+        TRY(hosts_check_old_choice(view, &spec, ret->cause.only_hosts, err));
     ret->job = spec.id;
     ret->placement = spec.placement;
     ret->is_on_all_hosts = spec.rules.on_all_hosts != 0;
@@ -124,7 +128,7 @@ static enum status read_version(struct state_view *view, struct job_replay *ret,
 enum status job_replay_read(struct state_view *view, const struct id *run, bool uses_present, struct buffer *overrides,
                             struct job_replay *ret, struct error *err)
 {
-    *ret = (struct job_replay){.cause = {.trigger = TRIGGER_REPLAY}};
+    *ret = (struct job_replay){.run = *run, .cause = {.trigger = TRIGGER_REPLAY}};
     enum status status = read_run(view, run, overrides, ret, err);
     if (status == STATUS_OK)
         status = read_job(view, ret, err);
@@ -198,8 +202,8 @@ enum status job_replay_keep_failed(struct state_view *view, const struct id *run
     return check_not_repeated(view, run, replay->serial, err);
 }
 
-enum status job_replay_check_repair(struct state_view *view, const struct job_replay *replay, bool *ret_is_resumed,
-                                    struct error *err)
+static enum status check_step(struct state_view *view, const struct job_replay *replay, bool *ret_is_resumed,
+                              struct error *err)
 {
     char when[TIME_TEXT_SIZE];
     struct round_row round;
@@ -215,6 +219,18 @@ enum status job_replay_check_repair(struct state_view *view, const struct job_re
     time_format(step.completed_ms, when);
     return error_set(err, STATUS_CONFLICT, "the step of this run was %s at %s",
                      step.end.reason == REASON_MARKED_DONE ? "marked as done" : "repaired", when);
+}
+
+enum status job_replay_check_repair(struct state_view *view, const struct job_replay *replay, bool *ret_is_resumed,
+                                    struct error *err)
+{
+    TRY(check_step(view, replay, ret_is_resumed, err));
+    if (replay->has_succeeded || replay->only_hosts.size == 0)
+        return STATUS_OK;
+
+    /* The retry of a run on chosen hosts has a round of its own. */
+    const enum status status = check_not_repeated(view, &replay->run, replay->serial, err);
+    return status == STATUS_CONFLICT ? error_set(err, status, "a retry has already repeated this run") : status;
 }
 
 void job_replay_deinit(struct job_replay *replay)

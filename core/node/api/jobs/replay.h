@@ -5,6 +5,7 @@
 #include "node/api/request/context.h"
 
 struct job_replay {
+    struct id run;
     struct id round;            /* of the run */
     struct trigger_cause cause; /* version, executor and scheduled time of the run */
     struct id call;             /* whose idempotency key the run had; zero: none */

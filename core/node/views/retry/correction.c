@@ -254,7 +254,7 @@ static enum status warn_of_kept(struct retry_planner *p, struct round_reader *r,
         job_label_deinit(&label);
         warnings_add_about(
             warnings, "old_values_kept", "", SUBJECT("job", label.name),
-            "%s is not repeated, and keeps its result for the old values%s; afterwards, round retry --from %s "
+            "%s is not repeated%s, and keeps its result for the old values; afterwards, round retry --from %s "
             "repeats it with the new ones",
             label.name, is_partial ? " where it has succeeded" : "", label.name);
     }
