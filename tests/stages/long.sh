@@ -129,7 +129,7 @@ part_python39() { # the main tests with Python 3.9
     check "Python 3.9" micromamba create -q -y -p "$work/python" -c conda-forge python=3.9 aiosmtpd || return
     check "its choice" cmake -B build -DPython3_EXECUTABLE="$work/python/bin/python3" >/dev/null &&
         main_suite
-    cmake -B build -UPython3_EXECUTABLE >/dev/null
+    cmake -B build -U '*Python3_*' >/dev/null
 }
 
 part_workflow() { # the workflow for GitHub, with actionlint
