@@ -81,6 +81,7 @@ static const char *hint_of_line(const char *line)
         {"*[0-9]: * -*: not found", is_quoted},
         {"*: /*: not found", LACKS_INTERPRETER},
         {"/usr/bin/env: *: No such file or directory", is_off_path},
+        {"env: *: No such file or directory", is_off_path},
         {NULL, NULL},
     };
     static const struct hint complaints[] = {

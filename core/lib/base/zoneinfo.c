@@ -288,6 +288,8 @@ static void consider(void *arg, struct bytes name, struct bytes target)
 void zoneinfo_nearest(void *directory_or_null, const char *name, char *out, size_t out_size)
 {
     const char *directory = directory_of(directory_or_null);
+    if (strcasecmp(name, "CEST") == 0) /* the zone CET has that summer time */
+        name = "CET";
     size_t size = strnlen(name, NEAREST_WORD_MAX);
     /* If more than a third of the letters differ, it is another word. */
     struct search search = {.name = name, .name_size = size, .best = size / 3 + 1, .out = out, .out_size = out_size};
@@ -297,8 +299,7 @@ void zoneinfo_nearest(void *directory_or_null, const char *name, char *out, size
     /* An abbreviation with one other letter is another part of the world: IST is not EST. */
     const bool is_short = size > 0 && size <= strlen("AEST");
     const bool is_abbreviation = is_short && strchr("Tt", name[size - 1]) != NULL;
-    const bool is_summer_of_cet = strcasecmp(name, "CEST") == 0;
-    if (is_abbreviation && !is_summer_of_cet)
+    if (is_abbreviation)
         search.best = 1;
     if (!walk_list(directory, "tzdata.zi", consider, &search) &&
         !walk_list(directory, "zone1970.tab", consider, &search))
