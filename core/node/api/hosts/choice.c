@@ -1,6 +1,7 @@
 /* The hosts that a trigger chooses among those of its job. The messages name no host that the caller has not named. */
 #include "node/api/hosts/hosts.h"
 
+#include "lib/base/cleanup.h"
 #include "lib/base/loop/budget.h"
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
@@ -47,9 +48,12 @@ static enum status judge(const struct choice *choice, struct error *err)
                             : error_set_field(err, STATUS_INVALID, "/hosts", "leaves out all hosts of the job");
 }
 
-static enum status add_hosts(struct state_view *view, const struct job_spec *spec, struct choice *choice,
-                             struct error *err)
+enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
+                               struct error *err)
 {
+    struct choice choice = {.patterns = patterns};
+    if (!job_runs_on_hosts(&spec->rules))
+        return error_set_field(err, STATUS_INVALID, "/hosts", "needs a job that runs on hosts; this one runs on nodes");
     struct rows rows = rows_of(view, KEY(&hosts_table), err);
     struct host_row host;
     enum status status = STATUS_OK;
@@ -57,28 +61,27 @@ static enum status add_hosts(struct state_view *view, const struct job_spec *spe
         bool is_of_job = false;
         status = budget_is_spent() ? budget_refusal(err) : is_host_of_job(view, spec, &host, &is_of_job, err);
         if (is_of_job)
-            add_host(choice, host.name);
+            add_host(&choice, host.name);
     }
-    return rows_end(&rows, status);
+    status = rows_end(&rows, status);
+    return status ? status : judge(&choice, err);
 }
 
-enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
-                               struct error *err)
+enum status hosts_check_old_choice(struct state_view *view, uint64_t job, struct bytes patterns, struct error *err)
 {
-    struct choice choice = {.patterns = patterns};
-    if (!job_runs_on_hosts(&spec->rules))
-        return error_set_field(err, STATUS_INVALID, "/hosts", "needs a job that runs on hosts; this one runs on nodes");
-    TRY(add_hosts(view, spec, &choice, err));
-    return judge(&choice, err);
-}
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    struct job_spec spec;
+    TRY(row_load(view, KEY(&sched_table, job), &kept, &spec, err));
 
-enum status hosts_check_old_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
-                                   struct error *err)
-{
-    struct choice choice = {.patterns = patterns};
-    TRY(add_hosts(view, spec, &choice, err));
-    if (!choice.has_host)
-        return error_set(err, STATUS_CONFLICT,
-                         "the job has none of the hosts of this run any more; trigger it instead");
-    return STATUS_OK;
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    struct host_row host;
+    enum status status = STATUS_OK;
+    bool has_host = false;
+    while (!status && !has_host && rows_next(&rows, &host))
+        if (host_patterns_match(patterns, host.name))
+            status = is_host_of_job(view, &spec, &host, &has_host, err);
+    TRY(rows_end(&rows, status));
+    if (has_host)
+        return STATUS_OK;
+    return error_set(err, STATUS_CONFLICT, "the job has none of the hosts of this run any more; trigger it instead");
 }

@@ -27,7 +27,7 @@ void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, str
 must_use enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
                                         struct error *err);
 /* For a replay, which needs only one of the hosts. CONFLICT with a message. */
-must_use enum status hosts_check_old_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
+must_use enum status hosts_check_old_choice(struct state_view *view, uint64_t job, struct bytes patterns,
                                             struct error *err);
 
 enum { HOST_KEY_TEXT_SIZE = sizeof "sha256:" + 2 * HOST_DIGEST_SIZE };

@@ -11,7 +11,6 @@
 #include "node/job/masks.h"
 #include "model/tags.h"
 #include "state/restore/strays.h"
-#include "state/hosts/match.h"
 #include "state/hosts/read.h"
 #include "state/rounds/read.h"
 #include "exec/attempt/params.h"
@@ -99,8 +98,6 @@ static enum status read_job(struct state_view *view, struct job_replay *ret, str
         return status;
     if (spec.rules.ping_grace_ms > 0)
         return error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
-    if (ret->only_hosts.size > 0 && job_runs_on_hosts(&spec.rules))
-        TRY(hosts_check_old_choice(view, &spec, ret->cause.only_hosts, err));
     ret->job = spec.id;
     ret->placement = spec.placement;
     ret->is_on_all_hosts = spec.rules.on_all_hosts != 0;
@@ -139,6 +136,8 @@ enum status job_replay_read(struct state_view *view, const struct id *run, bool 
     if (status == STATUS_OK && job_has_hosts(ret->document) != job_has_hosts(ret->present))
         status = error_set(err, STATUS_CONFLICT,
                            "the job has moved between nodes and hosts since this run; trigger it instead");
+    if (status == STATUS_OK && ret->only_hosts.size > 0 && job_has_hosts(ret->present))
+        status = hosts_check_old_choice(view, ret->serial, ret->cause.only_hosts, err);
     if (status != STATUS_OK)
         job_replay_deinit(ret);
     return status;
