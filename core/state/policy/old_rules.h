@@ -165,8 +165,9 @@ enum rule {
     /* A run awaits no other host if one with an old version reports it first. Successes by an old schedule also count
      * for the new due times between them. */
     RULE_OLD_COPIES = 6,
-    /* If a repetition on chosen hosts fails after a dismissal, no retry closes its problem. */
-    RULE_NARROWED_RETRY_CLOSES = 6,
+    /* If a repetition on chosen hosts fails after a dismissal, no retry closes its problem. After a failed retry,
+     * a problem may outlast the last host that lacks its work. */
+    RULE_FAILED_RETRIES = 6,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -182,7 +182,7 @@ static enum status fits_problem_of_hosts(struct job_problems *p, const struct wo
         return status;
     const bool is_retry = work->trigger == TRIGGER_REPLAY && problem.host_count > 0 && gap->first_ms == problem.last_ms;
     *ret = problem.whole_ms == 0 && (is_retry || (gap->is_of_hosts && rollout_total(&rollout) > 0));
-    if (!*ret || !work->has_hosts || !has_rule(p->a, RULE_NARROWED_RETRY_CLOSES))
+    if (!*ret || !work->has_hosts || !has_rule(p->a, RULE_FAILED_RETRIES))
         return STATUS_OK;
 
     /* The failure of an old round reaches the rows only while their problem is open; see host_health_follow. */
@@ -221,6 +221,21 @@ static bool has_done_or_lacks(void *arg, const struct host_run *run)
     return *has_all;
 }
 
+/* A retry that fails changes nothing about which hosts lacked the work, so the run that it repeats still counts. */
+static enum status find_repeated_run(struct apply *a, struct id *execution, struct rollout_row *ret)
+{
+    enum { REPEATS_READ_MAX = 64 };
+    TRY(apply_get(a, KEY(&rollouts_table, execution), ret));
+    if (!has_rule(a, RULE_FAILED_RETRIES))
+        return STATUS_OK;
+
+    for (int i = 0; i < REPEATS_READ_MAX && !id_is_zero(&ret->failed_of); i++) {
+        *execution = ret->failed_of;
+        TRY(apply_get(a, KEY(&rollouts_table, execution), ret));
+    }
+    return STATUS_OK;
+}
+
 /* Whether the newest failure is a run on all hosts, later than the time that all of them lack, and has left no host
  * out. Then the rows of the hosts say who still lacks that time. */
 static enum status rows_have_whole(struct apply *a, const struct problem *problem, bool *ret)
@@ -230,11 +245,12 @@ static enum status rows_have_whole(struct apply *a, const struct problem *proble
     *ret = false;
     if (failed->count == 0 || failed->due_ms <= problem->whole_ms)
         return STATUS_OK;
-    const enum status status = apply_get(a, KEY(&rollouts_table, &failed->execution), &rollout);
+    struct id execution = failed->execution;
+    const enum status status = find_repeated_run(a, &execution, &rollout);
     if (status || !rollout.is_all || rollout.has_only_hosts ||
         (rollout.round_flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION | STEP_ONLY_MISSING)) != 0)
         return or_absent(status);
-    return or_absent(state_walk_host_runs(&a->view, &failed->execution, 0, has_done_or_lacks, ret, a->err));
+    return or_absent(state_walk_host_runs(&a->view, &execution, 0, has_done_or_lacks, ret, a->err));
 }
 
 enum status problem_follow_hosts(struct job_problems *p, struct problem *problem, bool adds_misses)
