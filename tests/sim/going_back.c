@@ -108,6 +108,10 @@ void going_back_check_node(struct node *node)
 {
     struct disk *disk = &node->disk;
     const uint64_t held = node->status.commit < node->status.persisted ? node->status.commit : node->status.persisted;
+    /* A copy with all entries may still lack a vote. */
+    const bool repeats_election = node->status.term == disk->lost_term && node->status.role == RAFT_CANDIDATE;
+    if (disk->hard.term < disk->lost_term || repeats_election)
+        return;
     if (held < disk->suspect_until && raft_term_at(node->raft, held) <= disk->lost_term)
         return;
     disk->suspect_until = disk->lost_term = 0;

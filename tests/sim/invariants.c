@@ -190,7 +190,10 @@ static void check_vote_leaves(struct sim *sim, const struct node *node, const st
 {
     const struct raft_hard_state *hard = &node->disk.hard;
     need(sim, node, m, hard->term > m->term || (hard->term == m->term && hard->vote == vote), "the vote");
-    oracle_vote(sim, node->id, m->term, vote);
+    /* An old disk has forgotten the votes of these terms, and the network keeps such a node out of elections. */
+    const bool is_forgotten = m->term <= node->disk.lost_term && going_back_drops(sim, m);
+    if (!is_forgotten)
+        oracle_vote(sim, node->id, m->term, vote);
 }
 
 void check_leaves(struct sim *sim, const struct node *node, const struct raft_message *m)
