@@ -110,6 +110,32 @@ class NewSchedule(TestCase):
         self.node.clock.step(MINUTE_S)
         self.assertEqual([run["status"] for run in self.node.executions("job")], ["success"])
 
+    def check_runs_by_the_old_schedule(self, status, *failing):
+        self.begin("38,42,46 * * * *")
+        self.fleet.fail("job", *failing)
+        agent = self.fleet.agents["web-1"]
+        agent.stop()
+        self.assertEqual(self.node.patch("/api/v1/jobs/job", {"schedule": "40,42,44 0 * * *"}).status, 200)
+        self.node.stop()
+        agent.spawn()
+        self.node.clock.step(12 * MINUTE_S)
+        self.node.start()
+        self.node.clock.step(70 * MINUTE_S)
+
+        self.assertEqual(len(self.fleet.started("job")), 3)
+        runs = self.node.executions("job", status=status)
+        self.assertEqual([run["scheduled_time"][14:16] for run in runs], ["46", "42", "38"])
+        for time in ("00:40", "00:44"):
+            answer = self.node.get(f"/api/v1/jobs/job/explain?at=2035-01-01T{time}:00Z").json["answers"][0]
+            self.assertEqual(answer["result"], "unknown")
+            self.assertIn("followed the old schedule until 2035-01-01 00:46", answer["detail"])
+
+    def test_old_successes_count_for_no_new_time(self):
+        self.check_runs_by_the_old_schedule("success")
+
+    def test_old_failures_count_for_no_new_time(self):
+        self.check_runs_by_the_old_schedule("failed", "web-1")
+
 
 class Restore(TestCase):
     def test_a_report_corrects_a_run_that_the_restore_has_ended(self):

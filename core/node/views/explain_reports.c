@@ -47,7 +47,7 @@ static void judge_range(const struct explain_context *e, const char *host, const
     if (due_ms < range->first_ms) {
         verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(REASON_NOT_REPORTED));
         verdict_say(verdict, "The copy of the job on %s was not due then: an edit had not reached the host.", host);
-    } else if (outcome == RUN_PENDING && result_range_is_outdated(range)) {
+    } else if (outcome == RUN_PENDING && range->outcome != RUN_PENDING) {
         verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
         verdict_say(verdict, "An edit had not reached the host %s, which followed the old schedule until %s.", host,
                     verdict_when(e, range->last_ms, last));
@@ -59,8 +59,7 @@ static void judge_range(const struct explain_context *e, const char *host, const
                     verdict_when(e, range->last_ms, last), (long long)range->failed, (long long)range->skipped);
     } else {
         verdict_say(verdict, "The host %s has reported the status %s.", host, run_status_name(outcome));
-        verdict_judge_reason(verdict, outcome == RUN_SKIPPED ? EXPLAIN_SKIPPED : EXPLAIN_RAN,
-                             result_range_reason(range));
+        verdict_judge_reason(verdict, outcome == RUN_SKIPPED ? EXPLAIN_SKIPPED : EXPLAIN_RAN, range->reason);
     }
 }
 

@@ -162,7 +162,7 @@ enum rule {
     RULE_OUTPUT_PROBLEM = 6, /* no problem says that a node deletes output */
     RULE_HOMES = 6,          /* a command goes to the least loaded node, and no run names the nodes that were absent */
     RULE_RUN_STAYS_WITH_COPY = 6, /* after two quick moves, the cluster also starts a due time that an agent has */
-    /* A run awaits no other host if one with an old version reports it first. Successes by an old schedule also count
+    /* A run awaits no other host if one with an old version reports it first. Results by an old schedule also count
      * for the new due times between them. */
     RULE_OLD_COPIES = 6,
     /* If a repetition on chosen hosts fails after a dismissal, no retry closes its problem. After a failed retry,

@@ -14,22 +14,12 @@ const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_
     return NULL;
 }
 
-bool result_range_is_outdated(const struct result_range *range)
-{
-    return range->outcome == RUN_SUCCESS && range->reason == REASON_SUPERSEDED;
-}
-
-enum reason result_range_reason(const struct result_range *range)
-{
-    return result_range_is_outdated(range) ? REASON_NONE : range->reason;
-}
-
 enum run_status result_range_outcome(const struct result_range *range, int64_t due_ms)
 {
     if (range == NULL || due_ms < range->first_ms)
         return RUN_PENDING;
     const bool is_inside = due_ms > range->first_ms && due_ms < range->last_ms;
-    return is_inside && result_range_is_outdated(range) ? RUN_PENDING : range->outcome;
+    return is_inside && range->is_outdated ? RUN_PENDING : range->outcome;
 }
 
 int64_t ledger_last_ms(const struct ledger *ledger)
@@ -64,6 +54,7 @@ static void join_next(struct ledger *ledger, uint32_t index)
         range->outcome = RUN_PENDING;
         range->reason = REASON_NONE;
     }
+    range->is_outdated = range->is_outdated || next->is_outdated;
     range->last_ms = next->last_ms;
     range->count = sum(range->count, next->count);
     range->failed = sum(range->failed, next->failed);
@@ -76,13 +67,18 @@ static bool touches_next(const struct ledger *ledger, uint32_t index)
     return ledger->ranges[index].last_ms == ledger->ranges[index + 1].after_ms;
 }
 
+static bool are_alike(const struct result_range *a, const struct result_range *b)
+{
+    return a->outcome == b->outcome && a->reason == b->reason && a->is_outdated == b->is_outdated;
+}
+
 /* A gap waits for its report, so it is closed only if nothing else makes space. */
 static void tidy(struct ledger *ledger)
 {
     uint32_t oldest = 0;
     for (uint32_t i = ledger->count - 1; i > 0; i--) {
         const struct result_range *range = &ledger->ranges[i - 1];
-        if (touches_next(ledger, i - 1) && range->outcome == range[1].outcome && range->reason == range[1].reason)
+        if (touches_next(ledger, i - 1) && are_alike(range, range + 1))
             join_next(ledger, i - 1);
     }
     if (ledger->count <= LEDGER_RANGES_MAX)
@@ -192,7 +188,8 @@ bool ledger_add(struct ledger *ledger, struct result_range range)
 
 bool ledger_add_outdated(struct ledger *ledger, struct result_range range, int64_t edited_ms)
 {
-    if (range.outcome != RUN_SUCCESS || range.reason != REASON_NONE || range.last_ms <= edited_ms)
+    const bool has_run = range.outcome != RUN_PENDING && range.outcome != RUN_SKIPPED;
+    if (!has_run || range.last_ms <= edited_ms)
         return ledger_add(ledger, range);
 
     bool is_new = false;
@@ -203,11 +200,13 @@ bool ledger_add_outdated(struct ledger *ledger, struct result_range range, int64
         range.first_ms = edited_ms + 1;
         range.count = range.count > before.count ? range.count - before.count : 1;
     }
-    range.reason = REASON_SUPERSEDED;
+    range.is_outdated = true;
     return ledger_add(ledger, range) || is_new;
 }
 
 /* --- the row --- */
+
+enum { OUTDATED_BIT = 0x80 }; /* in the byte of the outcome */
 
 static void ledger_encode(const struct ledger *ledger, struct buffer *out)
 {
@@ -219,9 +218,18 @@ static void ledger_encode(const struct ledger *ledger, struct buffer *out)
         put_i64(out, range->count);
         put_i64(out, range->failed);
         put_i64(out, range->skipped);
-        put_u8(out, (uint8_t)range->outcome);
+        put_u8(out, (uint8_t)(range->outcome | (range->is_outdated ? OUTDATED_BIT : 0)));
         put_u8(out, (uint8_t)range->reason);
     }
+}
+
+static void take_outcome(struct reader *r, struct result_range *range)
+{
+    const uint8_t byte = take_u8(r);
+    const int outcome = byte & ~OUTDATED_BIT;
+    r->failed |= outcome >= RUN_STATUS_COUNT;
+    range->outcome = r->failed ? RUN_PENDING : (enum run_status)outcome;
+    range->is_outdated = (byte & OUTDATED_BIT) != 0;
 }
 
 static enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *err)
@@ -236,7 +244,7 @@ static enum status ledger_decode(struct bytes row, struct ledger *ret, struct er
         range->count = take_i64(&r);
         range->failed = take_i64(&r);
         range->skipped = take_i64(&r);
-        range->outcome = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
+        take_outcome(&r, range);
         range->reason = (enum reason)take_enum(&r, REASON_COUNT);
         r.failed |= range->after_ms < (ret->count > 0 ? range[-1].last_ms : 0) || range->first_ms <= range->after_ms ||
                     range->last_ms < range->first_ms ||

@@ -12,6 +12,7 @@ struct result_range {
     int64_t count, failed, skipped; /* due times; the last two are parts of the first */
     enum run_status outcome;        /* PENDING: mixed results */
     enum reason reason;
+    bool is_outdated; /* an edit had replaced the schedule, and the new one may have other times in between */
 };
 struct ledger {
     uint32_t count;
@@ -23,9 +24,6 @@ must_use enum status state_get_ledger(struct state_view *view, uint64_t job, uin
                                       struct error *err);
 /* The range with after_ms < due_ms <= last_ms; NULL: the host has not reported on that time. Borrowed. */
 const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_ms);
-/* Successes by a schedule that an edit had replaced. The new schedule may have other times between them. */
-bool result_range_is_outdated(const struct result_range *range);
-enum reason result_range_reason(const struct result_range *range); /* of each of its due times */
 /* PENDING: the range does not say, or is NULL. */
 enum run_status result_range_outcome(const struct result_range *range, int64_t due_ms);
 int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that is reported; 0: none */

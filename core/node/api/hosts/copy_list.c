@@ -43,8 +43,7 @@ static void write_ranges(const struct ledger *ledger, struct json_writer *w)
         json_member_int(w, "failed", range->failed);
         json_member_int(w, "skipped", range->skipped);
         json_member_string(w, "status", range->outcome != RUN_PENDING ? run_status_name(range->outcome) : NULL);
-        const enum reason reason = result_range_reason(range);
-        json_member_string(w, "reason", reason != REASON_NONE ? reason_name(reason) : NULL);
+        json_member_string(w, "reason", range->reason != REASON_NONE ? reason_name(range->reason) : NULL);
         json_object_end(w);
     }
     json_array_end(w);

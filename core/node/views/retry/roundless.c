@@ -34,7 +34,10 @@ static enum status count_report(struct retry_planner *p, const struct work_key *
                          copy->name);
     }
 
-    const enum run_status outcome = result_range_outcome(ledger_find(&ledger, work->due_ms), work->due_ms);
+    const struct result_range *range = ledger_find(&ledger, work->due_ms);
+    /* Between two failures, the work is missing whether the host was due or not. */
+    const bool is_missing = range != NULL && range->first_ms <= work->due_ms && run_status_is_failure(range->outcome);
+    const enum run_status outcome = is_missing ? range->outcome : result_range_outcome(range, work->due_ms);
     reports->hosts++;
     reports->successes += outcome == RUN_SUCCESS;
     reports->unknown += outcome == RUN_PENDING || outcome == RUN_LOST;

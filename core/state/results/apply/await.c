@@ -373,7 +373,7 @@ enum status host_run_take_range(struct rollout *r, struct host_run *run, const s
     run->is_unanswered = false;
     run->error[0] = '\0';
     run->completed_ms = 0;
-    host_run_end(r, run, outcome, result_range_reason(range));
+    host_run_end(r, run, outcome, range->reason);
     if (outcome != RUN_SKIPPED && r->row.started_ms == 0)
         r->row.started_ms = r->row.scheduled_ms < r->a->wall_ms ? r->row.scheduled_ms : r->a->wall_ms;
     if (outcome != RUN_SKIPPED || range->reason != REASON_STOOD_DOWN)
