@@ -67,19 +67,33 @@ enum status hosts_check_choice(struct state_view *view, const struct job_spec *s
     return status ? status : judge(&choice, err);
 }
 
-enum status hosts_check_old_choice(struct state_view *view, uint64_t job, struct bytes patterns, struct error *err)
+enum status hosts_check_old_choice(struct state_view *view, const struct id *run, struct error *err)
 {
+    struct execution_row old;
+    TRY(state_get_execution(view, run, &old, err));
+    if (old.only_hosts.size == 0)
+        return STATUS_OK;
+    auto_buffer struct buffer patterns = {.limit = ENTRY_SIZE_MAX};
+    buffer_append(&patterns, old.only_hosts.data, old.only_hosts.size);
+    if (patterns.failed)
+        return error_no_memory(err);
+
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, job), &kept, &spec, err));
+    TRY(row_load(view, KEY(&sched_table, old.serial), &kept, &spec, err));
+    if (!job_runs_on_hosts(&spec.rules))
+        return STATUS_OK;
 
     struct rows rows = rows_of(view, KEY(&hosts_table), err);
     struct host_row host;
     enum status status = STATUS_OK;
     bool has_host = false;
-    while (!status && !has_host && rows_next(&rows, &host))
-        if (host_patterns_match(patterns, host.name))
+    while (!status && !has_host && rows_next(&rows, &host)) {
+        if (budget_is_spent())
+            status = budget_refusal(err);
+        else if (host_patterns_match(buffer_bytes(&patterns), host.name))
             status = is_host_of_job(view, &spec, &host, &has_host, err);
+    }
     TRY(rows_end(&rows, status));
     if (has_host)
         return STATUS_OK;

@@ -26,9 +26,8 @@ void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, str
  * `spec` must not borrow from the view. Any thread; it gives up when the budget is spent (lib/base/loop/budget.h). */
 must_use enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
                                         struct error *err);
-/* For a replay, which needs only one of the hosts. CONFLICT with a message. */
-must_use enum status hosts_check_old_choice(struct state_view *view, uint64_t job, struct bytes patterns,
-                                            struct error *err);
+/* The same for a replay of `run`, which needs only one of its chosen hosts. CONFLICT with a message. */
+must_use enum status hosts_check_old_choice(struct state_view *view, const struct id *run, struct error *err);
 
 enum { HOST_KEY_TEXT_SIZE = sizeof "sha256:" + 2 * HOST_DIGEST_SIZE };
 /* Writes the digest of a public key, and returns `out`; NULL for a key of zeros. Any thread. */

@@ -574,6 +574,21 @@ static bool produces_otherwise(const struct job_replay *old, struct bytes overri
     return differs && json_get(old->document, "outputs") != NULL;
 }
 
+/* Loop or thread pool. */
+static enum status check_old_hosts(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct edit *edit = data;
+    (void)out;
+    return hosts_check_old_choice(view, &edit->old_run, err);
+}
+
+/* A build has only one change_compute. */
+static enum status check_producer_and_hosts(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    TRY(check_producer(data, view, out, err));
+    return check_old_hosts(data, view, out, err);
+}
+
 static enum status write_replay(struct edit *edit, const struct job_replay *old, struct error *err)
 {
     const struct change *change = &edit->change;
@@ -583,8 +598,9 @@ static enum status write_replay(struct edit *edit, const struct job_replay *old,
     if (status == STATUS_OK && (overrides.size > 0 || old->cause.job_version != old->present_version))
         status = team_check_author(change->api, &change->caller->scope, old->present, err);
     edit->serial = old->serial;
-    if (status == STATUS_OK && produces_otherwise(old, overrides))
-        status = change_compute(&edit->change, check_producer, old->serial << 32 ^ old->present_version, err);
+    const scan_read check = produces_otherwise(old, overrides) ? check_producer_and_hosts : check_old_hosts;
+    if (status == STATUS_OK)
+        status = change_compute(&edit->change, check, old->serial << 32 ^ old->present_version, err);
     if (status)
         return status;
     if (!change->is_dry_run) {

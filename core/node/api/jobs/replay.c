@@ -5,7 +5,6 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
-#include "node/api/hosts/hosts.h"
 #include "node/views/run_json.h"
 #include "model/hosts.h"
 #include "node/job/masks.h"
@@ -136,8 +135,6 @@ enum status job_replay_read(struct state_view *view, const struct id *run, bool 
     if (status == STATUS_OK && job_has_hosts(ret->document) != job_has_hosts(ret->present))
         status = error_set(err, STATUS_CONFLICT,
                            "the job has moved between nodes and hosts since this run; trigger it instead");
-    if (status == STATUS_OK && ret->only_hosts.size > 0 && job_has_hosts(ret->present))
-        status = hosts_check_old_choice(view, ret->serial, ret->cause.only_hosts, err);
     if (status != STATUS_OK)
         job_replay_deinit(ret);
     return status;
