@@ -24,7 +24,7 @@ run_main() {
     build "$(gate_preset)" && main_suite
 }
 
-# Real nodes have real time limits, so only one suite runs at a time. The second build and the slow linters use the time in which it waits.
+# Real nodes have real time limits, so only one suite runs at a time. The second build and clang-tidy use the time in which it waits.
 run_ci() {
     if [ "$(id -u)" -ne 0 ]; then
         echo "tests/run.sh ci creates namespaces and mounts: run it as root, on a machine for tests" >&2
@@ -41,7 +41,7 @@ run_ci() {
     build "$(gate_preset)" || return
 
     begin sanitized-build when_idle build fuzz
-    begin linters when_idle slow_linters
+    begin linters when_idle check lint.tidy sh tests/lib/lint.sh tidy
     suite build -j $((2 * jobs)) -E "$MAIN_TESTS|$SLOW_LINTERS|$SIMULATORS" -LE 'sanitized|long'
     suite build -j $((3 * jobs)) -R "$SLOW_TESTS|$SIMULATORS" -LE 'sanitized|long'
     end sanitized-build
@@ -51,13 +51,8 @@ run_ci() {
     end linters
 }
 
-SLOW_LINTERS='^lint\.(c|tidy)$'
+SLOW_LINTERS='^lint\.tidy$'
 SIMULATORS='^sim\.(full|kept|seeds|leases)$'
-
-slow_linters() {
-    check lint.c sh tests/lib/lint.sh c
-    check lint.tidy sh tests/lib/lint.sh tidy
-}
 
 # when_idle COMMAND...: gives the calling stage the lowest priority. In a subshell, $$ would be the whole script.
 when_idle() {
