@@ -219,8 +219,9 @@ class World(Stage):
         self.ticks.append(Tick(time, self.step, copy.deepcopy(self.jobs), was_outage))
 
     def has_step_of_other_round(self, job, run):
-        """Whether a job below this one has an open run that does not belong to the run's round."""
+        """Whether another round has an open run below this job, or awaits the approval to repeat this job."""
         steps = [step for other in self.jobs.values() if job.key in self.above(other) for step in self.runs_of(other.id)]
+        steps += [step for step in self.runs_of(job.id) if (step["trigger"], step["reason"]) == ("replay", "approval")]
         return any(step["status"] not in ENDED and step["round"] != run["round"] for step in steps)
 
     def may_wait(self, run):
