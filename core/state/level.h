@@ -10,7 +10,8 @@
 
 #include "lib/base/error.h"
 
-enum { FEATURE_LEVEL = 6, LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6 };
+enum { FEATURE_LEVEL = 7 };
+enum { LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6, LEVEL_MACHINES = 7 };
 
 /* The newest level that this node supports: FEATURE_LEVEL, or the value of CHRONOS_TEST_FEATURE_LEVEL (1 to 99). Any
  * thread. */
