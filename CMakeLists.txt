@@ -15,6 +15,7 @@ if(CHRONOS_TESTS)
   enable_testing() # before the first folder that adds a test
 endif()
 add_subdirectory(sdk)
+add_subdirectory(plugins/as_cron)
 set(module_folders
   lib/base lib/shell lib/sandbox lib/tls lib/yaml lib/auth lib/oidc lib/secrets lib/schedule lib/crontab lib/options lib/plugin lib/transport lib/http
   state state/values state/scheduler

@@ -80,22 +80,3 @@ void cgroup_enter(int cgroup)
     (void)written; /* then it stays where it is */
     (void)close(fd);
 }
-
-int cgroup_open_own(void)
-{
-    return open_beside_own_cgroup(".");
-}
-
-/* A move takes milliseconds, also one to the same place. */
-void cgroup_return(int cgroup)
-{
-    struct stat wanted, present;
-    if (cgroup < 0)
-        return;
-    const int own = cgroup_open_own();
-    if (own < 0 || fstat(cgroup, &wanted) != 0 || fstat(own, &present) != 0 || wanted.st_ino != present.st_ino)
-        cgroup_enter(cgroup);
-    if (own >= 0)
-        (void)close(own);
-    (void)close(cgroup);
-}

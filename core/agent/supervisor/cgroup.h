@@ -4,13 +4,9 @@
 
 #include <stdint.h>
 
-/* Both return a descriptor; -1: none. */
-int cgroup_open_own(void);
-/* Makes it if necessary. `runs`: as `cgroup` of struct supervisor_host. */
+/* Returns a descriptor, or -1. Makes it if necessary. `runs`: as `cgroup` of struct supervisor_host. */
 int cgroup_open_slot(const char *runs, uint32_t number);
 
 void cgroup_enter(int cgroup);
-/* Enters it if this process has left it, and closes it. Accepts -1. */
-void cgroup_return(int cgroup);
 
 #endif

@@ -329,5 +329,5 @@ void supervise(const struct supervision *supervision)
     slot_close(&s->given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s->dispatcher);
     as_cron_end(s->given.host->is_by_hand ? (struct bytes){"", 0} : s->output, has_exited_with_0);
-    session_close();
+    pam_session_close();
 }

@@ -1,1 +1,1 @@
-chronos_module(attempt USES chronos_base chronos_plugin chronos_sandbox chronos_secrets chronos_state chronos_trace chronos_values PkgConfig::CRYPTO)
+chronos_module(attempt USES chronos_as_cron chronos_base chronos_plugin chronos_sandbox chronos_secrets chronos_state chronos_trace chronos_values PkgConfig::CRYPTO)
