@@ -61,5 +61,6 @@ if(TARGET chronos)
   add_test(NAME lint.statements_test COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_statements.py $<TARGET_FILE_DIR:chronosctl>)
 endif()
 if(TARGET chronos_api)
-  add_test(NAME lint.api_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM} "$<TARGET_OBJECTS:chronos_api>")
+  add_test(NAME lint.api_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM}
+    "$<FILTER:$<TARGET_OBJECTS:chronos_api>,EXCLUDE,cmake_pch>")
 endif()

@@ -1,8 +1,9 @@
-# chronos_module(<name> [EXCEPT <file>...] [GENERATED <file>...] [USES <module or library>...])
+# chronos_module(<name> [EXCEPT <file>...] [GENERATED <file>...] [PRECOMPILE <header>] [USES <module or library>...])
 # One static library of all C files in and below the folder, without those of other modules there.
 # USES names the modules that it may include (core/README.md).
+# PRECOMPILE names a large header that most files of the module include.
 function(chronos_module name)
-  cmake_parse_arguments(arg "" "" "EXCEPT;GENERATED;USES" ${ARGN})
+  cmake_parse_arguments(arg "" "PRECOMPILE" "EXCEPT;GENERATED;USES" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.c)
   list(REMOVE_ITEM sources ${arg_EXCEPT} "")
   file(GLOB inner_modules RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
@@ -17,6 +18,11 @@ function(chronos_module name)
   if((CHRONOS_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Quick")
       AND name MATCHES "^(agent|api|backup|config|crontab|ctl|job|membership|model|oidc|trust|views)$")
     target_compile_options(chronos_${name} PRIVATE -O0 -Wno-cpp) # _FORTIFY_SOURCE has no effect then, and says so
+  endif()
+
+  # Only in quick builds with gcc. Packages do not depend on it, and the gate's build with clang finds missing includes.
+  if(arg_PRECOMPILE AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "^(Quick|Debug)$")
+    target_precompile_headers(chronos_${name} PRIVATE <${arg_PRECOMPILE}>) # no absolute path, so that checkouts share ccache's results
   endif()
 endfunction()
 

@@ -10,8 +10,8 @@ begun_s=$(date +%s)
 # Otherwise a race shows only in the exit code, which a killed node lacks.
 export TSAN_OPTIONS="halt_on_error=1 suppressions=$PWD/tests/lib/tsan.supp"
 # A second run on one machine compiles only what has changed. "/": also in clones and temporary folders.
-# The compiler names the headers (DEPEND), so no file needs the preprocessor twice.
-export CCACHE_BASEDIR=/ CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale CCACHE_DEPEND=1
+# The compiler names the headers (DEPEND), so no file needs the preprocessor twice. Precompiled headers need pch_defines and time_macros.
+export CCACHE_BASEDIR=/ CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale,pch_defines,time_macros CCACHE_DEPEND=1
 export CCACHE_DIR="${CCACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ccache}"
 
 usage() {

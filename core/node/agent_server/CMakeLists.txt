@@ -1,1 +1,2 @@
-chronos_module(agent_server USES chronos_base chronos_agent_protocol chronos_attempt chronos_runner chronos_job chronos_cluster chronos_crontab chronos_http chronos_state chronos_secrets PkgConfig::UV)
+chronos_module(agent_server PRECOMPILE node/agent_server/server_internal.h
+  USES chronos_base chronos_agent_protocol chronos_attempt chronos_runner chronos_job chronos_cluster chronos_crontab chronos_http chronos_state chronos_secrets PkgConfig::UV)

@@ -1,1 +1,3 @@
-chronos_module(runner USES chronos_attempt chronos_isolation chronos_supervisor chronos_sandbox chronos_secrets chronos_base chronos_plugin chronos_state chronos_scheduler chronos_cluster chronos_trace chronos_views PkgConfig::CRYPTO PkgConfig::UV)
+chronos_module(runner PRECOMPILE node/runner/runner_internal.h
+  USES chronos_attempt chronos_isolation chronos_supervisor chronos_sandbox chronos_secrets chronos_base chronos_plugin chronos_state chronos_scheduler chronos_cluster chronos_trace chronos_views PkgConfig::CRYPTO PkgConfig::UV)
+set_source_files_properties(local_writer.c PROPERTIES SKIP_PRECOMPILE_HEADERS ON) # it has a private name that the header has too
