@@ -124,6 +124,12 @@ int32_t guardian_link_init(struct guardian_link *link, const char *path, struct 
     return status == CHRONOS_OK && link->keeper.socket < 0 ? open_program(link, path, err) : status;
 }
 
+void guardian_link_init_root(struct guardian_link *link, const char *socket_path)
+{
+    *link =
+        (struct guardian_link){.keeper.socket = -1, .root.path = socket_path, .program = -1, .socket = -1, .pid = -1};
+}
+
 void guardian_link_deinit(struct guardian_link *link)
 {
     close_if_open(link->program);
@@ -275,11 +281,13 @@ static bool await_end_of_socket(struct guardian_link *link)
 
 static void stop_kept(struct guardian_link *link)
 {
-    if (!await_end_of_socket(link)) {
+    const bool has_ended = await_end_of_socket(link);
+    if (!has_ended && link->root.path == NULL) {
         (void)kill(link->pid, SIGKILL); /* its socket is open, so its process id is still valid */
     }
     (void)close(link->socket);
     link->socket = -1;
+    link->root.is_ready = false;
     link->pid = -1;
 }
 
@@ -307,7 +315,7 @@ void guardian_stop(struct guardian_link *link)
     if (link->socket < 0) {
         return;
     }
-    if (link->keeper.socket >= 0) {
+    if (link->keeper.socket >= 0 || link->root.path != NULL) {
         stop_kept(link);
         return;
     }
@@ -324,6 +332,9 @@ void guardian_stop(struct guardian_link *link)
 
 void guardian_kill_group(const struct guardian_link *link, pid_t group)
 {
+    if (link->root.path != NULL) {
+        return; /* its unit has ended the runs before the connection closed */
+    }
     if (link->keeper.socket >= 0) {
         keeper_link_kill(&link->keeper, group);
     } else {

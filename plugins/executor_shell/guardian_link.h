@@ -9,11 +9,13 @@
 
 #include "common/guardian_protocol.h"
 #include "keeper_link.h"
+#include "root_link.h"
 
 #define GUARDIAN_FILE "chronos-shell-guardian"
 
 struct guardian_link {
     struct keeper_link keeper; /* starts the guardian, if there is a keeper */
+    struct root_link root;     /* if it has a path, systemd starts the guardian */
     int program; /* the executable, opened once, so that an upgrade on disk does not mix versions; -1 with a keeper */
     int socket;  /* -1: not running */
     pid_t pid;
@@ -22,6 +24,8 @@ struct guardian_link {
 /* Finds the keeper, or opens the program: `path`, or NULL for the file beside this plugin. IO, NOTFOUND, INVALID or
  * DENIED with a message. */
 int32_t guardian_link_init(struct guardian_link *link, const char *path, struct chronos_error *err);
+/* For a root guardian. The caller sets `socket` with root_link_connect, in place of guardian_start. */
+void guardian_link_init_root(struct guardian_link *link, const char *socket_path);
 void guardian_link_deinit(struct guardian_link *link); /* call it after guardian_stop */
 
 /* `cgroups`: the directory for the cgroups of its runs, or -1. */

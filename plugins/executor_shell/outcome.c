@@ -4,7 +4,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "../as_cron/as_cron_marks.h"
 #include "../run_params.h"
 
 static const char *cancel_text(int32_t reason)
@@ -150,6 +152,10 @@ static void describe_folder(const struct run *run, const char *why, char message
 {
     if (job_cwd(run)[0] != '\0') {
         (void)snprintf(message, MESSAGE_SIZE, "cannot enter the directory \"%.200s\": %s", job_cwd(run), why);
+    } else if (run->job.is_as_cron) { /* only the guardian looks this user up */
+        (void)snprintf(message, MESSAGE_SIZE,
+                       "cannot enter the home directory of \"%s\": %s; a job with cwd starts elsewhere", run->job.user,
+                       why);
     } else {
         (void)snprintf(message, MESSAGE_SIZE,
                        "cannot enter \"%.200s\", the home of the user: %s; a job with cwd starts elsewhere",
@@ -176,6 +182,31 @@ static void describe_user(const struct run *run, int sys_errno, const char *why,
     }
 }
 
+static void describe_consent(const struct run *run, int sys_errno, char message[MESSAGE_SIZE])
+{
+    if (sys_errno != EACCES) {
+        (void)snprintf(
+            message, MESSAGE_SIZE, "the list of allowed users, /etc/chronos/users, cannot be used: %s",
+            sys_errno == EPERM ? "only root may own and change the file and its directory" : strerror(sys_errno));
+        return;
+    }
+
+    struct guardian_spec spec;
+    memcpy(&spec, run->job.spec, sizeof(spec));
+    run_as_describe_missing_consent(run->job.user, (spec.flags & GUARDIAN_INHERITED) != 0, message, MESSAGE_SIZE);
+}
+
+static void describe_session(const struct run *run, const char *why, char message[MESSAGE_SIZE])
+{
+    const ssize_t size = read(run->pipes[0].fd, message, MESSAGE_SIZE - 1);
+
+    if (size > 0) {
+        message[size] = '\0';
+    } else {
+        (void)snprintf(message, MESSAGE_SIZE, "cannot open a PAM session for \"%s\": %s", run->job.user, why);
+    }
+}
+
 struct chronos_result outcome_of_refusal(const struct run *run, const struct guardian_report *report,
                                          char message[MESSAGE_SIZE])
 {
@@ -189,6 +220,15 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
         (void)snprintf(message, MESSAGE_SIZE, "cannot become the user that the job runs as: %s", why);
     } else if (report->stage == GUARDIAN_STAGE_USER_FIND) {
         describe_user(run, report->sys_errno, why, message);
+    } else if (report->stage == GUARDIAN_STAGE_CONSENT) {
+        describe_consent(run, report->sys_errno, message);
+    } else if (report->stage == GUARDIAN_STAGE_SESSION) {
+        describe_session(run, why, message);
+    } else if (report->stage == GUARDIAN_STAGE_FORBIDDEN_USER) {
+        (void)snprintf(
+            message, MESSAGE_SIZE,
+            "\"%s\" is the node's own user or an inherited root, which never run outside the sandbox; set the job's user to another one",
+            run->job.user);
     } else if (report->stage == GUARDIAN_STAGE_GROUP) {
         (void)snprintf(message, MESSAGE_SIZE, "cannot run in the group \"%s\": %s", run->job.group,
                        report->sys_errno == ENOENT   ? "there is none on this node"
@@ -207,6 +247,12 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
     } else {
         (void)snprintf(message, MESSAGE_SIZE, "cannot start a process: %s", why);
     }
-    return outcome_plain(CHRONOS_OUTCOME_FAILED,
-                         is_passing_error(report->sys_errno) ? CHRONOS_RETRY_BY_OUTCOME : CHRONOS_RETRY_NO, message);
+
+    struct chronos_result result =
+        outcome_plain(CHRONOS_OUTCOME_FAILED,
+                      is_passing_error(report->sys_errno) ? CHRONOS_RETRY_BY_OUTCOME : CHRONOS_RETRY_NO, message);
+    if (report->stage == GUARDIAN_STAGE_CONSENT && report->sys_errno == EACCES) {
+        result.cause = CAUSE_NO_CONSENT;
+    }
+    return result;
 }

@@ -1,6 +1,5 @@
 #include "run_as.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <stddef.h>
@@ -13,6 +12,7 @@
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_log.h>
 
+#include "../as_cron/as_cron_marks.h"
 #include "common/capabilities.h"
 #include "common/guardian_protocol.h"
 #include "common/jobs_user.h"
@@ -59,6 +59,13 @@ bool run_as_take(struct run_as *as, const struct chronos_param *param)
     } else if (strcmp(param->name, RUN_AS_ALLOWED_USER) == 0) {
         as->user = text;
         as->is_user_allowed = true;
+    } else if (strcmp(param->name, AS_CRON_NAMED) == 0) {
+        as->cron_user = text;
+    } else if (strcmp(param->name, AS_CRON_INHERITED) == 0) {
+        as->cron_user = text;
+        as->cron_flags |= GUARDIAN_INHERITED;
+    } else if (strcmp(param->name, AS_CRON_NO_SESSION) == 0) {
+        as->cron_flags |= GUARDIAN_NO_SESSION;
     } else if (strcmp(param->name, "group") == 0) {
         as->group = text;
     } else {
@@ -82,6 +89,7 @@ struct run_rules {
     bool own_is_allowed; /* jobs may also name the user of the first account */
     bool may_change_user;
     bool has_keeper;
+    bool can_get_consent; /* the node is an installed service */
     int lowest_nice;
     struct {
         const char *name, *how;
@@ -220,6 +228,8 @@ int32_t run_rules_new(const struct chronos_host *host, const struct keeper_link 
         return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the users of jobs");
     }
     rules->has_keeper = keeper->socket >= 0;
+    const char *socket = getenv(AS_CRON_SOCKET_VARIABLE);
+    rules->can_get_consent = socket != NULL && socket[0] != '\0';
     rules->may_change_user = rules->has_keeper || capabilities_held();
     rules->lowest_nice = lowest_nice(!rules->has_keeper && capabilities_have_nice());
     find_limits(rules, !rules->has_keeper && capabilities_have_resource());
@@ -256,33 +266,41 @@ void run_rules_free(struct run_rules *rules)
 
 /* ---- The check ---- */
 
-/* Root in allowed_users would not help, because the job would stay in the sandbox of the service. */
-static int32_t refuse_root(struct chronos_error *err)
+void run_as_describe_missing_consent(const char *user, bool is_inherited, char *out, size_t size)
 {
-    static const char before[] = "user: \"root\" is not in executors.shell.allowed_users; add --hosts ";
-    static const char after[] = " after this command, which gives the cluster's administrators root there: "
-                                "sudo chronos agent join --local --allow-user root";
     char host[HOST_NAME_MAX + 1] = "";
-
-    /* The name that `chronos agent join` chooses. */
     (void)gethostname(host, sizeof(host) - 1);
     host[strcspn(host, ".")] = '\0';
-    for (char *at = host; *at != '\0'; at++) {
-        *at = (char)tolower((unsigned char)*at);
-    }
 
-    const bool fits = strlen(before) + strlen(host) + strlen(after) < sizeof(err->msg);
-    return plugin_error(err, CHRONOS_INVALID, 0, "%s%s%s", before, fits ? host : "HOSTNAME", after);
+    /* Somebody will paste the command into a shell, so it has the name only as a whole and as plain text. */
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+    const bool is_plain = user[strspn(user, plain)] == '\0' && user[0] != '-';
+    (void)snprintf(out, size,
+                   "user: \"%.40s\" is not allowed on %.48s; run there: sudo chronos-setup allow-user %s%.63s", user,
+                   host, is_inherited ? "--inherited " : "", is_plain ? user : "USER");
 }
 
-static int32_t check_user(const struct run_rules *rules, const char *text, const struct account **ret,
+static int32_t refuse_without_consent(const char *user, struct chronos_error *err)
+{
+    char text[sizeof(err->msg)];
+
+    run_as_describe_missing_consent(user, false, text, sizeof(text));
+    return plugin_error(err, CHRONOS_INVALID, 0, "%s", text);
+}
+
+static int32_t check_user(const struct run_rules *rules, const struct run_as *as, const struct account **ret,
                           struct chronos_error *err)
 {
     const struct account *account = rules->accounts, *end = rules->accounts + rules->count;
+    const char *text = as->user;
+    const bool consent_helps = rules->can_get_consent && !as->is_user_default;
 
     if (text == NULL || (rules->own_is_allowed && is_account(account, text))) {
         *ret = account;
         return CHRONOS_OK;
+    }
+    if (!rules->may_change_user && consent_helps) {
+        return refuse_without_consent(text, err);
     }
     if (!rules->may_change_user) {
         return plugin_error(
@@ -294,9 +312,8 @@ static int32_t check_user(const struct run_rules *rules, const char *text, const
     do { /* the first is not from the list */
         account++;
     } while (account < end && !is_account(account, text));
-    const bool is_root_in_service = rules->has_keeper && strcmp(text, "root") == 0;
-    if (account == end && is_root_in_service) {
-        return refuse_root(err);
+    if (account == end && consent_helps) {
+        return refuse_without_consent(text, err);
     }
     if (account == end) {
         return plugin_error(err, CHRONOS_INVALID, 0,
@@ -359,9 +376,13 @@ static int32_t check_limits(const struct run_rules *rules, const struct run_limi
 
 int32_t run_as_check(const struct run_rules *rules, const struct run_as *as, struct chronos_error *err)
 {
+    if (as->cron_user != NULL) {
+        return CHRONOS_OK; /* the root guardian and PAM decide */
+    }
+
     const struct account *account = NULL;
     const bool is_left_to_guardian = as->is_user_allowed && rules->may_change_user; /* it looks the user up */
-    int32_t status = is_left_to_guardian ? CHRONOS_OK : check_user(rules, as->user, &account, err);
+    int32_t status = is_left_to_guardian ? CHRONOS_OK : check_user(rules, as, &account, err);
 
     if (account != NULL) {
         status = check_group(rules, account, as->group, err);
@@ -378,5 +399,5 @@ const char *run_as_home(const struct run_rules *rules, const struct run_as *as)
     const struct account *account = rules->accounts;
     struct chronos_error ignored = {.struct_size = sizeof(ignored)};
 
-    return check_user(rules, as->user, &account, &ignored) == CHRONOS_OK ? account->user.home : "";
+    return check_user(rules, as, &account, &ignored) == CHRONOS_OK ? account->user.home : "";
 }

@@ -4,6 +4,7 @@
 #define EXECUTOR_SHELL_RUN_AS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include <chronos/plugin.h>
 
@@ -19,12 +20,18 @@ struct run_as {
     const char *user, *group; /* NULL: not set */
     int nice;                 /* GUARDIAN_NICE_KEEP: not set */
     struct run_limits limits;
-    bool is_user_allowed; /* it came as RUN_AS_ALLOWED_USER */
+    bool is_user_allowed;  /* it came as RUN_AS_ALLOWED_USER */
+    bool is_user_default;  /* it is defaults.user, which only `allowed_users` can allow */
+    const char *cron_user; /* it runs outside the sandbox as this user; NULL: no */
+    uint32_t cron_flags;   /* enum guardian_flag */
 };
 
 void run_as_init(struct run_as *as);
 /* True if the parameter is one of these options; then it is stored in *as. */
 bool run_as_take(struct run_as *as, const struct chronos_param *param);
+
+/* Writes that this machine does not allow the user, and the command that allows it. [any] */
+void run_as_describe_missing_consent(const char *user, bool is_inherited, char *out, size_t size);
 
 struct run_rules;
 

@@ -10,6 +10,7 @@
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_log.h>
 
+#include "../as_cron/as_cron_marks.h"
 #include "../bundled.h"
 #include "shell_job.h"
 #include "supervisor.h"
@@ -19,7 +20,10 @@
 
 struct shell {
     struct supervisor *supervisor;
+    struct supervisor *as_cron; /* for commands outside the sandbox; NULL until the first one */
     struct shell_node node;
+    const struct chronos_host *host;
+    const char *syslog_socket;
 };
 
 static int32_t shell_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
@@ -27,6 +31,24 @@ static int32_t shell_validate(void *self, const struct chronos_run *run, struct 
     const struct shell *shell = self;
 
     return shell_job_check(&shell->node, run, err);
+}
+
+static int32_t start_as_cron(struct shell *shell, uint64_t token, struct shell_job *job, struct chronos_error *err)
+{
+    const char *socket = getenv(AS_CRON_SOCKET_VARIABLE);
+    if (socket == NULL || socket[0] == '\0') {
+        return plugin_error(
+            err, CHRONOS_INVALID, 0,
+            "this node cannot start commands outside its sandbox, because its service does not set " AS_CRON_SOCKET_VARIABLE);
+    }
+
+    if (shell->as_cron == NULL) {
+        const int32_t status = supervisor_new_root(shell->host, socket, shell->syslog_socket, &shell->as_cron, err);
+        if (status != CHRONOS_OK) {
+            return status;
+        }
+    }
+    return supervisor_start(shell->as_cron, token, job, err);
 }
 
 static int32_t shell_start(void *self, const struct chronos_run *run, struct chronos_error *err)
@@ -38,7 +60,11 @@ static int32_t shell_start(void *self, const struct chronos_run *run, struct chr
     if (status != CHRONOS_OK) {
         return status;
     }
-    status = supervisor_start(shell->supervisor, run->run_token, &job, err);
+    if (job.is_as_cron) {
+        status = start_as_cron(shell, run->run_token, &job, err);
+    } else {
+        status = supervisor_start(shell->supervisor, run->run_token, &job, err);
+    }
     shell_job_deinit(&job);
     return status;
 }
@@ -48,6 +74,9 @@ static void shell_cancel(void *self, uint64_t run_token, int32_t reason, uint64_
     struct shell *shell = self;
 
     supervisor_cancel(shell->supervisor, run_token, reason, grace_ms);
+    if (shell->as_cron != NULL) {
+        supervisor_cancel(shell->as_cron, run_token, reason, grace_ms);
+    }
 }
 
 /* Logs the user of jobs, because it decides what they can read. */
@@ -72,6 +101,9 @@ static void shell_destroy(void *self)
 {
     struct shell *shell = self;
 
+    if (shell->as_cron != NULL) {
+        supervisor_free(shell->as_cron);
+    }
     supervisor_free(shell->supervisor);
     run_rules_free(shell->node.rules);
     free(shell);
@@ -195,6 +227,8 @@ static int32_t shell_create(const struct chronos_host *host, void **self, struct
     if (host->ops->config_string(host, "syslog_socket", &syslog_socket) != CHRONOS_OK) {
         syslog_socket = DEFAULT_SYSLOG;
     }
+    shell->host = host;
+    shell->syslog_socket = syslog_socket;
     int32_t status = supervisor_new(host, guardian, syslog_socket, &shell->supervisor, err);
     if (status != CHRONOS_OK) {
         free(shell);

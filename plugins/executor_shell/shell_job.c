@@ -21,8 +21,6 @@
 #include "run_as.h"
 #include "strict.h"
 
-#define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
 /* The kernel limits one argument or variable to this number of pages, including its NUL (MAX_ARG_STRLEN). A page has at
  * least 4 KiB. */
 enum { ENTRY_PAGES_MAX = 32, PAGE_SIZE_MIN = 4096 };
@@ -330,8 +328,12 @@ static int32_t view_init(struct view *view, const struct shell_node *node, const
             status = read_param(view, &node->defaults[i], saving, err);
         }
     }
+    view->as.is_user_default = view->as.user != NULL;
     for (uint32_t i = 0; i < run->n_params && status == CHRONOS_OK; i++) {
         status = read_param(view, &run->params[i], saving, err);
+    }
+    if (view->as.cron_user != NULL) {
+        view->as.user = view->as.cron_user;
     }
     if (saving) {
         drop_unresolved(&view->as);
@@ -470,14 +472,19 @@ static void pack_environment(struct packer *packer, const struct view *view, con
 {
     char fencing[FENCING_TEXT_SIZE];
 
-    pack_default(packer, run, "PATH", DEFAULT_PATH);
+    const bool yields_to_pam = view->as.cron_user != NULL; /* the root guardian adds what PAM does not set */
+    if (!yields_to_pam) {
+        pack_default(packer, run, "PATH", GUARDIAN_DEFAULT_PATH);
+    }
     if (user != NULL) {
         pack_default(packer, run, "HOME", user->home);
         pack_default(packer, run, "USER", user->name);
         pack_default(packer, run, "LOGNAME", user->name);
     }
     pack_default(packer, run, "SHELL", "/bin/sh");
-    pack_default(packer, run, "LANG", "C.UTF-8");
+    if (!yields_to_pam) {
+        pack_default(packer, run, "LANG", GUARDIAN_DEFAULT_LANG);
+    }
     pack_variable(packer, "CHRONOS_JOB_ID", run->job_id);
     pack_variable(packer, "CHRONOS_JOB_NAME", run->job_name);
     pack_variable(packer, "CHRONOS_EXECUTION_ID", run->execution_id);
@@ -543,9 +550,10 @@ static void pack_arguments(struct packer *packer, const struct view *view, const
 
 static struct guardian_spec make_head(const struct view *view, const struct chronos_process_start *start)
 {
-    struct guardian_spec head = {.umask = view->umask_value, .nice = view->as.nice, .limits = view->as.limits};
+    struct guardian_spec head = {
+        .umask = view->umask_value, .nice = view->as.nice, .limits = view->as.limits, .flags = view->as.cron_flags};
 
-    if (start != NULL) {
+    if (start != NULL && view->as.cron_user == NULL) {
         head.umask = head.umask < 0 ? (int32_t)start->umask : head.umask;
         head.open_files = start->open_files;
         head.ignored_signals = start->ignored_signals;
@@ -656,6 +664,7 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     (void)snprintf(view.attempt, sizeof(view.attempt), "%u", (unsigned)run->attempt);
     made.success = view.success;
     made.retry = view.retry;
+    made.is_as_cron = view.as.cron_user != NULL;
     made.kill_signal = signal_number(view.kill_signal);
     name_program(&made, &view);
     made.is_separate = view.streams != NULL && strcmp(param_text(view.streams), "separate") == 0;

@@ -29,6 +29,7 @@ struct shell_job {
     struct run_outputs outputs;
     bool is_separate; /* option `streams` is "separate" */
     bool to_syslog;
+    bool is_as_cron;             /* it runs outside the sandbox */
     char name[SYSLOG_NAME_SIZE]; /* the job's name */
     char user[64], group[64];    /* options of the job; "": not set */
     char home[256];              /* the user's home, for messages; cut */

@@ -16,8 +16,9 @@
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_log.h>
 
+#include "../as_cron/as_cron_marks.h"
 #include "../plugin_thread.h"
-#include "cgroup_home.h"
+#include "common/cgroup_home.h"
 #include "drain_link.h"
 #include "guardian_link.h"
 #include "outcome.h"
@@ -27,10 +28,11 @@
 enum {
     READ_SIZE = 64 * 1024,
     EVENTS_MAX = 128,
-    RETRY_MS = 20,      /* wait after a full socket of the guardian, or a lack of system resources */
-    STUCK_MS = 200,     /* timeout after which unanswered spawns leave the window */
-    LINGER_MS = 250,    /* how long to wait for output of background children after the first process has ended */
-    DRAIN_MAX = 2 << 20 /* a pipe holds at most 1 MiB, so further output comes from background children */
+    RETRY_MS = 20,         /* wait after a full socket of the guardian, or a lack of system resources */
+    STUCK_MS = 200,        /* timeout after which unanswered spawns leave the window */
+    LINGER_MS = 250,       /* how long to wait for output of background children after the first process has ended */
+    IDLE_CHECK_MS = 10000, /* of the connection to a root guardian */
+    DRAIN_MAX = 2 << 20    /* a pipe holds at most 1 MiB, so further output comes from background children */
 };
 
 struct supervisor {
@@ -68,6 +70,11 @@ static char wake_mark, guardian_mark;
 static int64_t now_ns(const struct supervisor *s)
 {
     return s->host->ops->now(s->host, CHRONOS_CLOCK_MONOTONIC);
+}
+
+static bool is_root(const struct supervisor *s)
+{
+    return s->guardian.root.path != NULL;
 }
 
 /* ---- The end of a run ---- */
@@ -253,10 +260,41 @@ static void report_exited(struct supervisor *s, struct run *run, const struct gu
     run_list_append(&s->timed, run);
 }
 
+static void fail_waiting(struct supervisor *s, const char *cause, const char *message)
+{
+    struct chronos_result result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, message);
+
+    result.cause = cause;
+    while (s->waiting.first != NULL) {
+        finish(s, s->waiting.first, &result);
+    }
+}
+
+static void stop_guardian(struct supervisor *s)
+{
+    drain_link_release(&s->drain);
+    guardian_stop(&s->guardian);
+    cgroup_home_close(&s->cgroups);
+}
+
+static void report_root_ready(struct supervisor *s, const struct guardian_report *report)
+{
+    s->guardian.pid = report->pid;
+    s->guardian.root.is_ready = report->token == GUARDIAN_PROTOCOL;
+    if (!s->guardian.root.is_ready) {
+        fail_waiting(s, CAUSE_OTHER_VERSION,
+                     "the command did not start, because Chronos was upgraded; restart the service");
+        stop_guardian(s);
+    }
+}
+
 /* The guardian's first report. */
 static void report_ready(struct supervisor *s, const struct guardian_report *report)
 {
-
+    if (is_root(s)) {
+        report_root_ready(s, report);
+        return;
+    }
     if (s->cgroups.fd >= 0 && report->cgroup_errno != 0) {
         (void)snprintf(s->no_cgroups, sizeof(s->no_cgroups), "move a process below %.200s: %s", s->cgroups.path,
                        strerror(report->cgroup_errno));
@@ -353,13 +391,6 @@ static void take_report(struct supervisor *s, const struct guardian_report *repo
     }
 }
 
-static void stop_guardian(struct supervisor *s)
-{
-    drain_link_release(&s->drain);
-    guardian_stop(&s->guardian);
-    cgroup_home_close(&s->cgroups);
-}
-
 /* The guardian died, and by PR_SET_PDEATHSIG the run's first process too. The result of the run is unknown. */
 static void lose_run(struct supervisor *s, struct run *run)
 {
@@ -377,6 +408,10 @@ static void lose_run(struct supervisor *s, struct run *run)
 
 static void lose_guardian(struct supervisor *s)
 {
+    if (is_root(s) && !s->guardian.root.is_ready) { /* it has refused the connection, and has no runs */
+        stop_guardian(s);
+        return;
+    }
     plugin_log(s->host, CHRONOS_LOG_ERROR,
                "the guardian process %d ended; its runs are lost, the next run starts another", (int)s->guardian.pid);
     while (s->running.first != NULL) {
@@ -429,6 +464,47 @@ static bool ensure_guardian(struct supervisor *s, struct chronos_error *err)
         return false;
     }
     return true;
+}
+
+/* Has the connection to a root guardian while runs or pipes need it, and for a while after. */
+static void tend_root_guardian(struct supervisor *s)
+{
+    struct root_link *link = &s->guardian.root;
+    const int64_t now = now_ns(s);
+    const bool is_wanted = s->waiting.first != NULL || s->drain.count > 0;
+    const bool has_runs = is_wanted || s->running.first != NULL || s->timed.first != NULL;
+
+    if (s->guardian.socket >= 0 && root_link_hangs_up(link, has_runs, now)) {
+        stop_guardian(s);
+    }
+    if (link->is_ready || !is_wanted) {
+        link->wanted_ns = 0;
+        return;
+    }
+    if (link->wanted_ns == 0) {
+        link->wanted_ns = now;
+    }
+
+    char why[MESSAGE_SIZE];
+    if (root_link_gives_up(link, s->guardian.socket >= 0, now, why, sizeof(why))) {
+        fail_waiting(s, NULL, why);
+        drain_link_deinit(&s->drain);
+        link->wanted_ns = 0;
+        return;
+    }
+    if (s->guardian.socket >= 0) {
+        return;
+    }
+
+    s->guardian.socket = root_link_connect(link, now);
+    if (s->guardian.socket < 0) {
+        return;
+    }
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = &guardian_mark};
+    if (epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, s->guardian.socket, &event) != 0) {
+        link->failure = errno;
+        stop_guardian(s);
+    }
 }
 
 static void sent(struct supervisor *s, struct run *run)
@@ -579,7 +655,8 @@ static int wait_ms(const struct supervisor *s)
 {
     int64_t earliest = INT64_MAX;
 
-    if (s->send_blocked || s->drain.count > 0 || waits_for_window(s)) {
+    const bool awaits_guardian = waits_for_window(s) || s->guardian.root.wanted_ns != 0;
+    if (s->send_blocked || s->drain.count > 0 || awaits_guardian) {
         return RETRY_MS;
     }
     for (const struct run *run = s->timed.first; run != NULL; run = run->next) {
@@ -588,7 +665,7 @@ static int wait_ms(const struct supervisor *s)
         }
     }
     if (earliest == INT64_MAX) {
-        return -1;
+        return is_root(s) && s->guardian.socket >= 0 ? IDLE_CHECK_MS : -1;
     }
     int64_t left = (earliest - now_ns(s) + 999999) / 1000000;
     return left < 0 ? 0 : left > 60000 ? 60000 : (int)left;
@@ -701,8 +778,13 @@ static void *thread_main(void *arg)
             break;
         }
         check_deadlines(s);
-        spawn_waiting(s);
-        flush_drain(s);
+        if (is_root(s)) {
+            tend_root_guardian(s);
+        }
+        if (!is_root(s) || s->guardian.root.is_ready) {
+            spawn_waiting(s);
+            flush_drain(s);
+        }
         free_done(s);
     }
     end_all(s);
@@ -795,7 +877,7 @@ static void close_events(struct supervisor *s)
 /* Starts the guardian at once, so that a problem appears at the start of the node and not with the first job. */
 static int32_t start_both(struct supervisor *s, struct chronos_error *err)
 {
-    if (!ensure_guardian(s, err)) {
+    if (!is_root(s) && !ensure_guardian(s, err)) {
         return err->code;
     }
     int failed = plugin_thread_start(&s->thread, thread_main, s);
@@ -806,8 +888,9 @@ static int32_t start_both(struct supervisor *s, struct chronos_error *err)
     return CHRONOS_OK;
 }
 
-int32_t supervisor_new(const struct chronos_host *host, const char *guardian_path, const char *syslog_path,
-                       struct supervisor **ret, struct chronos_error *err)
+/* On success, the supervisor owns `guardian`. */
+static int32_t create(const struct chronos_host *host, const struct guardian_link *guardian, const char *syslog_path,
+                      struct supervisor **ret, struct chronos_error *err)
 {
     struct supervisor *s = calloc(1, sizeof(*s));
 
@@ -820,11 +903,9 @@ int32_t supervisor_new(const struct chronos_host *host, const char *guardian_pat
     }
     s->host = host;
     drain_link_init(&s->drain);
-    int32_t status = guardian_link_init(&s->guardian, guardian_path, err);
-    if (status != CHRONOS_OK) {
-        goto fail_memory;
-    }
-    status = open_events(s, err);
+    s->guardian = *guardian;
+    s->cgroups.fd = -1;
+    int32_t status = open_events(s, err);
     if (status != CHRONOS_OK) {
         goto fail_events;
     }
@@ -840,11 +921,34 @@ fail_lock:
     (void)pthread_mutex_destroy(&s->lock);
 fail_events:
     close_events(s);
-    guardian_link_deinit(&s->guardian);
-fail_memory:
     syslog_writer_free(s->syslog);
     free(s);
     return status;
+}
+
+int32_t supervisor_new(const struct chronos_host *host, const char *guardian_path, const char *syslog_path,
+                       struct supervisor **ret, struct chronos_error *err)
+{
+    struct guardian_link guardian;
+    int32_t status = guardian_link_init(&guardian, guardian_path, err);
+    if (status != CHRONOS_OK) {
+        return status;
+    }
+
+    status = create(host, &guardian, syslog_path, ret, err);
+    if (status != CHRONOS_OK) {
+        guardian_link_deinit(&guardian);
+    }
+    return status;
+}
+
+int32_t supervisor_new_root(const struct chronos_host *host, const char *socket_path, const char *syslog_path,
+                            struct supervisor **ret, struct chronos_error *err)
+{
+    struct guardian_link guardian;
+
+    guardian_link_init_root(&guardian, socket_path);
+    return create(host, &guardian, syslog_path, ret, err);
 }
 
 const struct keeper_link *supervisor_keeper(const struct supervisor *s)

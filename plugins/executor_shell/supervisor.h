@@ -14,6 +14,9 @@ struct supervisor;
  * borrowed. */
 int32_t supervisor_new(const struct chronos_host *host, const char *guardian_path, const char *syslog_path,
                        struct supervisor **ret, struct chronos_error *err);
+/* [executor] The same for commands outside the sandbox. It connects to `socket_path`, borrowed, when a run needs it. */
+int32_t supervisor_new_root(const struct chronos_host *host, const char *socket_path, const char *syslog_path,
+                            struct supervisor **ret, struct chronos_error *err);
 /* [setup] Ends the remaining runs, the thread and the guardian. */
 void supervisor_free(struct supervisor *supervisor);
 

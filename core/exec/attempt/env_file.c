@@ -10,7 +10,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/limits.h"
 
-/* As in plugins/executor_shell/shell_job.c. */
+/* As in plugins/executor_shell/common/guardian_protocol.h. */
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* `key`: for a map; otherwise NULL. Returns NULL if the job does not set it. */

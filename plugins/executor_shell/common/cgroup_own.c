@@ -89,12 +89,12 @@ static int open_folder(const char *path)
     return fd;
 }
 
-/* Changes the name of the daemon's group to that of its parent cgroup. */
+/* Changes the name of the daemon's group to that of its parent cgroup. systemd runs ExecStopPost= in ".control". */
 static void leave_leaf(char *name)
 {
     char *last = strrchr(name, '/');
 
-    if (strcmp(last, "/" LEAF) == 0) {
+    if (strcmp(last, "/" LEAF) == 0 || strcmp(last, "/.control") == 0) {
         last[last == name ? 1 : 0] = '\0';
     }
 }

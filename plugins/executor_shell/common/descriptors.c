@@ -38,8 +38,14 @@ static size_t take(struct msghdr *header, int *fds)
             continue;
         }
         size_t n = (c->cmsg_len - CMSG_LEN(0)) / sizeof(int);
-        for (size_t i = 0; i < n && count < DESCRIPTORS_MAX; i++) {
-            memcpy(&fds[count++], CMSG_DATA(c) + i * sizeof(int), sizeof(int));
+        for (size_t i = 0; i < n; i++) {
+            int fd;
+            memcpy(&fd, CMSG_DATA(c) + i * sizeof(int), sizeof(int));
+            if (count < DESCRIPTORS_MAX) {
+                fds[count++] = fd;
+            } else {
+                (void)close(fd); /* the padding of the buffer holds one more */
+            }
         }
     }
     return count;

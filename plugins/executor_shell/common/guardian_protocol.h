@@ -1,5 +1,7 @@
 /* The messages between the plugin and its guardian, over one SOCK_SEQPACKET socket. Both are built
- * together, and the guardian is opened when the instance is created, so their versions are always equal.
+ * together, and the guardian is opened when the instance is created, so their versions are equal. Only a root
+ * guardian may be newer, so READY has GUARDIAN_PROTOCOL as its token. Raise that number with each change of a message,
+ * and never change the size or the first two fields of that report.
  *
  * Flow control: at most GUARDIAN_WINDOW spawns of the plugin are unanswered, so that the descriptors in flight stay
  * below every limit. The guardian may block while it sends; the plugin never does, and always reads. */
@@ -11,7 +13,11 @@
 
 #include "../guardian/run_limits.h"
 
+#define GUARDIAN_DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define GUARDIAN_DEFAULT_LANG "C.UTF-8"
+
 enum {
+    GUARDIAN_PROTOCOL = 1,
     GUARDIAN_FD = 3, /* the guardian's end of the socket */
     /* The directory for the cgroups of runs; if it is anything else, runs have no cgroups. */
     GUARDIAN_CGROUPS_FD = 4,
@@ -51,8 +57,12 @@ struct guardian_spec {
     uint64_t ignored_signals, blocked_signals; /* bit n - 1 is signal n */
     /* 1: the last descriptor is a memory file, which gets the content of $CHRONOS_OUTPUTS before EXITED. That variable
      * replaces the last one of the environment. */
-    uint64_t has_outputs;
+    uint32_t has_outputs;
+    uint32_t flags; /* enum guardian_flag */
 };
+
+/* For the root guardian; see as_cron_marks.h. */
+enum guardian_flag { GUARDIAN_INHERITED = 1, GUARDIAN_NO_SESSION = 2 };
 
 enum { GUARDIAN_NICE_KEEP = 100 };
 
@@ -60,7 +70,7 @@ enum guardian_report_kind {
     GUARDIAN_STARTED = 1, /* the program runs: exec has succeeded */
     GUARDIAN_REFUSED = 2, /* the program does not run; no further report for this token */
     GUARDIAN_EXITED = 3,  /* after STARTED, once */
-    GUARDIAN_READY = 4,   /* the first report, without a token */
+    GUARDIAN_READY = 4,   /* the first report */
     GUARDIAN_TREE = 5     /* the report is a struct guardian_tree_piece */
 };
 
@@ -76,7 +86,10 @@ enum guardian_stage {
     GUARDIAN_STAGE_GROUP = 8,     /* ENOENT: no such group; EACCES: the user is not in it */
     GUARDIAN_STAGE_NICE = 9,
     GUARDIAN_STAGE_COMMAND = 10, /* writing the file for the interpreter */
-    GUARDIAN_STAGE_OUTPUTS = 11
+    GUARDIAN_STAGE_OUTPUTS = 11,
+    GUARDIAN_STAGE_CONSENT = 12,       /* EACCES: the list lacks the user; otherwise the errno of consent_list_read */
+    GUARDIAN_STAGE_SESSION = 13,       /* the pipe of stdout has the reason of PAM */
+    GUARDIAN_STAGE_FORBIDDEN_USER = 14 /* no list can allow the user */
 };
 
 struct guardian_report {

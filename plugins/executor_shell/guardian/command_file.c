@@ -9,9 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { FOLDER_SIZE = 64 };
+enum { FOLDER_SIZE = 256 };
 
 static char folder[FOLDER_SIZE]; /* "": not created yet */
+static bool is_given;            /* no other directory may replace it */
 
 /* Prefers the service's runtime directory: no other user can write to it or to its parents, where node looks for
  * modules. */
@@ -96,7 +97,7 @@ static int make_file(const char *name, const char *text, mode_t mode, char **ret
     char *path = NULL;
     int fd = open_file(name, mode, &path), failed = fd < 0 ? errno : 0;
 
-    if (failed == ENOENT) {
+    if (failed == ENOENT && !is_given) {
         free(path);
         path = NULL;
         failed = make_folder();
@@ -115,6 +116,35 @@ static int make_file(const char *name, const char *text, mode_t mode, char **ret
     }
     *ret_path = path;
     return 0;
+}
+
+bool command_files_use(const char *directory)
+{
+    if (directory[0] != '/' || strlen(directory) >= sizeof(folder)) {
+        return false;
+    }
+    memcpy(folder, directory, strlen(directory) + 1);
+    is_given = true;
+
+    const int fd = open_folder();
+    if (fd < 0) {
+        return false;
+    }
+    (void)close(fd);
+    return true;
+}
+
+int command_file_fill(const char *path, const char *text)
+{
+    const int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) {
+        return errno;
+    }
+
+    const int failed = write_text(fd, text);
+    (void)fchmod(fd, 0500);
+    (void)close(fd);
+    return failed;
 }
 
 int command_file_make(const char *name, const char *text, char **ret_path)
@@ -137,7 +167,7 @@ void command_file_remove(char *path)
 
 void command_files_end(void)
 {
-    if (folder[0] != '\0') {
+    if (folder[0] != '\0' && !is_given) {
         (void)rmdir(folder);
     }
 }

@@ -4,6 +4,13 @@
 #ifndef EXECUTOR_SHELL_COMMAND_FILE_H
 #define EXECUTOR_SHELL_COMMAND_FILE_H
 
+#include <stdbool.h>
+
+/* Keeps all files in this directory, in place of a new one. False: it is missing, or others can change it. */
+bool command_files_use(const char *directory);
+/* Writes the text into a private file that this user has been given. 0, or an errno. */
+int command_file_fill(const char *path, const char *text);
+
 /* 0 and the path, which the caller passes to command_file_remove, or an errno. `name` identifies the run. Every user
  * can read the file. */
 int command_file_make(const char *name, const char *text, char **ret_path);

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -15,6 +16,7 @@
 #include "../common/capabilities.h"
 #include "../common/descriptors.h"
 #include "process_title.h"
+#include "root/root.h"
 #include "run_cgroup.h"
 
 enum {
@@ -130,11 +132,26 @@ static void take_descriptors(int socket, int cgroup)
     descriptors_close_from(has_cgroup ? FIRST_FREE_FD : CGROUP_FD);
 }
 
-static _Noreturn void drain_main(int socket, int cgroup)
+/* Root must not read descriptors that the daemon has chosen. Only root can mark this cgroup, so the mark stays. */
+static void leave_root(const struct root_rules *root)
+{
+    const struct jobs_user daemon = {.uid = root->daemon_uid, .gid = root->daemon_gid};
+
+    mark_cgroup(true);
+    if (jobs_user_become(&daemon) != 0) {
+        _exit(1);
+    }
+    (void)prctl(PR_SET_DUMPABLE, 0); /* the daemon must not take over a process outside its sandbox */
+}
+
+static _Noreturn void drain_main(int socket, int cgroup, const struct root_rules *root)
 {
     long limit = sysconf(_SC_OPEN_MAX);
 
     take_descriptors(socket, cgroup);
+    if (root != NULL) {
+        leave_root(root);
+    }
     (void)capabilities_clear();
     process_title_set("chronos-drain");
     (void)signal(SIGCHLD, SIG_IGN); /* the kernel reaps the copies */
@@ -158,7 +175,7 @@ static _Noreturn void drain_main(int socket, int cgroup)
     _exit(0);
 }
 
-void drain_start(int socket)
+void drain_start(int socket, const struct root_rules *root)
 {
     struct run_cgroup cgroup;
     int outside;
@@ -169,7 +186,7 @@ void drain_start(int socket)
         if (fork() != 0) { /* the guardian waits for its own children before it ends, so this forks twice */
             _exit(0);
         }
-        drain_main(socket, cgroup.fd);
+        drain_main(socket, cgroup.fd, root);
     }
     while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
     }

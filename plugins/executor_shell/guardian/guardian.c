@@ -27,11 +27,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <pam_session.h>
+
 #include "../common/descriptors.h"
 #include "../common/guardian_protocol.h"
 #include "command_file.h"
 #include "outputs_file.h"
 #include "process_tree.h"
+#include "root/root.h"
 #include "run_cgroup.h"
 #include "run_child.h"
 #include "run_processes.h"
@@ -159,6 +162,9 @@ static int fork_child(struct run_spec *spec, struct child *child, struct run_sta
         if (outside != 0) {
             run_child_tell(start, GUARDIAN_STAGE_CGROUP, outside);
         }
+        if (users->root != NULL) {
+            root_child_main(spec, start);
+        }
         run_child_main(spec, start);
     }
     int saved = errno;
@@ -188,6 +194,9 @@ static void share(void *arg)
  * system can, and so can somebody who stops the child: only users who may stop the guardian too may do that. */
 static bool may_share(const struct run_spec *spec)
 {
+    if (users->root != NULL) {
+        return false;
+    }
     return users->own == NULL && spec->user[0] == '\0' && spec->group[0] == '\0' && spec->cwd[0] == '\0' &&
            strcmp(spec->argv[0], "/bin/sh") == 0;
 }
@@ -232,7 +241,14 @@ static int write_command(struct run_spec *spec, struct child *child)
     if (spec->command[0] == '\0') {
         return 0;
     }
-    int failed = command_file_make(spec->cgroup, spec->command, &child->command_file);
+
+    int failed;
+    if (users->root != NULL) { /* the child writes the text, as the user */
+        failed = command_file_make_private(spec->cgroup, &child->command_file);
+    } else {
+        failed = command_file_make(spec->cgroup, spec->command, &child->command_file);
+    }
+    spec->script = child->command_file;
     spec->argv[spec->head.argument_count - 1] = child->command_file;
     return failed;
 }
@@ -255,6 +271,30 @@ static void end_files(struct child *child)
     outputs_file_end(&child->outputs);
 }
 
+/* 0, or an errno. */
+static int read_spec(struct run_spec *spec, const char *text, size_t size, int file)
+{
+    if (text != NULL) {
+        return run_spec_copy(spec, text, size);
+    }
+    if (users->root != NULL && !root_accepts_memory_file(users->root, file)) {
+        return EBADF;
+    }
+    return run_spec_read(spec, file);
+}
+
+/* The holder of a PAM session is in the run's cgroup, but does not count for limits.processes. */
+static unsigned limit_cgroup(const struct run_spec *spec, struct child *child)
+{
+    struct run_limits limits = spec->head.limits;
+    const bool has_holder = users->root != NULL && root_opens_session(users->root, spec);
+
+    if (has_holder && limits.processes != 0) {
+        limits.processes++;
+    }
+    return run_cgroup_limit(&child->cgroup, &limits);
+}
+
 /* `text`: the spec; NULL: it is in the first descriptor. */
 static void spawn(uint64_t token, const char *text, size_t size, const int *fds, size_t fd_count)
 {
@@ -264,7 +304,10 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
     int failed = EINVAL, stage = GUARDIAN_STAGE_FORK;
 
     if (fd_count >= file_count + 2) {
-        failed = text == NULL ? run_spec_read(&spec, fds[0]) : run_spec_copy(&spec, text, size);
+        failed = read_spec(&spec, text, size, fds[0]);
+    }
+    if (failed == 0 && users->root != NULL) {
+        failed = root_admit(users->root, &spec, fds + file_count, fd_count - file_count, &stage);
     }
     if (failed == 0) {
         failed = write_command(&spec, &child);
@@ -277,7 +320,7 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
     if (failed == 0) {
         run_processes_init(&child.processes, spec.envp);
         child.cgroup_errno = run_cgroup_make(&child.cgroup, spec.cgroup, &spec.head.limits);
-        spec.limits_held = run_cgroup_limit(&child.cgroup, &spec.head.limits);
+        spec.limits_held = limit_cgroup(&spec, &child);
         failed = start_child(&spec, &child, fds + file_count, fd_count - file_count);
         run_cgroup_close(&child.cgroup);
         if (failed != 0) {
@@ -339,6 +382,9 @@ static void report_tree(struct child *child)
 
 static void signal_child(uint64_t token, int number, bool has_hung)
 {
+    if (users->root != NULL && !root_accepts_signal((uint32_t)number)) {
+        return;
+    }
     for (size_t i = 0; i < child_count; i++) {
         struct child *child = &children[i];
         if (child->token == token && !child->refused) {
@@ -614,7 +660,7 @@ static bool receive(bool *ret_is_signal)
     } else if (*ret_is_signal) {
         signal_child(request.token, (int)request.signal, request.kind == GUARDIAN_SIGNAL_HUNG);
     } else if (request.kind == GUARDIAN_DRAIN && fd_count == 1) {
-        drain_start(fds[0]);
+        drain_start(fds[0], users->root);
     }
     for (size_t i = 0; i < fd_count; i++) {
         (void)close(fds[i]);
@@ -724,8 +770,13 @@ void guardian_run(const struct run_users *given)
         _exit(1);
     }
     own_umask = umask(022); /* the files that show which processes belong to a run are readable for everybody */
-    struct guardian_report ready = {
-        .kind = GUARDIAN_READY, .pid = getpid(), .cgroup_errno = run_cgroups_init(GUARDIAN_CGROUPS_FD)};
+    if (users->root != NULL) {
+        pam_session_preload(ROOT_PAM_SERVICE);
+    }
+    struct guardian_report ready = {.token = GUARDIAN_PROTOCOL,
+                                    .kind = GUARDIAN_READY,
+                                    .pid = getpid(),
+                                    .cgroup_errno = run_cgroups_init(GUARDIAN_CGROUPS_FD)};
     report(&ready);
     loop(signal_fd);
 }

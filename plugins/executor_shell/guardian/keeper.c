@@ -111,10 +111,10 @@ static _Noreturn void loop(const struct run_users *users)
 
 /* ---- Start ---- */
 
-/* Prepares signals for guardians: blocks them and ignores none, because jobs would inherit that. The kernel reaps
- * guardians. Handlers stay, because exec removes them: glibc needs its own for signal 33 to change the user in a
+/* Prepares signals for guardians: blocks them and ignores none, because jobs would inherit that.
+ * Handlers stay, because exec removes them: glibc needs its own for signal 33 to change the user in a
  * process with threads, and TSan has a thread. */
-static void reset_signals(void)
+void guardian_block_signals(void)
 {
     static const unsigned long kernel_action[8]; /* SIG_DFL without flags, in the kernel's own layout */
     sigset_t all;
@@ -127,7 +127,6 @@ static void reset_signals(void)
             (void)syscall(SYS_rt_sigaction, number, kernel_action, NULL, (size_t)8);
         }
     }
-    (void)signal(SIGCHLD, SIG_IGN);
 }
 
 /* Puts /dev/null on 0-2 and the socket on 3, and closes everything else. */
@@ -149,8 +148,9 @@ static bool place_descriptors(int socket)
 
 static _Noreturn void keeper_main(const struct run_users *users, pid_t daemon, int socket)
 {
-    reset_signals();
-    (void)setsid(); /* Ctrl-C at the daemon's terminal must not reach the keeper */
+    guardian_block_signals();
+    (void)signal(SIGCHLD, SIG_IGN); /* the kernel reaps guardians */
+    (void)setsid();                 /* Ctrl-C at the daemon's terminal must not reach the keeper */
     process_title_set("keeper");
     if (capabilities_keep() != 0 || prctl(PR_SET_DUMPABLE, 0) != 0 || !place_descriptors(socket) || chdir("/") != 0) {
         _exit(1);

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <as_cron_marks.h>
+
 #include "../common/capabilities.h"
 #include "../common/cgroup_own.h"
 #include "../common/jobs_user.h"
@@ -14,6 +16,19 @@
 #include "allowed_users.h"
 
 enum { EXIT_CONFIG = 78 /* with this exit code systemd does not restart the service */, TEXT_SIZE = 160 };
+
+static bool has_daemon_user(char *const *allowed)
+{
+    static struct jobs_user user;
+
+    for (; *allowed != NULL; allowed++) {
+        const int failed = jobs_user_read(&user, *allowed);
+        if (failed == 0 && user.uid == geteuid()) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* `text`: the value of KEEPER_VARIABLE for the daemon. */
 static int start_keeper(const char *user_name, char **command, char *text, size_t size)
@@ -33,6 +48,9 @@ static int start_keeper(const char *user_name, char **command, char *text, size_
         return EXIT_FAILURE;
     }
     (void)snprintf(text, size, "%d:%u", socket, (unsigned)user.uid);
+    if (!has_daemon_user(users.allowed)) {
+        (void)setenv(AS_CRON_SEPARATE_VARIABLE, "yes", 1); /* without it, no command leaves the sandbox */
+    }
     return EXIT_SUCCESS;
 }
 
@@ -50,6 +68,7 @@ int launcher_run(const char *user_name, char **command)
     (void)snprintf(text, sizeof(text), "%s",
                    is_wanted ? "the service has no capabilities to start them as another one"
                              : "CHRONOS_JOBS_USER names no other");
+    (void)unsetenv(AS_CRON_SEPARATE_VARIABLE);
     cgroup_own_make_room(); /* must happen before there is a second process */
     int code = has_keeper ? start_keeper(user_name, command, text, sizeof(text)) : EXIT_SUCCESS;
     if (code != EXIT_SUCCESS) {

@@ -1,7 +1,9 @@
-/* chronos-shell-guardian: the program for two processes between the daemon and its jobs.
+/* chronos-shell-guardian: the program for the processes between the daemon and its jobs.
  *
  *   chronos-shell-guardian                                    by the plugin: a guardian
- *   chronos-shell-guardian --jobs-user NAME -- chronos ...    by the service: the launcher and the keeper */
+ *   chronos-shell-guardian --jobs-user NAME -- chronos ...    by the service: the launcher and the keeper
+ *   chronos-shell-guardian --as-cron LIST DIR USER JOBS_USER  by chronos-commands@.service: a root guardian
+ *   chronos-shell-guardian --end-runs                         by that unit, after the end of its guardian */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,11 +11,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../common/cgroup_home.h"
 #include "../common/guardian_protocol.h"
 #include "guardian.h"
 #include "process_title.h"
+#include "root/root.h"
 
-enum { EXIT_USAGE = 2, LAUNCHER_ARGUMENTS = 5 };
+enum { EXIT_USAGE = 2, LAUNCHER_ARGUMENTS = 5, ROOT_ARGUMENTS = 6 };
 
 /* glibc's posix_spawn leaves its two internal signals (32, 33) ignored, and its sigaction cannot change them. */
 static void restore_internal_signals(void)
@@ -38,6 +42,15 @@ int main(int argc, char **argv)
     if (argc >= LAUNCHER_ARGUMENTS && strcmp(argv[1], "--jobs-user") == 0 && strcmp(argv[3], "--") == 0) {
         process_title_init(argv);
         return launcher_run(argv[2], argv + 4);
+    }
+    if (argc == 2 && strcmp(argv[1], "--end-runs") == 0) {
+        return cgroup_homes_end_runs() ? 0 : 1;
+    }
+
+    process_title_set("guardian"); /* a start from a descriptor gives the process a number as its name */
+    const bool is_root_guardian = argc == ROOT_ARGUMENTS && strcmp(argv[1], "--as-cron") == 0;
+    if (is_root_guardian && is_started_by_plugin()) {
+        return root_guardian_run(argv + 2);
     }
     if (argc > 1 || !is_started_by_plugin()) {
         (void)fputs("chronos-shell-guardian is started by the shell executor and by the service, not by hand\n"

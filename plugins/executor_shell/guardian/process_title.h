@@ -4,7 +4,8 @@
 
 /* Call it at the start of main. */
 void process_title_init(char **argv);
-/* Keeps the program's name and replaces its arguments by `role`. Does nothing if there were no arguments. */
+/* Keeps the program's name and replaces its arguments by `role`. Without process_title_init or arguments, it sets only
+ * the short name. */
 void process_title_set(const char *role);
 
 #endif

@@ -26,7 +26,7 @@ void run_child_tell(const struct run_start *start, int stage, int sys_errno)
     (void)written; /* if this fails, the guardian reports the exit code */
 }
 
-static _Noreturn void child_fail(const struct run_start *start, int stage, int sys_errno)
+_Noreturn void run_child_fail(const struct run_start *start, int stage, int sys_errno)
 {
     run_child_tell(start, stage, sys_errno);
     _exit(127);
@@ -83,16 +83,16 @@ static const struct jobs_user *child_find_user(struct run_spec *spec, const stru
     }
     int failed = run_user_find(start->users, spec->user, spec->group, &user, &stage);
     if (failed != 0) {
-        child_fail(start, stage, failed);
+        run_child_fail(start, stage, failed);
     }
     spec->envp = run_user_environment(&user, spec->envp);
     if (spec->envp == NULL) {
-        child_fail(start, GUARDIAN_STAGE_FORK, ENOMEM);
+        run_child_fail(start, GUARDIAN_STAGE_FORK, ENOMEM);
     }
     return &user;
 }
 
-static void child_become_user(const struct run_start *start, const struct jobs_user *user)
+void run_child_become_user(const struct run_start *start, const struct jobs_user *user)
 {
     int failed;
 
@@ -106,12 +106,11 @@ static void child_become_user(const struct run_start *start, const struct jobs_u
         failed = jobs_user_become(user);
     }
     if (failed != 0) {
-        child_fail(start, GUARDIAN_STAGE_USER, failed);
+        run_child_fail(start, GUARDIAN_STAGE_USER, failed);
     }
 }
 
-/* Sets the limits while this process still has the rights that the user lacks. */
-static void child_set_limits(const struct run_spec *spec, const struct run_start *start)
+void run_child_set_limits(const struct run_spec *spec, const struct run_start *start)
 {
     const struct guardian_spec *head = &spec->head;
     struct rlimit files;
@@ -122,10 +121,10 @@ static void child_set_limits(const struct run_spec *spec, const struct run_start
     }
     int failed = run_limits_apply(&head->limits, spec->limits_held);
     if (failed != 0) {
-        child_fail(start, GUARDIAN_STAGE_LIMITS, failed);
+        run_child_fail(start, GUARDIAN_STAGE_LIMITS, failed);
     }
     if (head->nice != GUARDIAN_NICE_KEEP && setpriority(PRIO_PROCESS, 0, head->nice) != 0) {
-        child_fail(start, GUARDIAN_STAGE_NICE, errno);
+        run_child_fail(start, GUARDIAN_STAGE_NICE, errno);
     }
 }
 
@@ -151,32 +150,37 @@ static void child_enter_folder(const struct run_spec *spec, const struct jobs_us
     const char *folder = spec->cwd[0] != '\0' ? spec->cwd : user != NULL ? jobs_user_start(user) : "/";
 
     if (chdir(folder) != 0) {
-        child_fail(start, GUARDIAN_STAGE_CHDIR, errno);
+        run_child_fail(start, GUARDIAN_STAGE_CHDIR, errno);
     }
 }
 
 _Noreturn void run_child_main(struct run_spec *spec, const struct run_start *start)
 {
-    const int *fds = start->fds;
-
     (void)setpgid(0, 0); /* parent and child both call it, because either may run first */
     const struct jobs_user *user = child_find_user(spec, start);
-    child_set_limits(spec, start);
+    run_child_set_limits(spec, start); /* while this process still has the rights that the user lacks */
     int failed = spec->outputs != NULL && user != NULL ? outputs_file_grant(spec->outputs, user->uid) : 0;
     if (failed != 0) {
-        child_fail(start, GUARDIAN_STAGE_OUTPUTS, failed);
+        run_child_fail(start, GUARDIAN_STAGE_OUTPUTS, failed);
     }
-    child_become_user(start, user);
+    run_child_become_user(start, user);
+    run_child_exec(spec, user, start);
+}
+
+_Noreturn void run_child_exec(const struct run_spec *spec, const struct jobs_user *user, const struct run_start *start)
+{
+    const int *fds = start->fds;
+
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* after the change of the user, which resets it */
     if (getppid() != start->guardian) {     /* the guardian died before the line above */
         _exit(127);
     }
     if (dup2(fds[0], STDOUT_FILENO) < 0 || dup2(fds[1], STDERR_FILENO) < 0 ||
         (start->fd_count > 2 && dup2(fds[2], STDIN_FILENO) < 0)) {
-        child_fail(start, GUARDIAN_STAGE_FORK, errno);
+        run_child_fail(start, GUARDIAN_STAGE_FORK, errno);
     }
     child_enter_folder(spec, user, start);
     (void)umask(spec->head.umask >= 0 ? (mode_t)spec->head.umask : start->umask);
     child_set_signals(&spec->head);
-    child_fail(start, GUARDIAN_STAGE_EXEC, exec_program(spec));
+    run_child_fail(start, GUARDIAN_STAGE_EXEC, exec_program(spec));
 }

@@ -24,4 +24,11 @@ struct run_start {
 void run_child_tell(const struct run_start *start, int stage, int sys_errno);
 _Noreturn void run_child_main(struct run_spec *spec, const struct run_start *start);
 
+/* The steps that root/child.c takes in another order. After a failure they tell the guardian, and exit. `user` NULL:
+ * that of this process. */
+_Noreturn void run_child_fail(const struct run_start *start, int stage, int sys_errno);
+void run_child_become_user(const struct run_start *start, const struct jobs_user *user);
+void run_child_set_limits(const struct run_spec *spec, const struct run_start *start);
+_Noreturn void run_child_exec(const struct run_spec *spec, const struct jobs_user *user, const struct run_start *start);
+
 #endif

@@ -16,7 +16,7 @@ struct run_limits {
 /* Bits of a set of limits. */
 enum run_limit { RUN_LIMIT_MEMORY = 1, RUN_LIMIT_CPU = 2, RUN_LIMIT_OPEN_FILES = 4, RUN_LIMIT_PROCESSES = 8 };
 
-/* Call it in the child, before it changes its user. Sets the soft and hard limits that are not in `held`, because the
+/* Call it in the child. Sets the soft and hard limits that are not in `held`, because the
  * cgroup applies those. 0, or an errno. EPERM: a limit is above the present hard one. */
 int run_limits_apply(const struct run_limits *limits, unsigned held);
 

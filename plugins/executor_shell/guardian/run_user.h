@@ -5,7 +5,11 @@
 
 #include "../common/jobs_user.h"
 
+struct root_rules;
+
 struct run_users {
+    const struct root_rules
+        *root;                   /* of a root guardian, which uses nothing else of this file; NULL: another guardian */
     const struct jobs_user *own; /* for jobs that name no user; NULL: they run as the user of this process */
     /* Other allowed users, by name or number, NULL-terminated; NULL: any, because the plugin has checked them. */
     char *const *allowed;

@@ -1,9 +1,10 @@
-/* The plugin's side of cgroups: the directory below the daemon's own cgroup that contains the cgroups of one guardian's
- * runs. */
+/* The directory below a service's own cgroup that contains the cgroups of one guardian's runs. The plugin makes it for
+ * its guardian, and a root guardian makes its own. */
 #ifndef EXECUTOR_SHELL_CGROUP_HOME_H
 #define EXECUTOR_SHELL_CGROUP_HOME_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct cgroup_home {
@@ -18,5 +19,8 @@ void cgroup_home_open(struct cgroup_home *home, char *reason, size_t reason_size
 /* Call it after the guardian's end: ends the remaining runs and removes empty cgroups. Background programs of ended
  * runs continue. */
 void cgroup_home_close(struct cgroup_home *home);
+/* The same from another process of the service, after the end of all its guardians. False: a run has not ended within
+ * 30 seconds. */
+bool cgroup_homes_end_runs(void);
 
 #endif

@@ -11,10 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/cgroup.h"
-#include "common/cgroup_own.h"
+#include "cgroup.h"
+#include "cgroup_own.h"
 
-enum { OPEN_TRIES = 10, CLOSE_WAIT_MS = 1000, CLOSE_PAUSE_MS = 5 };
+enum { OPEN_TRIES = 10, CLOSE_WAIT_MS = 1000, CLOSE_PAUSE_MS = 5, END_WAIT_MS = 30000 };
 
 /* ---- Remains of dead instances ---- */
 
@@ -41,9 +41,11 @@ static size_t clean_home(int home)
     return dying;
 }
 
+/* `arg` counts the directories that still have open runs, or may have. */
 static void clean_if_dead(int own, const char *name, void *arg)
 {
-    (void)arg;
+    size_t *busy = arg;
+
     if (strncmp(name, CGROUP_HOME_PREFIX, strlen(CGROUP_HOME_PREFIX)) != 0) {
         return;
     }
@@ -52,10 +54,33 @@ static void clean_if_dead(int own, const char *name, void *arg)
         return;
     }
     if (flock(home, LOCK_EX | LOCK_NB) == 0) {
-        (void)clean_home(home);
+        *busy += clean_home(home) > 0;
         (void)unlinkat(own, name, AT_REMOVEDIR);
+    } else {
+        (*busy)++;
     }
     (void)close(home);
+}
+
+bool cgroup_homes_end_runs(void)
+{
+    const struct timespec pause = {.tv_nsec = CLOSE_PAUSE_MS * 1000000L};
+    char path[PATH_MAX];
+    const int own = cgroup_own_open(path, sizeof(path));
+    if (own < 0) {
+        return true;
+    }
+
+    size_t busy = 0;
+    cgroup_visit(own, clean_if_dead, &busy);
+    for (int waited_ms = 0; busy > 0 && waited_ms < END_WAIT_MS; waited_ms += CLOSE_PAUSE_MS) {
+        (void)nanosleep(&pause, NULL);
+        busy = 0;
+        cgroup_visit(own, clean_if_dead, &busy);
+    }
+
+    (void)close(own);
+    return busy == 0;
 }
 
 /* ---- Opening and closing ---- */
@@ -109,7 +134,7 @@ void cgroup_home_open(struct cgroup_home *home, char *reason, size_t reason_size
         (void)snprintf(reason, reason_size, "no cgroup2 file system shows the daemon's cgroup");
         return;
     }
-    cgroup_visit(own, clean_if_dead, NULL);
+    cgroup_visit(own, clean_if_dead, &(size_t){0});
     enable_controllers(home, own);
     (void)close(own);
     for (int i = 0; i < OPEN_TRIES && failed == EAGAIN; i++) {

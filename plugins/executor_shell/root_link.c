@@ -1,0 +1,92 @@
+/* Connects to chronos-commands.socket, and has the time limits of that connection. */
+#include "root_link.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+enum {
+    RETRY_S = 1,
+    CONNECT_S = 10, /* the socket may be restarting, and its unit refuses while the daemon restarts */
+    READY_S = 90,   /* the time that systemd gives a unit to start */
+    IDLE_S = 90,    /* a job that runs each minute keeps its guardian */
+    RENEW_S = 3600  /* nothing else restarts a guardian, which must not keep outdated libraries for ever */
+};
+
+static bool has_passed(int64_t since_ns, int64_t seconds, int64_t now_ns)
+{
+    return now_ns - since_ns >= seconds * 1000000000;
+}
+
+/* -1 with errno. */
+static int open_connection(const char *path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    if (strlen(path) >= sizeof(address.sun_path)) {
+        errno = ENAMETOOLONG;
+        return -1;
+    }
+    memcpy(address.sun_path, path, strlen(path) + 1);
+
+    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0) {
+        return -1;
+    }
+    if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
+        return fd;
+    }
+
+    const int saved = errno;
+    (void)close(fd);
+    errno = saved;
+    return -1;
+}
+
+int root_link_connect(struct root_link *link, int64_t now_ns)
+{
+    const bool has_tried = link->tried_ns >= link->wanted_ns;
+    if (has_tried && !has_passed(link->tried_ns, RETRY_S, now_ns)) {
+        return -1;
+    }
+
+    const int fd = open_connection(link->path);
+    link->failure = fd < 0 ? errno : 0;
+    link->tried_ns = now_ns;
+    return fd;
+}
+
+bool root_link_gives_up(const struct root_link *link, bool is_connected, int64_t now_ns, char *why, size_t size)
+{
+    if (!has_passed(link->wanted_ns, is_connected ? READY_S : CONNECT_S, now_ns)) {
+        return false;
+    }
+
+    if (link->failure != 0) {
+        (void)snprintf(why, size,
+                       "the command did not start, because the node cannot connect to %.108s: %s; run on its machine: "
+                       "sudo systemctl enable --now chronos-commands.socket",
+                       link->path, strerror(link->failure));
+    } else {
+        (void)snprintf(why, size,
+                       "the command did not start, because the service for commands outside the sandbox %s; for the "
+                       "reason, run on the node's machine: sudo journalctl -u 'chronos-commands@*'",
+                       is_connected ? "does not respond" : "has refused the node");
+    }
+    return true;
+}
+
+bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns)
+{
+    if (has_runs) {
+        link->idle_ns = 0;
+        return false;
+    }
+
+    if (link->idle_ns == 0) {
+        link->idle_ns = now_ns;
+    }
+    return has_passed(link->idle_ns, IDLE_S, now_ns) || has_passed(link->tried_ns, RENEW_S, now_ns);
+}
