@@ -9,6 +9,7 @@ umask 022
 export LC_ALL=C TZ=UTC
 root=$(cd "$(dirname "$0")/.." && pwd)
 git_() { git -c "safe.directory=$root" -C "$root" "$@"; }
+jobs=$(sh "$root/packaging/parallelism.sh")
 
 what=${1:-}
 case $what in
@@ -101,7 +102,7 @@ END
     cd "$tree"
     has_own_sources=${LLHTTP_SOURCES:-}${UNPACKED:-}
     # build-essential would ask for a C++ compiler.
-    DEB_BUILD_OPTIONS="parallel=$(nproc) ${DEB_BUILD_OPTIONS:-}" watched dpkg-buildpackage --build=binary --no-sign --no-pre-clean \
+    DEB_BUILD_OPTIONS="parallel=$jobs ${DEB_BUILD_OPTIONS:-}" watched dpkg-buildpackage --build=binary --no-sign --no-pre-clean \
         --ignore-builtin-builddeps ${has_own_sources:+--no-check-builddeps}
     cd "$root"
     mv "$work"/*.deb "$work"/*.changes "$work"/*.buildinfo "$packages"
@@ -118,7 +119,7 @@ build_rpm() {
     # On Debian the build dependencies have other names (packaging/install-dependencies.sh).
     [ -e /etc/debian_version ] && nodeps=--nodeps
     # shellcheck disable=SC2086 # none, or one word
-    watched rpmbuild -bb $nodeps --define "_topdir $work/rpm" --define "version_ $version" \
+    watched rpmbuild -bb $nodeps --define "_topdir $work/rpm" --define "version_ $version" --define "_smp_mflags -j$jobs" \
         --define "date_ $(date -u -d "@$SOURCE_DATE_EPOCH" '+%a %b %d %Y')" --define "commit_ $commit" \
         --define "_buildhost localhost" --define "use_source_date_epoch_as_buildtime 1" \
         --define "clamp_mtime_to_source_date_epoch 1" "$tree/packaging/rpm/chronos.spec"

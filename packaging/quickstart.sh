@@ -42,7 +42,7 @@ compile() {
     [ -f "$build/build.ninja" ] || cmake -G Ninja -S . -B "$build" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG="-O0 -pipe" -DCHRONOS_TESTS=OFF \
         -DCHRONOS_PLUGINS="$(echo "$plugins" | tr ' ' ';')" -C packaging/unpacked.cmake || return
     # shellcheck disable=SC2086 # a list
-    NINJA_STATUS='step %f %t ' ninja -C "$build" $targets
+    NINJA_STATUS='step %f %t ' ninja -C "$build" -j "$(sh packaging/parallelism.sh)" $targets
 }
 
 show_progress() {
@@ -64,6 +64,9 @@ if [ "$(tail -1 "$log")" != built ]; then
     exit 1
 fi
 rm "$log"
+
+# All further requests stay on this machine. Docker passes the proxy of its host to each container.
+export no_proxy='*'
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/chronos-quickstart.XXXXXX")
 node=""
