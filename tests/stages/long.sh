@@ -137,6 +137,10 @@ part_workflow() { # the workflow for GitHub, with actionlint
         check "actionlint" "$work/actionlint/bin/actionlint" .github/workflows/*.yml
 }
 
+part_simulator() { # the fixed seeds of the full stack that follow those of sim.full
+    check "450 seeds" build/bin/chronos-sim --start 77000050 --seeds 450 --full
+}
+
 part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }
