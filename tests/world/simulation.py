@@ -1,6 +1,8 @@
 """The process chronos-world and its simulated time. Importing this module makes wait_for and LocalServer of harness.py use that time."""
 from __future__ import annotations
 
+import atexit
+import contextlib
 import http.client
 import io
 import os
@@ -64,9 +66,22 @@ class Timeline:
         return bool(servers)
 
 
-# Only one thread runs at a time, and a handover to another processor is slow.
-processors = sorted(os.sched_getaffinity(0))
-os.sched_setaffinity(0, {processors[os.getpid() % len(processors)]})
+def take_cpu() -> socket.socket:
+    """Pins this process, because only one thread runs at a time, and a handover to another CPU is slow.
+
+    The name of the returned socket reserves a place on that CPU, so that other worlds prefer the other CPUs."""
+    cpus = sorted(os.sched_getaffinity(0))
+    claim = socket.socket(socket.AF_UNIX)
+    for place in range(16 * len(cpus)):
+        cpu = cpus[(os.getpid() + place) % len(cpus)]
+        with contextlib.suppress(OSError):
+            claim.bind(f"\0chronos-world-{cpu}-{place // len(cpus)}")
+            break
+    os.sched_setaffinity(0, {cpu})
+    return claim
+
+
+atexit.register(take_cpu().close)
 timeline = Timeline()
 harness.timeline = timeline  # type: ignore[assignment]
 
