@@ -6,6 +6,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import scratch
+
 # Uses this machine's files, except /run, which contains temporary files.
 INIT = """#!/bin/sh
 export PATH={path} LC_ALL=C.UTF-8 TMPDIR=/run {environment}
@@ -38,7 +40,8 @@ def run(command, environment=None, memory="1G", deadline_s=HANGS_AFTER_S):
         with open(Path(folder) / "console", "wb") as console:
             machine = subprocess.Popen([program, f"mem={memory}", "rootfstype=hostfs", "rootflags=/", "rw", f"init={init}", "con=null",
                                         "con0=null,fd:1", f"uml_dir={folder}", NO_IO_URING], stdin=subprocess.DEVNULL, stdout=console,
-                                       stderr=console, start_new_session=True)
+                                       stderr=console, start_new_session=True,
+                                       env={**os.environ, "TMPDIR": scratch.fastest()})  # for the file that is its memory
             try:
                 machine.wait(deadline_s)
             except subprocess.TimeoutExpired:

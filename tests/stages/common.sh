@@ -5,7 +5,7 @@
 # and build-tsan (the parts with threads, which CMakePresets.json names; gcc).
 
 umask 022 # a node loads no plugin that others can change
-jobs=$(nproc)
+jobs=$(sh packaging/parallelism.sh)
 begun_s=$(date +%s)
 # Otherwise a race shows only in the exit code, which a killed node lacks.
 export TSAN_OPTIONS="halt_on_error=1 suppressions=$PWD/tests/lib/tsan.supp"
@@ -175,6 +175,13 @@ start() {
     : >"$work/counts"
     idle_before_s=$(idle_s)
     need test # before any line of progress, because sudo may ask for a password
+    if ! TMPDIR=$(python3 -B tests/integration/scratch.py); then
+        count 0 1
+        finish
+    fi
+    export TMPDIR
+    mkdir -p "$CCACHE_DIR" 2>/dev/null
+    [ -w "$CCACHE_DIR" ] || export CCACHE_DISABLE=1 # a user without a home directory
     (show_progress &)
 }
 

@@ -15,9 +15,11 @@ SLOW_TESTS=$SLOW_TESTS'|job_model|laws|moves|on_call_week|policy|preflight|probl
 SLOW_TESTS=$SLOW_TESTS'|rounds_mixed|routes|sets|shares|sources|steps_wait|watched|words|work_law'
 SLOW_TESTS=$SLOW_TESTS'|actions|after|again|approval|approved_work|autonomous|calls|joins|on_call|plans|repair)$'
 
-main_suite() {
-    suite "$(directory_of quick)" -j $((6 * jobs)) -R "$MAIN_TESTS" -E "$SLOW_TESTS" -LE long
-}
+# The ceiling is low, because a container may get far fewer CPUs than it sees, even without a quota.
+main_suite() (
+    unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY # all servers are on this machine
+    suite "$(directory_of quick)" -j $((6 * $(sh packaging/parallelism.sh 4))) -R "$MAIN_TESTS" -E "$SLOW_TESTS" -LE long
+)
 
 run_main() {
     start
@@ -46,9 +48,18 @@ run_ci() {
     suite build -j $((3 * jobs)) -R "$SLOW_TESTS|$SIMULATORS" -LE 'sanitized|long'
     end sanitized-build
     suite build-fuzz -j $((3 * jobs)) -L 'sanitized|fuzz' -LE long
-    # Not the default address, on which the machine may have a node.
-    check "quick start" env CHRONOS_SERVER_HTTP_ADDRESS=127.0.0.13:8080 sh packaging/quickstart.sh --check --agents 3
+    check_container
     end linters
+}
+
+# These main tests need what a container lacks: programs in /dev/shm, IPv6, cgroups, mounts, or a process that reaps orphans.
+CONTAINER_TESTS='^(world\.hints|unit\.(http_listen|isolation_remote|plugin_extensions|.*state_mark|.*supervisor))$'
+
+check_container() {
+    check "tests in a container" sh tests/stages/container.sh \
+        ctest --test-dir build -j $((3 * jobs)) --output-on-failure --no-tests=error -R "$CONTAINER_TESTS"
+    check "quick start in a container" sh tests/stages/container.sh \
+        env http_proxy=http://127.0.0.1:9 sh packaging/quickstart.sh --check --agents 3
 }
 
 SLOW_LINTERS='^lint\.tidy$'

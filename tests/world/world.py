@@ -17,6 +17,7 @@ import ctl
 import fleet
 import harness
 import members
+import scratch
 import simulation
 from harness import wait_for
 from laws import stage, stage_case
@@ -24,7 +25,7 @@ from laws.clock import MINUTE_S, MONDAY
 from simulation import NS, timeline
 
 START = MONDAY + 35 * MINUTE_S
-tempfile.tempdir = "/dev/shm"  # a sync costs nothing there
+tempfile.tempdir = scratch.fastest()
 
 
 class Clock:

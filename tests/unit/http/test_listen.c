@@ -248,6 +248,19 @@ static void test_per_address_cap(void **state)
     harness_stop(&h);
 }
 
+/* In a container, a socket of IPv6 can listen on [::] although no interface has such an address. */
+static bool has_ipv6_loopback(void)
+{
+    const struct sockaddr_in6 loopback = {.sin6_family = AF_INET6, .sin6_addr = in6addr_loopback};
+    const int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (probe < 0)
+        return false;
+
+    const int result = bind(probe, (const struct sockaddr *)&loopback, sizeof loopback);
+    (void)close(probe);
+    return result == 0;
+}
+
 /* ::1, and 127.0.0.1 on a dual-stack socket. */
 static void test_ipv6(void **state)
 {
@@ -258,11 +271,10 @@ static void test_ipv6(void **state)
     size_t at = 0;
     int port;
     (void)state;
-    harness_start(&h, &limits);
-    if (http_server_listen(h.server, "[::]:0", &port, &err) != STATUS_OK) {
-        harness_stop(&h); /* this machine has no IPv6 */
+    if (!has_ipv6_loopback())
         skip();
-    }
+    harness_start(&h, &limits);
+    assert_int_equal(http_server_listen(h.server, "[::]:0", &port, &err), STATUS_OK);
     harness_settle(&h);
     struct sockaddr_in6 six = {
         .sin6_family = AF_INET6, .sin6_port = htons((uint16_t)port), .sin6_addr = in6addr_loopback};

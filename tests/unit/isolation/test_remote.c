@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "exec/isolation/isolated.h"
@@ -252,14 +254,17 @@ static void test_children_end(void **state)
     (void)kill(idle, SIGKILL);
     if (!has_cgroups)
         skip();
+    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0); /* process 1 of a container may reap no orphans */
     create(bench, "bad_leaves_child");
     assert_int_equal(call(bench, true, 42, &err), CHRONOS_OK);
     const char *said = strstr(log_caught(&bench->log), "\"child ");
     assert_non_null(said);
     pid_t child = atoi(said + strlen("\"child "));
     assert_true(child > 0);
-    for (int i = 0; i < WAIT_MS / 10 && kill(child, 0) == 0; i++)
+    for (int i = 0; i < WAIT_MS / 10 && kill(child, 0) == 0; i++) {
         usleep(10000);
+        (void)waitpid(child, NULL, WNOHANG);
+    }
     assert_int_equal(kill(child, 0), -1);
 }
 

@@ -13,8 +13,8 @@
 
 char *folder_new(void)
 {
-    char *folder = strdup("/tmp/chronos-plugin-XXXXXX");
-    assert_non_null(folder);
+    const char *base = getenv("TMPDIR"); /* /tmp may have noexec */
+    char *folder = folder_path(base != NULL ? base : "/tmp", "chronos-plugin-XXXXXX");
     assert_non_null(mkdtemp(folder));
     return folder;
 }

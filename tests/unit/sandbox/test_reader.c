@@ -150,7 +150,9 @@ static long setting(const char *name, long fallback)
 static void the_reader_agrees_with_the_shells(void **state)
 {
     (void)state;
-    char directory[] = "/tmp/chronos-reader-XXXXXX";
+    const char *base = getenv("TMPDIR"); /* /tmp may have noexec */
+    char directory[256];
+    (void)snprintf(directory, sizeof directory, "%s/chronos-reader-XXXXXX", base != NULL ? base : "/tmp");
     assert_non_null(mkdtemp(directory));
     assert_int_equal(chdir(directory), 0);
     assert_int_equal(
