@@ -43,6 +43,8 @@ add_test(NAME lint.messages COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOU
 add_test(NAME lint.codes COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/codes_check.py ${PROJECT_SOURCE_DIR})
 add_test(NAME lint.modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
 add_test(NAME stages.suite COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
+add_test(NAME stages.parallelism COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_parallelism.py)
+add_test(NAME lint.tidy_cache COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_tidy.py -v)
 foreach(language c tidy javascript python shell)
   add_test(NAME lint.${language} COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/lint.sh ${language})
   set_tests_properties(lint.${language} PROPERTIES SKIP_RETURN_CODE 77 COST 600 ENVIRONMENT CHRONOS_BUILD=${PROJECT_BINARY_DIR})

@@ -43,10 +43,7 @@ c)
 tidy)
     command -v clang-tidy-19 >/dev/null || skip "it needs clang-tidy-19"
     [ -n "$chosen" ] || chosen=$(new_files '*.[ch]')
-    # Headers and fuzz targets are not in the build, so clang-tidy takes the flags of a similar file, which may lack include paths.
-    echo "$chosen" | xargs -r -n 1 -P "$(nproc)" clang-tidy-19 --quiet -p "${CHRONOS_BUILD:-build}" \
-        --extra-arg=-w --extra-arg=-fno-caret-diagnostics --extra-arg=-U_FORTIFY_SOURCE \
-        "--extra-arg=-I$PWD/core" "--extra-arg=-I$PWD/sdk/include" "--extra-arg=-I$PWD/plugins"
+    echo "$chosen" | xargs -r python3 -B tests/lib/tidy.py "${CHRONOS_BUILD:-build}" "$(sh packaging/parallelism.sh)"
     ;;
 javascript | prettify)
     [ -n "$chosen" ] || chosen=$(new_files '*.js' '*.[cm]js')
@@ -64,13 +61,13 @@ python)
     # The tools that have type annotations.
     MYPYPATH=tests/integration "$tools/mypy" --cache-dir /dev/null --follow-imports silent \
         packaging/release/*.py tests/stages/*.py tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/world/simulation.py \
-        tests/bench/measured_build.py tests/integration/older_python.py
+        tests/bench/measured_build.py tests/integration/older_python.py tests/integration/scratch.py tests/lib/tidy.py
     ;;
 shell)
     shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh tests/mcp/*.sh tests/terraform/*.sh \
         packaging/release.sh packaging/release/*.sh packaging/tests/release.sh packaging/install.sh packaging/agent-setup packaging/setup.in \
         packaging/apt-without-services.sh packaging/tests/platforms/readme.sh packaging/private-directory.sh packaging/unpack.sh \
-        packaging/install-service.sh packaging/systemd/after-stop .ci/run
+        packaging/install-service.sh packaging/parallelism.sh packaging/systemd/after-stop .ci/run
     ;;
 *)
     sed -n 's/^#   /usage: /p' tests/lib/lint.sh >&2
