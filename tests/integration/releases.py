@@ -1,6 +1,9 @@
 """For tests of rolling upgrades: builds a release from its commit, and compares the states of nodes. It needs a git clone with its history."""
 import ctypes
+import fcntl
 import functools
+import hashlib
+import os
 import re
 import struct
 import subprocess
@@ -38,21 +41,39 @@ def git(*arguments):
     return done
 
 
+def compile_into(packed, commit, options, targets):
+    """Writes an archive of the programs and plugins."""
+    jobs = subprocess.check_output(["sh", ROOT / "packaging/parallelism.sh"], text=True).strip()
+    with tempfile.TemporaryDirectory(prefix="chronos-release-") as folder:
+        git("archive", "-o", f"{folder}/sources.tar", commit)
+        steps = (["tar", "-xf", "sources.tar"], ["cmake", "-G", "Ninja", "-B", "build", *options], ["ninja", "-C", "build", "-j", jobs, *targets],
+                 ["tar", "-cf", f"{packed}.new", "build/bin", "build/lib"])
+        for step in steps:
+            done = subprocess.run(step, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            if done.returncode != 0:
+                raise AssertionError(f"{commit} cannot be built:\n{done.stdout.decode()[-4000:]}")
+    os.rename(f"{packed}.new", packed)
+
+
 def build(commit, *targets):
-    """Builds the node of that commit and further targets. Returns the folder of the build, which lasts as long as the test module."""
+    """Builds the node of that commit and further targets, or takes them from the cache.
+
+    Returns a folder with bin/ and lib/, which lasts as long as the test module."""
+    options = ["-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0", "-DCHRONOS_TESTS=OFF", f"-DCHRONOS_PLUGINS={';'.join(PLUGINS)}"]
+    targets = ["chronos", *targets, *PLUGINS]
+    system = [os.uname().machine, Path("/etc/os-release").read_text(), subprocess.check_output(["cc", "--version"])]
+    key = hashlib.sha256(repr([git("rev-parse", commit).stdout, options, targets, system]).encode()).hexdigest()
+    packed = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / f"chronos-tests/releases/{key}.tar"
+
+    packed.parent.mkdir(parents=True, exist_ok=True)
+    with open(packed.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another test may be building the same release
+        if not packed.exists():
+            compile_into(packed, commit, options, targets)
+
     folder = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="chronos-upgrade-"))
-    packed = Path(folder) / "sources.tar"
-    git("archive", "-o", str(packed), commit)
-    subprocess.run(["tar", "-x", "-f", str(packed), "-C", folder], check=True)
-    made = Path(folder) / "build"
-    steps = (["cmake", "-G", "Ninja", "-S", folder, "-B", str(made), "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0",
-              "-DCHRONOS_TESTS=OFF", f"-DCHRONOS_PLUGINS={';'.join(PLUGINS)}"],
-             ["ninja", "-C", str(made), "-j2", "chronos", *targets, *PLUGINS])
-    for step in steps:
-        done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        if done.returncode != 0:
-            raise AssertionError(f"{commit} cannot be built:\n{done.stdout.decode()[-4000:]}")
-    return made
+    subprocess.run(["tar", "-xf", packed, "-C", folder], check=True)
+    return Path(folder) / "build"
 
 
 @functools.cache
