@@ -86,6 +86,12 @@ The node is running. Create a job, and run it:
   sudo chronosctl job create --name hello --schedule '0 4 * * *' --command 'echo hello'
   sudo chronosctl job trigger hello --wait
 
+Commands run in a sandbox, which hides home directories and keeps most files read-only. To run a job as under cron, allow its user once:
+
+  sudo chronos-setup allow-user root
+
+Then create the job with --user root. Each administrator of Chronos gains that account, so prefer a user such as postgres or www-data.
+
 The web page is at http://127.0.0.1:8080/, and asks for the token in /etc/chronos/admin.token.
 
 For a cluster of three, you need two more machines with the same distribution, version and architecture:
@@ -94,6 +100,7 @@ For a cluster of three, you need two more machines with the same distribution, v
   2. In that directory, run: $install
   3. On this machine, run: sudo chronosctl node token create
   4. On the other two, run the command that it prints, with sudo.
+  5. Allow the same users there, so that their jobs can fail over.
 
 The packages for SQL, container, Kubernetes and MQTT jobs are in $out/more.
 END

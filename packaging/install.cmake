@@ -18,6 +18,8 @@ function(install_configured type from name folder)
   set(CMAKE_INSTALL_MANIFEST_FILES "${CMAKE_INSTALL_MANIFEST_FILES}" PARENT_SCOPE) # install_manifest.txt lists the file
 endfunction()
 install_configured(FILE systemd/chronos.service.in chronos.service "${unit_dir}")
+install_configured(FILE systemd/chronos-commands.socket.in chronos-commands.socket "${unit_dir}")
+install_configured(FILE systemd/chronos-commands@.service.in chronos-commands@.service "${unit_dir}")
 install_configured(FILE systemd/chronos-agent.service.in chronos-agent.service "${unit_dir}")
 install_configured(FILE systemd/chronos-agent-runs.service.in chronos-agent-runs.service "${unit_dir}")
 install_configured(FILE systemd/run-as.conf.in run-as.conf share/chronos/systemd)

@@ -161,8 +161,9 @@ lay_out() {
     place systemd/chronos-agent.service $units/chronos-agent.service
     place systemd/chronos-agent-runs.service $units/chronos-agent-runs.service
     if [ "$role" = node ]; then
-        place systemd/chronos.service $units/chronos.service
-        place systemd/chronos-tmp.service $units/chronos-tmp.service
+        for unit in chronos.service chronos-tmp.service chronos-cleanup.service chronos-commands.socket chronos-commands@.service; do
+            place systemd/$unit $units/$unit
+        done
         place systemd/run-as.conf "$prefix/share/chronos/systemd/run-as.conf"
         place systemd/webhook-only.conf "$prefix/share/chronos/systemd/webhook-only.conf"
         place chronos-setup "$prefix/bin/chronos-setup" 755
@@ -278,7 +279,15 @@ set_up_agent() {
     fi
 }
 
+# An older systemd ignores RestartKillSignal=, so the daemon takes each restart for a stop.
+warn_of_old_systemd() {
+    found=$(systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
+    [ "${found:-244}" -ge 244 ] || echo "install.sh: warning: commands survive a restart of the node only with systemd 244 or later, and this is" \
+        "$found. A restart or an upgrade ends long commands, and they start again. Before each, run: chronosctl node drain NODE --wait" >&2
+}
+
 set_up_node() {
+    ! has_systemd || warn_of_old_systemd
     add_users "$shared/sysusers/chronos.conf"
     [ -e $etc/chronos.yaml ] || cp "$shared/chronos.yaml" $etc/chronos.yaml
     if [ "$old_role" = node ]; then
@@ -322,8 +331,10 @@ uninstall() {
     # An uninstall that was interrupted may have removed the helper, but only after it has run.
     helper=$old_prefix/libexec/chronos/agent-setup
     [ ! -e "$helper" ] || "$helper" remove || fail "adopted lines cannot go back to cron, so nothing was removed"
+    stops_later=""
+    [ ! -e "${helper%/*}/before-removal" ] || "${helper%/*}/before-removal" || stops_later=yes
     if has_systemd; then
-        [ ! -e $units/chronos.service ] || systemctl stop chronos.service
+        [ ! -e $units/chronos.service ] || [ "$stops_later" ] || systemctl stop chronos.service
         for unit in chronos.service chronos-agent.service; do
             [ ! -e $units/$unit ] || systemctl disable --quiet $unit
         done
@@ -340,7 +351,7 @@ uninstall() {
 
 # The users stay, because they may own other files. So do certificates and secrets that the administrator has put into /etc/chronos.
 purge() {
-    for file in chronos.yaml installation.yaml service.env admin.token tokens agent.yaml; do
+    for file in chronos.yaml installation.yaml service.env admin.token tokens users agent.yaml; do
         rm -f $etc/$file
     done
     rmdir $etc 2>/dev/null || true

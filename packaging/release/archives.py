@@ -94,11 +94,13 @@ def node_files(build: Path, agent: Files) -> Files:
     return agent | {
         **{f"bin/{name}": program(build / "bin" / name) for name in ("chronos", "chronosctl")},
         **{f"lib/chronos/plugins/{path.name}": program(path) for path in plugins if path.stem not in AGENT_PLUGINS},
-        **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}.in") for name in ("chronos.service", "run-as.conf", "webhook-only.conf")},
+        **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}.in")
+           for name in ("chronos.service", "chronos-commands.socket", "chronos-commands@.service", "run-as.conf", "webhook-only.conf")},
         f"{SETUP}/sysusers/chronos.conf": template("packaging/systemd/sysusers.conf"),
         f"{SETUP}/chronos.yaml": template("configs/chronos.yaml"),
-        f"{SETUP}/systemd/chronos-tmp.service": template("packaging/systemd/chronos-tmp.service"),
-        "libexec/chronos/after-stop": template("packaging/systemd/after-stop", 0o755),
+        **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}") for name in ("chronos-tmp.service", "chronos-cleanup.service")},
+        **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("after-stop", "before-removal")},
+        "libexec/chronos/consent-setup": template("packaging/consent-setup", 0o755),
         "lib/chronos/chronos-supervisor": program(build / "lib/chronos/chronos-supervisor"),
         f"{SETUP}/chronos-setup": template("packaging/setup.in"),
         **{f"share/man/man{path.suffix[1:]}/{path.name}": template(f"docs/man/{path.name}") for path in (SOURCE / "docs/man").glob("*.[1-8]")},

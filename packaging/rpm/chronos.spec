@@ -25,10 +25,10 @@ BuildRequires:  llhttp-devel, libxcrypt-devel, libical-devel
 Requires:       chronos-common = %{version}-%{release}
 # libcurl-minimal, the default of RHEL 9, has no SMTP.
 Requires:       libcurl-full
-Requires:       tzdata
+Requires:       pam, tzdata
 Requires(pre):  shadow-utils
 Requires(post): chronos-common, coreutils, grep, systemd, util-linux
-Requires(preun): systemd
+Requires(preun): coreutils, grep, systemd
 Requires(postun): systemd
 Recommends:     chronosctl = %{version}-%{release}, ca-certificates
 
@@ -153,8 +153,12 @@ if [ "$1" -eq 1 ]; then chronos-setup first; else chronos-setup upgrade || [ $? 
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun
-if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
-  systemctl --no-reload disable --now chronos.service || :
+if [ "$1" -eq 0 ]; then
+  systemctl --no-reload disable chronos.service || :
+  # The script fails if the node must not stop yet.
+  if %{helpers}/before-removal && [ -d /run/systemd/system ]; then
+    systemctl stop chronos.service || :
+  fi
 fi
 
 %postun
@@ -212,10 +216,17 @@ fi
 %license LICENSE
 %doc %{_docdir}/chronos
 %config(noreplace) /etc/chronos/chronos.yaml
+# rpm has no purge, so a removal deletes the list of allowed users.
+%ghost %config(noreplace) %attr(0644,root,root) /etc/chronos/users
 %dir /etc/chronos
 %{_bindir}/chronos-setup
 /usr/lib/chronos/setup
 %{helpers}/after-stop
+%{helpers}/before-removal
+%{helpers}/consent-setup
+%{_unitdir}/chronos-cleanup.service
+%{_unitdir}/chronos-commands.socket
+%{_unitdir}/chronos-commands@.service
 %{_unitdir}/chronos-tmp.service
 %{_unitdir}/chronos.service
 /usr/lib/sysusers.d/chronos.conf
@@ -227,7 +238,6 @@ fi
 
 %files agent
 %license LICENSE
-%config(noreplace) /etc/pam.d/chronos
 %dir /etc/chronos
 %{helpers}/agent-setup
 %{helpers}/chronos-agent
@@ -242,6 +252,7 @@ fi
 
 %files common
 %license LICENSE packaging/debian/copyright
+%config(noreplace) /etc/pam.d/chronos
 %{_bindir}/chronos
 %dir %{helpers}
 %{helpers}/chronos-shell-guardian

@@ -42,10 +42,12 @@ def install(usr):
                            ("systemd/sysusers.conf", "lib/sysusers.d/chronos.conf"), ("systemd/run-as.conf.in", "share/chronos/systemd/run-as.conf")):
         (usr / target).write_text(re.sub(r"@CMAKE_\w+@", lambda found: PLACES[found[0]], (ROOT / "packaging" / source).read_text()))
     (usr / "bin/chronos-setup").chmod(0o755)
-    shutil.copy(ROOT / "packaging/systemd/after-stop", usr / "libexec/chronos")
-    shutil.copy(ROOT / "packaging/systemd/chronos-tmp.service", usr / "lib/systemd/system")
-    for source in (ROOT / "packaging/systemd").glob("chronos-agent*.service.in"):
-        (usr / "lib/systemd/system" / source.stem).write_text(source.read_text().replace("@CMAKE_INSTALL_PREFIX@", "/usr"))
+    for name in ("systemd/after-stop", "consent-setup"):
+        shutil.copy(ROOT / "packaging" / name, usr / "libexec/chronos")
+    for source in (ROOT / "packaging/systemd").glob("*.service"):
+        shutil.copy(source, usr / "lib/systemd/system")
+    for source in (ROOT / "packaging/systemd").glob("chronos-*.in"):
+        (usr / "lib/systemd/system" / source.stem).write_text(re.sub(r"@CMAKE_\w+@", lambda found: PLACES[found[0]], source.read_text()))
     for name, lines in TARGETS.items():
         (usr / "lib/systemd/system" / name).write_text(f"[Unit]\nDefaultDependencies=no\n{lines}\n")
         for hidden in (f"{name}.wants", f"{name}.requires"):  # a file hides the folder of the lower layer

@@ -24,6 +24,7 @@ class NetworkCase(ReleaseCase):
     def setUpClass(cls):
         super().setUpClass()
         subprocess.run("ip link add guests type bridge && ip link set guests up", shell=True, check=True)
+        cls.addClassCleanup(subprocess.run, ["ip", "link", "delete", "guests"], check=True)
 
     def add_machine(self, name, number, has_release=False):
         """It has the address 10.0.0.NUMBER."""

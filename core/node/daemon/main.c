@@ -26,6 +26,7 @@
 #include "node/daemon/store_convert_command.h"
 #include "node/daemon/store_dump_command.h"
 #include "node/daemon/store_repair_command.h"
+#include "node/daemon/tokens_mark.h"
 
 enum { EXIT_USAGE = 2, EXIT_DATA = 65, EXIT_CONFIG = 78, EXIT_SECOND_CLUSTER = 79 };
 enum { PATH_SIZE = 4096, HEAP_ARENAS = 2, MAPPED_BYTES_MIN = 128 << 10, ARGUMENTS_MAX = 256 };
@@ -291,6 +292,10 @@ static int run(const struct options *options, const struct config *config, char 
                                       .drill = options->is_check ? DRILL_ENDS : DRILL_STAYS}
             : (struct daemon_restore){.file = options->restore_file, .catch_up = options->restore_catch_up};
     const struct config_sources sources = sources_of(options);
+    if (options->drill_file == NULL) {
+        if (!tokens_mark_update(config->auth.enabled))
+            return EXIT_FAILURE;
+    }
     if (daemon_run(config, &sources, &options->jobs, &restore, print_problem, &count, &end, &err) == STATUS_OK)
         return end.why == DAEMON_BEGINS_ANEW ? begin_anew(argv, end.join)
                : end.why == DAEMON_IS_SECOND ? EXIT_SECOND_CLUSTER
