@@ -24,6 +24,28 @@ class Hosts(Case):
         return [line.split() for line in self.notes.read_text().splitlines()]
 
 
+class SmallSteps(Hosts):
+    def test_each_due_time_runs_once_in_each_place(self):
+        fields = {"schedule": "*/2 * * * *", "missed_run_policy": "execute_all"}
+        self.noting("assigned", **fields)
+        self.noting("autonomous", autonomous=True, **fields)
+        self.node.create(name="node", command=f"echo node - $CHRONOS_SCHEDULED_TIME >>{self.notes}", **fields)
+        clock = self.node.clock
+        for back_s, restarted in ((3, None), (300, None), (30, self.node), (300, self.fleet.agents["web-1"])):
+            clock.step(362 - clock.now() % 120)
+            if restarted:
+                restarted.stop()
+            clock.set(clock.now() - back_s)
+            if restarted:
+                restarted.start()
+            clock.step(back_s + 130)
+
+        for name in ("node", "assigned", "autonomous"):
+            times = [instant(time) for job, _, time in self.starts() if job == name]
+            self.assertEqual(times, list(range(int(START) + 60, int(clock.now()), 120)), name)
+        self.assertEqual(self.problems(), [])
+
+
 class Orders(Hosts):
     def block(self):
         """The agent cannot replace the file of its job."""

@@ -18,7 +18,8 @@ static void step_back(struct copies *copies, struct copy *copy, int64_t back_ms)
 {
     const int64_t now_ms = copies->now_ms;
     int64_t mark_ms = due_time_mark_after_step(copy->timetable.schedule, copy->mark_ms, copy->ran_ms, now_ms, back_ms);
-    if (!copy->kept.is_adopted) /* the cluster has decided those, by its own clock */
+    /* Before the copy began, the cluster decided the due times by its own clock, or cron ran the adopted line. */
+    if (!copy->kept.is_adopted || clock_step_is_small(back_ms))
         mark_ms = time_max(mark_ms, time_min(copy->start_after_ms, copy->mark_ms));
     if (mark_ms < copy->mark_ms && copy->kept.stage != KEPT_DROPPED) {
         copy->passed_ms = time_max(copy->passed_ms, copy->mark_ms);
@@ -44,7 +45,9 @@ bool decide_follow_clock(struct copies *copies)
     copies->seen_boot_ms = copies->now_boot_ms;
     if (back_ms <= CLOCK_TOLERANCE_MS || copies->count == 0)
         return true;
-    LOG_WARN("the wall clock was set back; jobs that repeat within an hour continue at once",
+    LOG_WARN(clock_step_is_small(back_ms)
+                 ? "the wall clock was set back; no due time runs twice"
+                 : "the wall clock was set back; jobs that repeat within an hour continue at once",
              LOG_INT("back_ms", back_ms));
     for (uint32_t i = 0; i < copies->count; i++)
         step_back(copies, copies->items[i], back_ms);
@@ -59,6 +62,7 @@ static void skip_passed(const struct copies *copies, struct copy *copy)
     if (copies->now_ms - copy->next_ms > CLOCK_TOLERANCE_MS) {
         copy->mark_ms = time_max(copy->mark_ms, copy->passed_ms);
         copy->last_due_ms = time_max(copy->last_due_ms, copy->passed_ms);
+        copy->ran_ms = time_max(copy->ran_ms, copy->passed_ms);
     }
     copy->passed_ms = 0;
 }

@@ -12,6 +12,7 @@
 #include "lib/base/fd.h"
 #include "lib/base/file.h"
 #include "lib/base/time_order.h"
+#include "lib/schedule/walk.h"
 
 #define MINUTES_FILE MINUTES_FOLDER "/minutes"
 
@@ -43,15 +44,24 @@ static void give(struct stand_in *stand_in, int64_t minute_ms)
         given->jumped_ms = minute_ms - HANDOVER_MINUTE_MS;
     if (minute_ms - given->until_ms > CORRECTION_MS)
         given->after_ms = given->jumped_ms;
-    *stand_in = (struct stand_in){.given = {given->after_ms, given->jumped_ms, minute_ms}};
+    *stand_in =
+        (struct stand_in){.given = {given->after_ms, given->jumped_ms, minute_ms}, .passed_ms = stand_in->passed_ms};
+}
+
+static void step_back(struct stand_in *stand_in, int64_t minute_ms)
+{
+    struct minutes *given = &stand_in->given;
+    const int64_t passed_ms = later(stand_in->passed_ms, given->until_ms);
+    stand_in->passed_ms = clock_step_is_small(passed_ms - minute_ms) ? passed_ms : 0;
+    *given = (struct minutes){earlier(given->after_ms, minute_ms), earlier(given->jumped_ms, minute_ms), minute_ms};
 }
 
 static enum stand_in_step decide(struct stand_in *stand_in, int64_t wall_ms, int64_t boot_ms)
 {
     struct minutes *given = &stand_in->given;
     const int64_t minute_ms = minute_of(wall_ms), second_ms = wall_ms - minute_ms;
-    if (minute_ms < given->until_ms) /* the clock was set back */
-        *given = (struct minutes){earlier(given->after_ms, minute_ms), earlier(given->jumped_ms, minute_ms), minute_ms};
+    if (minute_ms < given->until_ms)
+        step_back(stand_in, minute_ms);
     const bool has_begun = minute_ms > given->until_ms;
     if (stand_in->answer == ANSWER_NO)
         return STAND_IN_LEAVE;
@@ -75,7 +85,8 @@ static enum stand_in_step decide(struct stand_in *stand_in, int64_t wall_ms, int
 enum stand_in_step stand_in_next(struct stand_in *stand_in, int64_t wall_ms, int64_t boot_ms)
 {
     const enum stand_in_step step = decide(stand_in, wall_ms, boot_ms);
-    if (step != STAND_IN_LEAVE || !cron_would_repeat(&stand_in->repeats, wall_ms))
+    const bool must_stay = wall_ms < stand_in->passed_ms || cron_would_repeat(&stand_in->repeats, wall_ms);
+    if (step != STAND_IN_LEAVE || !must_stay)
         return step;
     stand_in->answer = ANSWER_YES;
     stand_in->is_bound = true;

@@ -8,6 +8,7 @@
  *
  * One exception: a host that sleeps across the end of daylight saving time still has its stand-in in the second pass. A
  * cron that starts there would repeat fixed times. So the stand-in gives the minutes of `repeats` also without a yes.
+ * For the same reason, it stays for the minutes that come again after a small step back of the clock.
  */
 #ifndef CHRONOS_AGENT_TAKEOVER_MINUTES_H
 #define CHRONOS_AGENT_TAKEOVER_MINUTES_H
@@ -53,6 +54,7 @@ struct stand_in {
     enum stand_in_answer { ANSWER_NONE, ANSWER_AWAITED, ANSWER_YES, ANSWER_NO } answer;
     int64_t leave_boot_ms;      /* 0: it has not asked for the next minute yet */
     struct second_pass repeats; /* from the file; set it before each step */
+    int64_t passed_ms;          /* the newest minute before a small step back of the clock; 0: none */
     bool is_bound;              /* it gives the next minute, whatever the agent answers */
 };
 

@@ -328,9 +328,18 @@ void due_time_walk_deinit(struct due_time_walk *walk)
 
 /* --- clock steps and delays --- */
 
+bool clock_step_is_small(int64_t back_ms)
+{
+    /* A measured step includes the skew between nodes, and earlier steps that were too small to be noticed. */
+    enum { SMALL_STEP_MS = 5 * 60 * 1000, MARGIN_MS = 15 * 1000 };
+    return back_ms <= SMALL_STEP_MS + MARGIN_MS;
+}
+
 static bool goes_on_at_once(const struct schedule *schedule, int64_t back_ms)
 {
     enum { CORRECTION_MS = 3 * 60 * 60 * 1000 };
+    if (clock_step_is_small(back_ms))
+        return false;
     if (schedule == NULL)
         return back_ms > CORRECTION_MS;
     return schedule_repeats_hourly(schedule) || (back_ms > CORRECTION_MS && !schedule_is_once(schedule));

@@ -71,9 +71,12 @@ int64_t due_time_walk_end(struct due_time_walk *walk, uint32_t most, bool is_old
                           const struct due_time_sink *sink);
 void due_time_walk_deinit(struct due_time_walk *walk);
 
-/* The mark after the wall clock was set back by back_ms to now_ms, as in cron(8): schedules that repeat within an hour
- * continue at once. Fixed times up to ran_ms, the due time of the newest run, do not run twice, unless the change is so
- * large that it corrects a wrong clock. `schedule` NULL: its times are unknown. */
+/* Whether the clock was set back by at most five minutes, as NTP does it. Such a step repeats no due time. */
+bool clock_step_is_small(int64_t back_ms);
+/* The mark after the wall clock was set back by back_ms to now_ms. Due times up to ran_ms, that of the newest run, do
+ * not run twice, with two exceptions from cron(8): schedules that repeat within an hour continue at once unless the
+ * step is small, and so do fixed times if it is so large that it corrects a wrong clock. `schedule` NULL: unknown
+ * times. */
 int64_t due_time_mark_after_step(const struct schedule *schedule, int64_t mark_ms, int64_t ran_ms, int64_t now_ms,
                                  int64_t back_ms);
 /* The delay of a run by `jitter`. It is below the distance to next_ms, the next due time or INT64_MAX, so that runs

@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/fatal.h"
 #include "lib/base/logging.h"
+#include "lib/schedule/walk.h"
 #include "lib/base/turn.h"
 #include "lib/secrets/variable.h"
 #include "node/daemon/settings/watch.h"
@@ -190,8 +191,9 @@ static int64_t follow_clock(struct leader *leader, const struct cluster_status *
                                     .holds_retention = awaits_settings(leader, cluster)};
     scheduler_follow_clock(leader->scheduler, &clock);
     if (scheduler_clock_stepped(leader->scheduler, &step))
-        LOG_WARN("the wall clock was set back: schedules follow the new time", LOG_MS("back", step.back_ms),
-                 LOG_U64("jobs", step.jobs),
+        LOG_WARN(clock_step_is_small(step.back_ms) ? "the wall clock was set back: no due time runs twice"
+                                                   : "the wall clock was set back: schedules follow the new time",
+                 LOG_MS("back", step.back_ms), LOG_U64("jobs", step.jobs),
                  LOG_HINT("if the new time is wrong, set the clock of this machine (timedatectl)"));
     return outage_watch_look(&leader->outages, leader->scheduler, &clock, now);
 }

@@ -93,6 +93,11 @@ static int64_t mark_after(const struct job *job, int64_t now_ms, int64_t back_ms
 {
     if (!job->enabled || job->deleted || job->mark_ms <= now_ms)
         return job->mark_ms;
+
+    /* newest_run_ms knows neither skipped runs nor those that a host has yet to report. So a small step moves a mark
+     * only for due times that seemed too old because the clock had jumped ahead. */
+    if (clock_step_is_small(back_ms) && !job->has_only_missed)
+        return job->mark_ms;
     return due_time_mark_after_step(job->schedule, job->mark_ms, newest_run_ms(job), now_ms, back_ms);
 }
 

@@ -189,6 +189,8 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
     const uint32_t most = DECISION_DUE_TIMES_MAX / runs_per_due_time(taking.homes) / sets_of(job);
     ret->to_mark_ms = due_time_walk_end(&walk->due_times, most > 0 ? most : 1, is_oldest_first(s, job),
                                         &(struct due_time_sink){take_run, take_range, &taking});
+    const bool has_missed = walk->due_times.dropped.count + walk->due_times.expired.count > 0;
+    job->has_only_missed = has_missed && ret->due_time_count == 0 && !is_autonomous(job);
     ret->disable_after =
         job->schedule != NULL && job_has_end(job) && !job_next_due_time(job, ret->to_mark_ms, &ignored);
 }

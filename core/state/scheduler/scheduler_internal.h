@@ -133,6 +133,7 @@ struct job {
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
     bool is_in_line : 1;
     bool is_trial : 1;
+    bool has_only_missed : 1; /* this leader's last decision dropped due times as too old, and made no run */
 };
 static_assert(JOB_CONCURRENT_MAX < 1 << 10 && CONCURRENCY_COUNT <= 8 && MISSED_POLICY_COUNT <= 4, "bits of struct job");
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");

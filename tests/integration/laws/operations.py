@@ -256,6 +256,14 @@ def tick(world):
     world.settle()
 
 
+@operation(0)  # only for the world, because real nodes lose their leases when minutes pass at once
+def clock_steps_back(world, seconds):
+    """The last due time comes again. Up to five minutes, that excuses no second run."""
+    world.clock.set(world.clock.now() - seconds)
+    world.clock.step(seconds)
+    world.settle()
+
+
 @operation(2)
 def hour(world):
     for _ in DUE_MINUTES:

@@ -112,7 +112,7 @@ static void check_due_times(struct sim *sim, struct model_job *job, int64_t to_m
     job->due_time_count = job->range_count = 0;
 }
 
-/* Fixed times that have run only run again if the clock was wrong by more than three hours. */
+/* A due time runs again only after a step of more than five minutes, and a fixed time after more than three hours. */
 static void check_runs_beyond(struct sim *sim, const struct model_job *job, int64_t mark_ms, bool may_repeat)
 {
     for (struct model_run *run = sim->model->first_run; run != NULL; run = run->next) {
@@ -120,7 +120,7 @@ static void check_runs_beyond(struct sim *sim, const struct model_job *job, int6
         if (run->serial != job->serial || run->due_time_ms <= mark_ms || !has_due_time || run->is_void)
             continue;
         if (!may_repeat && run->status != RUN_SKIPPED)
-            fail_due_time(sim, job, run->due_time_ms, "is a fixed time that ran, and would run again");
+            fail_due_time(sim, job, run->due_time_ms, "has run, and would run again");
         run->is_void = true;
     }
 }
@@ -128,10 +128,10 @@ static void check_runs_beyond(struct sim *sim, const struct model_job *job, int6
 /* A mark moves back only if the clock was set back, and not further than the clock. */
 static void mark_goes_back(struct sim *sim, struct model_job *job, int64_t mark_ms)
 {
-    enum { CORRECTION_MS = 3 * 3600 * 1000 };
+    enum { SMALL_STEP_MS = 5 * 60 * 1000, CORRECTION_MS = 3 * 3600 * 1000 };
     const struct model *model = sim->model;
-    bool may_repeat =
-        schedule_repeats_hourly(job->schedule) || model->behind_ms - model->clock_behind_ms > CORRECTION_MS;
+    const int64_t back_ms = model->behind_ms - model->clock_behind_ms;
+    bool may_repeat = back_ms > (schedule_repeats_hourly(job->schedule) ? SMALL_STEP_MS : CORRECTION_MS);
     bool was_set_back = model->type == COMMAND_REWIND && model->behind_ms > model->clock_behind_ms;
     if (!was_set_back || mark_ms < model->wall_ms || !job->enabled || job->due_time_count > 0)
         fail_due_time(sim, job, mark_ms, "is where the mark goes back to");

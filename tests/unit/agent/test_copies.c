@@ -349,6 +349,25 @@ static void test_clock_set_back_as_in_cron(void **state)
     assert_int_equal(starts_of(2, AT(30)), 2);
 }
 
+static void test_five_minutes_repeat_nothing(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    pass(SECOND);
+    for (int i = 0; i < 6; i++) {
+        const int64_t back_ms = i % 2 == 0 ? 3 * SECOND : 5 * MINUTE;
+        pass(20 * MINUTE);
+        machine.wall_ms -= back_ms;
+        if (i / 2 == 1)
+            restart(0);
+        if (i / 2 == 2)
+            reboot(0, NULL);
+        pass(back_ms);
+    }
+    for (int minute = 1; minute <= 120; minute++)
+        assert_int_equal(starts_of(1, AT(minute)), 1);
+}
+
 static void test_a_boot_waits_for_a_clock_that_is_behind(void **state)
 {
     (void)state;
@@ -1007,6 +1026,7 @@ int main(void)
         TEST(test_a_late_line_runs_no_time_that_cron_may_have_run),
         TEST(test_an_adopted_line_with_a_policy_follows_it),
         TEST(test_clock_set_back_as_in_cron),
+        TEST(test_five_minutes_repeat_nothing),
         TEST(test_a_boot_waits_for_a_clock_that_is_behind),
         TEST(test_concurrency),
         TEST(test_a_queue_has_a_limit),

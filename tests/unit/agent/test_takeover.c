@@ -232,6 +232,37 @@ static void only_given_minutes_run(void **state)
     assert_int_equal(heard_of(line, START + MINUTE)->count, 3);
 }
 
+static void five_minutes_back_repeat_nothing(void **state)
+{
+    const uint32_t line = write_line(0, "* * * * *", "tick");
+    (void)state;
+    read_files();
+    for (int minute = 1; minute <= 30; minute++) {
+        run_at(START + minute * MINUTE);
+        for (int again = minute - 5; minute % 10 == 0 && again <= minute; again++) {
+            run_at(START + again * MINUTE);
+            if (minute == 20) {
+                restart(0);
+                read_files();
+            }
+        }
+    }
+    for (int minute = 1; minute <= 30; minute++)
+        assert_int_equal(starts_of(line, START + minute * MINUTE), 1);
+}
+
+static void cron_gets_no_minute_that_a_small_step_repeats(void **state)
+{
+    (void)state;
+    for (int back = 1; back <= 6; back++) {
+        struct stand_in one = stand_in_begin(START);
+        int64_t wall_ms = START - back * MINUTE;
+        for (int64_t boot_ms = SECOND; stand_in_next(&one, wall_ms, boot_ms) != STAND_IN_LEAVE; boot_ms += SECOND)
+            wall_ms += SECOND; /* the agent is down */
+        assert_int_equal(minute_of(wall_ms), back <= 5 ? START : START - back * MINUTE);
+    }
+}
+
 static void a_killed_agent_runs_its_minute_once_or_reports_it(void **state)
 {
     const uint32_t line = write_line(0, "* * * * *", "tick");
@@ -457,6 +488,9 @@ static void steps_of_the_clock_count_as_under_cron(void **state)
     run_at(START + 10 * HOUR + 30 * SECOND);
     run_at(START + 10 * HOUR + MINUTE);
     run_at(START + 10 * HOUR + 2 * MINUTE);
+    assert_int_equal(starts_of(repeating, START + 10 * HOUR + 2 * MINUTE), 1); /* unlike under cron */
+    for (int minute = -6; minute <= 2; minute++)
+        run_at(START + 10 * HOUR + minute * MINUTE);
     assert_int_equal(starts_of(repeating, START + 10 * HOUR + 2 * MINUTE), 2);
     assert_int_equal(starts_of(nightly, START + 10 * HOUR + 2 * MINUTE), 1);
 }
@@ -713,6 +747,8 @@ int main(void)
         cmocka_unit_test(a_silent_agent_has_until_second_55),
         cmocka_unit_test(a_yes_is_final_from_second_58),
         LINES_TEST(only_given_minutes_run),
+        LINES_TEST(five_minutes_back_repeat_nothing),
+        LINES_TEST(cron_gets_no_minute_that_a_small_step_repeats),
         LINES_TEST(a_range_of_declines_says_so),
         LINES_TEST(a_killed_agent_runs_its_minute_once_or_reports_it),
         LINES_TEST(a_reboot_makes_an_accepted_minute_missed),

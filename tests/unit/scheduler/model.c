@@ -109,18 +109,18 @@ static void check_due_times(const struct sim *sim, struct sim_job *job, int64_t 
     job->decided_runs = sim->run_count;
 }
 
-/* Fixed times that have run do not run again, unless the clock was wrong by more than three hours. */
-static void check_fixed_times(const struct sim *sim, const struct sim_job *job, int64_t mark_ms)
+/* A due time runs again only after a step of more than five minutes, and a fixed time after more than three hours. */
+static void check_no_repeat(const struct sim *sim, const struct sim_job *job, int64_t mark_ms)
 {
     bool repeats = schedule_repeats_hourly(job->schedule), is_once = schedule_is_once(job->schedule);
-    if (repeats || (!is_once && sim->proposed_behind_ms > 3 * HOUR))
+    if (!is_once && sim->proposed_behind_ms > (repeats ? 5 * MINUTE : 3 * HOUR))
         return;
     for (uint32_t i = 0; i < sim->run_count; i++) {
         const struct sim_run *run = sim->runs[i];
         bool ran = run->status == RUN_PENDING || run->status == RUN_SUCCESS;
         if (run->serial == job->serial && run->trigger != TRIGGER_MANUAL && run->scheduled_ms > mark_ms && ran &&
             job->passed_ms == 0)
-            fail_due_time(job, run->scheduled_ms, "is a fixed time that ran, and would run again");
+            fail_due_time(job, run->scheduled_ms, "has run, and would run again");
     }
 }
 
@@ -129,7 +129,7 @@ static void mark_goes_back(struct sim *sim, struct sim_job *job, int64_t mark_ms
 {
     assert_true(sim->level_2 && job->enabled && job->pending_count == 0 && job->range_count == 0);
     assert_true(sim->proposed_behind_ms > SIM_TOLERANCE_MS && mark_ms >= sim->proposed_ms);
-    check_fixed_times(sim, job, mark_ms);
+    check_no_repeat(sim, job, mark_ms);
     job->passed_ms = job->mark_ms;
     job->behind_ms = clock_behind(sim);
     job->passed_under = sim->leadership;

@@ -243,6 +243,37 @@ static void test_small_steps_change_nothing(void **state)
     assert_false(scheduler_clock_stepped(sim->scheduler, &step));
 }
 
+static void test_five_minutes_repeat_nothing(void **state)
+{
+    static const int64_t steps_ms[] = {3 * SECOND, MINUTE, 5 * MINUTE};
+    struct sim *sim = *state;
+    struct sim_job *hourly = create(sim, "hourly", "0 * * * *"), *often = create(sim, "often", "*/2 * * * *");
+    sim_run_for(sim, SECOND);
+    for (int i = 0; i < 6; i++) {
+        assert_int_equal(runs_within(sim, hourly, HOUR), 1);
+        sim_set_clock(sim, -steps_ms[i % 3]);
+        if (i >= 3) /* a new leader has the slower clock */
+            sim_rebuild(sim, false, false);
+        assert_int_equal(runs_within(sim, NULL, steps_ms[i % 3]), 0);
+    }
+    assert_int_equal(sim_count(sim, often, -1, -1), 6 * 30);
+
+    sim_set_clock(sim, -6 * MINUTE);
+    assert_int_equal(runs_within(sim, often, 6 * MINUTE), 3);
+}
+
+static void test_a_small_jump_ahead_and_back_loses_nothing(void **state)
+{
+    struct sim *sim = *state;
+    struct job_spec spec = sim_spec("hourly", "1 * * * *");
+    spec.missed_policy = MISSED_POLICY_IGNORE;
+    struct sim_job *hourly = sim_create(sim, &spec);
+    sim_run_for(sim, SECOND);
+    be_wrong(sim, 4 * MINUTE);
+    assert_int_equal(sim_count(sim, hourly, -1, -1), 0);
+    assert_int_equal(runs_within(sim, hourly, 10 * MINUTE), 1);
+}
+
 static void test_level_1_waits(void **state)
 {
     struct sim *sim = *state;
@@ -324,6 +355,8 @@ int main(void)
         T(test_down_for_as_long_as_it_was_ahead),
         T(test_held_jobs_follow),
         T(test_released_jobs_know_what_ran),
+        T(test_five_minutes_repeat_nothing),
+        T(test_a_small_jump_ahead_and_back_loses_nothing),
         T(test_level_1_waits),
         T(test_retries_do_not_wait),
         T(test_made_while_ahead),
