@@ -281,8 +281,13 @@ const struct job_field job_fields[] = {
     {.name = "guarded", BOOLEAN, .level = 4, .standard = "false",
      FLAG(FAILURE, "guarded", NULL, "exit code 1 without output means that there was nothing to do; =false turns it off"),
      .label = "Guarded command",
-     .help = "`true`: exit code 1 without any output counts as one of `skip_exit_codes`. It suits a command that begins "
-             "with a test or `flock -n`, or ends with `grep`."},
+     .help = "`true`: exit code 1 without any output counts as one of `skip_exit_codes`. That also hides a silent "
+             "failure of the work, so prefer `observe_guards`."},
+    {.name = "observe_guards", BOOLEAN, .level = 7, .standard = "false",
+     FLAG(FAILURE, "observe-guards", NULL, "exit code 1 is no failure if a test, flock -n or grep causes it; =false turns it off"),
+     .label = "Observe guards",
+     .help = "`true`: exit code 1 without any output counts as one of `skip_exit_codes` if a "
+             "[guard](../guides/commands-and-webhooks.md#guards) of the command causes it."},
     {.name = "approval", TRUE_OR_GROUP("{\"role\": \"editor\"}"), .level = 3,
      FLAG(PIPELINE, "approval", NULL, "each run waits until a person approves it; =false turns it off"),
      .label = "Approval",

@@ -216,12 +216,12 @@ static void need_exit_codes(const struct fields *document, const char *key, cons
             field_refuse(document, key, "the executor \"%s\" has no exit codes", without[i]);
 }
 
-static void check_guarded(const struct fields *document, const struct job_document *job)
+static void check_guarded(const struct fields *document, const char *key, const struct job_document *job)
 {
     if (job->spec.rules.ping_grace_ms > 0)
-        field_refuse(document, "guarded", "cannot be combined with \"ping\": the work runs elsewhere");
+        field_refuse(document, key, "cannot be combined with \"ping\": the work runs elsewhere");
     else
-        need_exit_codes(document, "guarded", job);
+        need_exit_codes(document, key, job);
 }
 
 static void check_changing(const struct fields *document)
@@ -245,7 +245,9 @@ bool pipeline_read(const struct fields *document, const struct schedule *schedul
         need_exit_codes(document, "skip_exit_codes", job);
     const struct job_target target = {level, &job->spec, out};
     if (job_value_copy_named(document, "guarded", &target))
-        check_guarded(document, job);
+        check_guarded(document, "guarded", job);
+    if (job_value_copy_named(document, "observe_guards", &target))
+        check_guarded(document, "observe_guards", job);
     read_approval(document, &target);
     read_calls(document, &target);
     rules->params = buffer_bytes(&job->values.defaults);

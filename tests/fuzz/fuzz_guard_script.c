@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/supervisor/guard_script.h"
+#include "lib/shell/guard_script.h"
 #include "check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -15,6 +15,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(!plan.has_marks || out.failed || out.size > strlen(script));
         buffer_deinit(&out);
     }
+    struct buffer out = {.limit = 1 << 24};
+    const bool has_notices = guard_script_write_notices(script, "bash", &out);
+    CHECK(out.failed || has_notices == (out.size > strlen(script)));
+    buffer_deinit(&out);
     free(script);
     return 0;
 }

@@ -81,6 +81,8 @@ ROWS = [
     Row("shell_hides_failure", "sh -ec 'work | other; echo'", fill=example("...", "work | other; echo")),
     Row("export_hides_failure", "set -e; export T=$(work); other", fill=example("...", "work", form="set -e; {}; other")),
     Row("wait_hides_failure", "work & other & wait", fill=example("FIRST", "work", "SECOND", "other", " ...;", "")),
+    setting("guard_hides_failure", {"guarded": True}, "--guarded", command="test -d . && work", does="work"),
+    setting("guard_hides_failure", {"guarded": True}, "--guarded", does="work"),
     Row("cleanup_skipped", "set -e; other stop; work; other start", fill=example(form="set -e; other stop; {}; work")),
     setting("filter_fails_run", {"strict": True}, "--strict", command="work | grep -v noise", does="work"),
     Row("unchecked_cd", "cd .; rsync . copy", "rsync . copy"),
@@ -146,6 +148,8 @@ def follow(row, message):
             front = text + ("\n" if text.startswith("#!") else " ")
         else:
             job["schedule" if "schedule" in row.fields else "command"] = text
+    if "replace guarded" in message:
+        del job["guarded"]
     if "remove it there" in message or "--env" in flags:
         job.pop("env", None)
     return changed(job, {"command": front + job["command"]} if front else {}), flags
@@ -212,7 +216,7 @@ class Corrections(CtlCase):
             with self.subTest(row.code, command=row.command):
                 message, = (line for line in create(row, job_of(row), [])[1].splitlines() if f"[{row.code}]" in line)
                 self.assertNotRegex(message, r"`\w+: ")
-                if row.code in ("cpu_is_time", "argv_without_shell"):  # the advised flag replaces those of the row
+                if row.code in ("cpu_is_time", "argv_without_shell", "guard_hides_failure"):  # the advised flag replaces those of the row
                     row = replace(row, flags="", fill=None)
                 job, flags = follow(row, message.replace("PROGRAM ARGUMENT ...", "work > log"))
                 if row.fill:

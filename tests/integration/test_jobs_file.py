@@ -62,7 +62,7 @@ class Loading(FileCase):
 
     def test_a_line_with_a_test_is_guarded_and_a_comment_gets_a_warning(self):
         node = self.make(f'{RARE} [ "$PROD" = true ] && date\n{RARE} #!/bin/bash work\n').start()
-        self.assertTrue(node.job("date")["guarded"])
+        self.assertTrue(node.job("date")["observe_guards"])
         self.assertRegex(node.log(), "line=2 .*the command is a comment")
 
     def test_a_relative_env_file_is_in_the_working_directory(self):

@@ -246,6 +246,7 @@ TABLE = {
     "outputs": row(Effect(["o"], lambda job: [run.get("outputs") for run in job.runs()], [{"o": "1"}], command='echo o=1 >"${CHRONOS_OUTPUTS:-/dev/null}"'),
                    all_nodes="refused", all_hosts="refused", autonomous="refused"),
     "skip_exit_codes": row(Effect([3], results, ["success"], command="exit 3")),
+    "observe_guards": row(Effect(True, results, ["success"], command="test -e /absent && date")),
     "guarded": row(Effect(True, results, ["success"], command="exit 1")),
     "approval": of_approval(Effect(True, lambda job: (job.starts, [run["reason"] for run in job.runs()]), ([], ["approval"]))),
     "changing": row(Effect([], removes_a_used_parameter, 200, {"params": {"p": "x"}})),

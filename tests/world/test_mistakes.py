@@ -32,6 +32,8 @@ MISTAKES = [
     ("shell_syntax", "backup >", "FILE"),
     ("shell_syntax", "echo backup (daily)", "'('"),
     ("shell_syntax", "first\n&& second", "'&&'"),
+    *(("guard_hides_failure", {"command": command, "guarded": True}, fix) for command, fix in (
+        ("flock -n lock backup", "observe_guards: true"), ("test -e new && backup", "observe_guards: true"), ("status | grep -q OK", "guarded: false"))),
     ("bash_redirect", "backup &>> log", "backup >> log 2>&1"),
     *(("bash_syntax", command, "#!/bin/bash") for command in (
         "source env && run", "[[ -f a ]] && run", "diff <(a) <(b)", "a=(1 2)", "sleep $((RANDOM % 60)) && run", "run <<< a", "rm a.{1,2}",

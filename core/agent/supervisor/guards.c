@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "agent/sockets.h"
-#include "agent/supervisor/guard_script.h"
+#include "lib/shell/guard_script.h"
 #include "lib/base/cleanup.h"
 #include "state/watched/decline.h"
 

@@ -14,6 +14,7 @@
 #include "lib/base/system_clock.h"
 #include "lib/crontab/frozen/command_name.h"
 #include "lib/crontab/job.h"
+#include "lib/shell/guard_script.h"
 #include "lib/crontab/lines.h"
 #include "lib/crontab/system.h"
 #include "lib/sandbox/obstacles.h"
@@ -241,9 +242,9 @@ static void add_command(struct crontab *tab, cJSON *json, const struct entry *en
         tab->migration->failed = STATUS_NO_MEMORY;
     if (entry->input.size > 0)
         add_literal(tab, json, "stdin", entry->input.data);
-    if (!cron_command_is_guarded(command_of(entry)))
+    if (!cron_command_is_guarded(command_of(entry)) || !guard_script_has_notices(command_of(entry), shell_of(tab)))
         return;
-    if (cJSON_AddTrueToObject(json, "guarded") == NULL)
+    if (cJSON_AddTrueToObject(json, "observe_guards") == NULL)
         tab->migration->failed = STATUS_NO_MEMORY;
 }
 

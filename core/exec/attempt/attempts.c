@@ -10,6 +10,7 @@
 
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/progress.h"
+#include "exec/attempt/guard_notice.h"
 #include "exec/attempt/run_values.h"
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
@@ -794,9 +795,31 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
     return is_active_run;
 }
 
+/* Returns how many bytes at the end are no output of the job. */
+static size_t take_guard_notice(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                                struct bytes output)
+{
+    const size_t size = guard_notice_size(output);
+    if (size == 0)
+        return 0;
+
+    lock(attempts);
+    struct attempt *attempt = at(attempts, token);
+    const bool is_expected = is_active(attempt, dispatcher) && attempt->observes_guards;
+    if (is_expected)
+        attempt->has_guard_notice = true;
+    unlock(attempts);
+    return is_expected ? size : 0;
+}
+
 int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
                         const void *data, uint64_t size)
 {
+    const size_t notice_size = take_guard_notice(attempts, dispatcher, token, (struct bytes){data, (size_t)size});
+    size -= notice_size;
+    if (notice_size > 0 && size == 0)
+        return CHRONOS_OK;
+
     int64_t at_ms = clock_read_wall_ms(attempts->clock);
     struct outlet outlet = {.capture = NULL};
     int32_t code = open_outlet(attempts, dispatcher, token, &outlet);

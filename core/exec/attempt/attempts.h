@@ -125,6 +125,7 @@ struct attempt {
 
     /* The dispatcher sets them before start(); the verdict reads them after the completion. */
     bool is_of_shell;
+    bool observes_guards;       /* the script has got notices (guard_notice.h) */
     bool has_default_directory; /* neither cwd nor the command chooses one */
     enum script_errors script_errors;
 
@@ -151,6 +152,7 @@ struct attempt {
     struct buffer outputs;      /* of a success: a list of values */
     struct capture *capture;    /* NULL: no output yet */
     struct output_watch *watch; /* NULL: likewise, or the job expects nothing of its output */
+    bool has_guard_notice;      /* the script has written one */
     bool has_dropped_output;    /* for lack of memory */
 };
 

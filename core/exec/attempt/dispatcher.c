@@ -17,6 +17,7 @@
 #include "lib/plugin/call.h"
 #include "lib/plugin/thread.h"
 #include "exec/attempt/crash_notes.h"
+#include "exec/attempt/guard_notice.h"
 #include "exec/attempt/params.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
@@ -144,6 +145,13 @@ static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *
         return start_or_find(dispatcher, attempt, run, err);
     if (strcmp(dispatcher->config.component->id, "shell") == 0)
         note_command(attempt, run);
+
+    __attribute__((cleanup(observed_run_deinit))) struct observed_run observed = {.params = NULL};
+    if (attempt->is_of_shell && run_values_of(buffer_bytes(&attempt->values)).observes_guards)
+        attempt->observes_guards = observed_run_init(&observed, run);
+    if (attempt->observes_guards)
+        run = &observed.run;
+
     const uint64_t token = attempt->token;
     struct plugin_call call = {.component = dispatcher->config.component,
                                .function = attaches(attempt)   ? "attach"

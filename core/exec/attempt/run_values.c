@@ -46,7 +46,8 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
             values_set_distinct(out, &value, false);
     }
     put_blob(out, values->used.data, values->used.size);
-    const bool has_more = put_as_required(values->declared, out) || values->is_guarded;
+    const bool has_guards = values->is_guarded || values->observes_guards;
+    const bool has_more = put_as_required(values->declared, out) || has_guards;
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
     if (values->params_digest != 0 || values->expect.size > 0 || has_more)
@@ -55,7 +56,9 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
         put_blob(out, values->expect.data, values->expect.size);
     if (has_more)
         put_blob(out, values->declared.data, values->declared.size);
-    if (values->is_guarded)
+    if (has_guards)
+        put_u8(out, values->is_guarded);
+    if (values->observes_guards)
         put_u8(out, 1);
 }
 
@@ -76,6 +79,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     if (!reader_done(&r))
         ret->declared = take_blob(&r);
     ret->is_guarded = !reader_done(&r) && take_u8(&r) != 0;
+    ret->observes_guards = !reader_done(&r) && take_u8(&r) != 0;
     return !r.failed;
 }
 

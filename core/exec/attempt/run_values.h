@@ -21,6 +21,7 @@ struct run_values {
     uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
     struct bytes expect;    /* rules (expectation.h) */
     bool is_guarded;        /* exit code 1 without output is one of skip_exit_codes */
+    bool observes_guards;   /* the same, but only if a guard has caused it; agents before 0.7.0 ignore it */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */

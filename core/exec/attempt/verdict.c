@@ -68,7 +68,8 @@ static bool judge_nothing_to_do(struct attempt *attempt)
         return false;
 
     const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
-    const struct exit_code_rules rules = {.skip_exit_codes = values.skip_exit_codes, .is_guarded = values.is_guarded};
+    const struct exit_code_rules rules = {.skip_exit_codes = values.skip_exit_codes,
+                                          .is_guarded = values.is_guarded || attempt->has_guard_notice};
     return policy_judge_exit_code(&rules, has_output(attempt), report);
 }
 

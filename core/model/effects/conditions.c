@@ -368,7 +368,7 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     warn_of_secret_names(input, "params", &job->warnings);
     warn_of_secret_names(input, "outputs", &job->warnings);
     warn_of_defaults(job);
-    old_agents_warn(defaults, json_get(input, "config"), job);
+    old_agents_warn(defaults, input, job);
     values_warn_of_unexpanded(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
     const bool is_guarded = json_has_true(input, "guarded");

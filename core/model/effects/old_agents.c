@@ -34,7 +34,15 @@ static bool is_before_0_5(const struct host_row *host)
     return host_has_old_agent(host) || strncmp(host->facts.version, "0.4.", strlen("0.4.")) == 0;
 }
 
-static bool find_old_host(const struct state *state, const struct job_spec *spec, char ret[HOST_NAME_TEXT_SIZE])
+bool agent_ignores_observe_guards(const struct host_row *host)
+{
+    const char *version = host->facts.version;
+    return is_before_0_5(host) || strncmp(version, "0.5.", strlen("0.5.")) == 0 ||
+           strncmp(version, "0.6.", strlen("0.6.")) == 0;
+}
+
+static bool find_old_host(const struct state *state, const struct job_spec *spec,
+                          bool (*is_old)(const struct host_row *host), char ret[HOST_NAME_TEXT_SIZE])
 {
     struct state_view view;
     struct error ignored;
@@ -45,7 +53,7 @@ static bool find_old_host(const struct state *state, const struct job_spec *spec
     const struct turn_slice slice = turn_slice_begin();
     struct rows rows = rows_of(&view, KEY(&hosts_table), &ignored);
     for (struct host_row host; rows_next(&rows, &host) && !turn_slice_is_over(slice);) {
-        if (is_before_0_5(&host) && host_matches(&host, spec)) {
+        if (is_old(&host) && host_matches(&host, spec)) {
             memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
             status = STATUS_OK;
             break;
@@ -56,7 +64,7 @@ static bool find_old_host(const struct state *state, const struct job_spec *spec
     return status == STATUS_OK;
 }
 
-void old_agents_warn(const struct job_defaults *defaults, const cJSON *config, struct job_document *job)
+void old_agents_warn(const struct job_defaults *defaults, const cJSON *input, struct job_document *job)
 {
     /* An adopted job matches each host, even those that do not have its line. */
     const bool selects_hosts = job_runs_on_hosts(&job->spec.rules) && job->spec.rules.cron_entry.size == 0;
@@ -64,10 +72,15 @@ void old_agents_warn(const struct job_defaults *defaults, const cJSON *config, s
     if (!is_command_on_hosts || defaults->state == NULL)
         return;
 
-    const char *field;
-    const char *feature = find_new_feature(config, &field);
     char host[HOST_NAME_TEXT_SIZE];
-    if (feature == NULL || !find_old_host(defaults->state, &job->spec, host))
+    if (json_has_true(input, "observe_guards") &&
+        find_old_host(defaults->state, &job->spec, agent_ignores_observe_guards, host))
+        warnings_add_about(&job->warnings, "agent_too_old", "/observe_guards", SUBJECT("host", host),
+                           "the agent of %s ignores it, so exit code 1 is a failure there; upgrade that agent", host);
+
+    const char *field;
+    const char *feature = find_new_feature(json_get(input, "config"), &field);
+    if (feature == NULL || !find_old_host(defaults->state, &job->spec, is_before_0_5, host))
         return;
 
     warnings_add_about(&job->warnings, "agent_too_old", field, SUBJECT("host", host),

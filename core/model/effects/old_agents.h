@@ -4,7 +4,10 @@
 
 #include "model/document.h"
 
+struct host_row;
+bool agent_ignores_observe_guards(const struct host_row *host);
+
 /* Gives no warning without a state, or if the search among the hosts takes too long. */
-void old_agents_warn(const struct job_defaults *defaults, const cJSON *config, struct job_document *job);
+void old_agents_warn(const struct job_defaults *defaults, const cJSON *input, struct job_document *job);
 
 #endif

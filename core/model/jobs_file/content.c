@@ -13,6 +13,7 @@
 #include "model/files/command_file.h"
 #include "model/files/folder.h"
 #include "model/jobs_file/paths.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/sources/jobs_file.h"
 
@@ -250,24 +251,44 @@ static enum status complete_item(struct reading *r, const struct manifest_item *
 
 /* --- all files --- */
 
+/* The field keeps its place, because the digest depends on the order. */
+static enum status use_old_guard(cJSON *job, struct error *err)
+{
+    cJSON *guarded = cJSON_AddTrueToObject(job, "guarded");
+    if (guarded == NULL)
+        return error_no_memory(err);
+
+    (void)cJSON_DetachItemViaPointer(job, guarded);
+    (void)cJSON_ReplaceItemViaPointer(job, json_get(job, "observe_guards"), guarded);
+    return STATUS_OK;
+}
+
 static enum status write_item(struct json_writer *w, const struct manifest_item *item, const cJSON *renames,
-                              struct error *err)
+                              uint32_t level, struct error *err)
 {
     const char *name = json_get_text(renames, json_get_text(item->json, "name"));
-    if (item->kind != KIND_JOB || name[0] == '\0') {
+    const bool is_renamed = item->kind == KIND_JOB && name[0] != '\0';
+    const bool needs_old_guard =
+        level < LEVEL_MACHINES && json_has_true(item->json, "observe_guards") && jobs_item_is_line(item);
+    if (!is_renamed && !needs_old_guard) {
         json_tree(w, item->json);
         return STATUS_OK;
     }
 
     auto_json cJSON *job = cJSON_Duplicate(item->json, true);
-    cJSON_DeleteItemFromObjectCaseSensitive(job, "name");
-    if (cJSON_AddStringToObject(job, "name", name) == NULL)
-        return error_no_memory(err);
+    if (needs_old_guard)
+        TRY(use_old_guard(job, err));
+    if (is_renamed) {
+        cJSON_DeleteItemFromObjectCaseSensitive(job, "name");
+        if (cJSON_AddStringToObject(job, "name", name) == NULL)
+            return error_no_memory(err);
+    }
     json_tree(w, job);
     return STATUS_OK;
 }
 
-enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, struct error *err)
+enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, uint32_t level,
+                                       struct error *err)
 {
     buffer_clear(&content->request);
     struct json_writer w = json_writer_on(&content->request);
@@ -277,7 +298,7 @@ enum status jobs_content_write_request(struct jobs_content *content, const cJSON
         json_array_begin(&w);
         for (size_t i = 0; i < content->manifest.count; i++)
             if (content->manifest.items[i].kind == kind)
-                TRY(write_item(&w, &content->manifest.items[i], renames, err));
+                TRY(write_item(&w, &content->manifest.items[i], renames, level, err));
         json_array_end(&w);
     }
 
@@ -337,7 +358,7 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
 
     if (!r.has_jobs)
         settings->tell(JOBS_NOTE_WARNING, settings->paths[0], 0, "the files have no jobs, so nothing runs");
-    return jobs_content_write_request(content, NULL, err);
+    return jobs_content_write_request(content, NULL, LEVEL_EVERYDAY, err);
 }
 
 void jobs_content_read(const struct jobs_settings *settings, const struct jobs_content *previous,

@@ -1,7 +1,9 @@
-/* Checks for failures that stay hidden even with strict: in another shell, behind export, and behind wait. */
+/* Checks for failures that stay hidden even with strict: in another shell, and behind export, wait or `guarded`. */
 #include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
+#include "lib/shell/guard_script.h"
 #include "model/mistakes/checks.h"
 
 /* --- sh -c --- */
@@ -165,4 +167,38 @@ bool finds_wait_hides_failure(const struct review *review, struct mistake *out)
         return true;
     }
     return false;
+}
+
+/* Whether exit code 1 of the script can come from another command than a test or a filter. */
+static bool has_work_with_status(const struct script *script, bool has_guards)
+{
+    if (script->state != SCRIPT_VALID)
+        return true;
+
+    SCRIPT_EACH_COMMAND(command, script) {
+        const bool is_filter = has_guards && script_command_is(command, " grep egrep fgrep zgrep ") &&
+                               script_find_option(command, 'q') == NULL;
+        const bool is_harmless = is_filter || script_command_is(command, " test [ [[ echo cd exit true : ");
+        if (!is_harmless && command->end->kind != WORD_PIPE)
+            return true;
+    }
+    return false;
+}
+
+bool finds_guard_hides_failure(const struct review *review, struct mistake *out)
+{
+    if (!json_has_true(review->job->input, "guarded") || review->shell.is_line)
+        return false;
+
+    const struct script *script = &review->shell.script;
+    const char *shell = review->shell.is_argv && review->shell.is_bash ? "bash" : "sh";
+    const bool has_guards = script->state == SCRIPT_VALID && guard_script_has_notices(script->text, shell);
+    if (!review->shell.has_pipefail && !has_work_with_status(script, has_guards))
+        return false;
+
+    if (has_guards) {
+        out->remedy = "replace guarded with";
+        out->general_fix = "observe_guards: true";
+    }
+    return true;
 }

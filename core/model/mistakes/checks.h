@@ -99,7 +99,8 @@ mistake_check finds_pipe_hides_failure, finds_line_hides_failure, finds_and_hide
 /* cleanup.c */
 mistake_check finds_cleanup_skipped;
 /* beyond_strict.c */
-mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_hides_failure;
+mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_hides_failure,
+    finds_guard_hides_failure;
 /* programs.c */
 mistake_check finds_docker_needs_terminal, finds_prune_needs_force, finds_exec_outlives_timeout,
     finds_curl_ignores_status, finds_asks_for_input, finds_pgrep_finds_itself, finds_unquoted_pattern,

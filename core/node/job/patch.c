@@ -65,8 +65,9 @@ static void drop_replaced_executor(const struct plugin_registry *registry, const
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor", "config",       "placement",       "rollout", "autonomous",
-                                               "locks",    "retry_policy", "skip_exit_codes", "expect",  "guarded"};
+    static const char *const of_executors[] = {"executor",   "config",  "placement",     "rollout",
+                                               "autonomous", "locks",   "retry_policy",  "skip_exit_codes",
+                                               "expect",     "guarded", "observe_guards"};
     const cJSON *member;
     bool names_executor = json_get_given(patch, "executor") != NULL;
     if (json_get_given(patch, "ping") != NULL)

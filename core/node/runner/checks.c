@@ -65,8 +65,9 @@ bool check_is_turned_off(struct bytes document)
 static void write_values(const struct job_check *check, struct buffer *out)
 {
     const struct job *job = check->job;
-    const struct run_values values = {
-        .used = check->screened, .skip_exit_codes = buffer_bytes(&job->skip_exit_codes), .is_guarded = job->is_guarded};
+    const struct run_values values = {.used = check->screened,
+                                      .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
+                                      .is_guarded = job->is_guarded || job->observes_guards};
     run_values_encode(&values, out);
 }
 

@@ -43,6 +43,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     buffer_init(&job->expect, RUN_VALUES_MAX);
     expectation_encode(json_get(job->document, "expect"), &job->expect);
     job->is_guarded = json_has_true(job->document, "guarded");
+    job->observes_guards = json_has_true(job->document, "observe_guards");
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);
@@ -281,8 +282,9 @@ static enum status follow_references(const struct state *state, const struct job
 
 static enum status encode(const struct run_values *values, enum status used, struct buffer *out, struct error *err)
 {
+    const bool has_flags = values->are_references_live || values->is_guarded || values->observes_guards;
     if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
-        values->are_references_live || values->is_guarded)
+        has_flags)
         run_values_encode(values, out);
     if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE,
@@ -338,7 +340,8 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
     struct run_values values = {.declared = buffer_bytes(&job->outputs),
                                 .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
                                 .expect = buffer_bytes(&job->expect),
-                                .is_guarded = job->is_guarded};
+                                .is_guarded = job->is_guarded,
+                                .observes_guards = job->observes_guards};
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);
     buffer_init(&shared, RUN_PARAMS_BYTES_MAX);

@@ -107,6 +107,7 @@ def draw_parents(random, keys):
 @feature("env", 0)
 @feature("skip_exit_codes", 0)
 @feature("guarded", 0.15, True)
+@feature("observe_guards", 0, True)
 @feature("approval", 0)
 @feature("hook", 0)
 @feature("preflight", 0, False)

@@ -7,6 +7,7 @@
 
 #include "agent/supervisor/guards.h"
 #include "lib/base/cleanup.h"
+#include "lib/shell/guard_script.h"
 #include "machine.h"
 #include "state/watched/decline.h"
 
@@ -55,12 +56,33 @@ static struct ended run(const char *shell, const char *script, bool observes)
     return ended;
 }
 
+/* As a job with observe_guards. */
+static struct ended run_with_notices(const char *shell, const char *script)
+{
+    auto_buffer struct buffer text = {.limit = 4096};
+    (void)guard_script_write_notices(script, shell, &text);
+    struct ended ended = run(shell, text.data, false);
+
+    char *notice = strstr(ended.output, GUARD_NOTICE "\n");
+    if (notice == NULL)
+        return ended;
+    memmove(notice, notice + sizeof GUARD_NOTICE, strlen(notice + sizeof GUARD_NOTICE) + 1);
+    if (ended.code == 1 && ended.output[0] == '\0')
+        ended.verdict = DECLINES;
+    return ended;
+}
+
 static void check(const char *script, enum verdict wanted)
 {
     for (size_t i = 0; i < 2; i++) {
         const struct ended ended = run(shells[i], script, true);
         if (ended.verdict != wanted)
             fail_msg("%s -c '%s': %d, not %d: %s", shells[i], script, ended.verdict, wanted, ended.output);
+
+        const struct ended noticed = run_with_notices(shells[i], script);
+        const bool is_excused = wanted != FAILS && ended.code == 1;
+        if (noticed.code != ended.code || (noticed.verdict == DECLINES) != is_excused)
+            fail_msg("%s -c '%s' with notices: exit code %d: %s", shells[i], script, noticed.code, noticed.output);
     }
 }
 
@@ -106,6 +128,8 @@ static void no_other_failure_is_green(void **state)
     check("/bin/cat /dev/null && test -s /absent && /bin/true", FAILS);
     check("flock -n /absent/lock /bin/true 2>/dev/null", FAILS);
     check("/bin/false && echo a | grep b", FAILS);
+    check("echo a | grep -iq b", FAILS);
+    check("echo a | grep b >/dev/null", FAILS);
     check("echo a | grep b", SUCCEEDS);
 }
 
@@ -140,6 +164,10 @@ static void marks_change_nothing(void **state)
                            marked = run(shells[seed % 2], script.data, true);
         if (plain.code != marked.code || strcmp(plain.output, marked.output) != 0)
             fail_msg("seed %d: %s", (int)seed, script.data);
+
+        const struct ended noticed = run_with_notices(shells[seed % 2], script.data);
+        if (plain.code != noticed.code || strcmp(plain.output, noticed.output) != 0)
+            fail_msg("seed %d with notices: %s", (int)seed, script.data);
     }
 }
 

@@ -14,6 +14,8 @@ static const struct spelling {
     const char *separator; /* of a map: between the key and the value in the flag */
 } spellings[] = {
     {"strict: true", "--strict", NULL},
+    {"observe_guards: true", "--observe-guards --guarded=false", NULL},
+    {"guarded: false", "--guarded=false", NULL},
     {"on_node_loss: ", "--on-node-loss ", NULL},
     {"day_match: ", "--day-match ", NULL},
     {"timeout: ", "--run-timeout ", NULL},

@@ -14,6 +14,7 @@
 #include "lib/crontab/lines.h"
 #include "lib/crontab/masks.h"
 #include "lib/options/line_user.h"
+#include "lib/shell/guard_script.h"
 
 #define BLANKS " \t"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
@@ -343,7 +344,7 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
     if (timing->has_years)
         TRY(write_years(r, timing, &w));
     if (cron_command_is_guarded(entry->command))
-        json_member_bool(&w, "guarded", true);
+        json_member_bool(&w, "observe_guards", true);
     const bool has_user = entry->user[0] != '\0';
     if (has_user)
         write_user(entry->user, &w);
@@ -378,10 +379,10 @@ static enum status read_entry(const struct reading *r, const char *line)
         r->jobs->warn(
             r->jobs,
             "the command is a comment, so it does nothing and succeeds; to choose a shell, put a line such as SHELL=/bin/bash at the top");
-    if (cron_command_hides_errors(cron_text_of(&command)))
+    if (cron_command_hides_errors(cron_text_of(&command)) && guard_script_has_notices(cron_text_of(&command), "bash"))
         r->jobs->warn(
             r->jobs,
-            "the line redirects its errors, so it fails when its guard finds nothing to do; remove the redirection of standard error");
+            "the line redirects its errors, so it fails when its guard finds nothing to do; write `flock -n -E 0`, `if TEST; then COMMAND; fi` or `{ grep PATTERN || [ $? = 1 ]; }`");
 
     const struct cron_entry entry = {.command = cron_text_of(&command),
                                      .input = cron_text_of(&input),

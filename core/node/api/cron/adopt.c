@@ -1,5 +1,6 @@
 /* POST /cron/adopt: the plan. Its digest also covers the lines that are adopted already, and the digest of a file does
  * not change with its markers. So a request that has failed halfway can be repeated as it is. */
+#include "model/effects/old_agents.h"
 #include "node/api/cron/cron_internal.h"
 
 #include <stdio.h>
@@ -45,14 +46,23 @@ static bool is_guarded(const struct cron_request *r)
     return r->level >= LEVEL_POLICY && cron_command_is_guarded(r->entry.command);
 }
 
+static const char *guard_field(const struct cron_request *r)
+{
+    return r->level >= LEVEL_MACHINES ? "observe_guards" : "guarded";
+}
+
 static enum status warn_of_old_agent(struct cron_request *r, struct line *line)
 {
     struct host_row host;
     const enum status status = state_get_host(r->view, line->host->serial, &host, r->err);
-    if (status != STATUS_OK || !host_has_old_agent(&host))
+    if (status != STATUS_OK)
         return or_none(status);
+    const bool is_old = r->level >= LEVEL_MACHINES ? agent_ignores_observe_guards(&host) : host_has_old_agent(&host);
+    if (!is_old)
+        return STATUS_OK;
+
     line->reason = "old_agent";
-    line->detail = "the agent is of 0.3, so exit code 1 of such a line is a failure there";
+    line->detail = "the agent is too old, so exit code 1 of such a line is a failure there";
     line->remedy = "upgrade that agent";
     return STATUS_OK;
 }
@@ -117,7 +127,7 @@ static uint32_t keep_document(struct cron_request *r, const char *name)
 {
     cJSON *document = cron_job_document(&r->entry, &r->entry_id, name);
     const uint32_t offset = (uint32_t)r->order_texts.size;
-    if (document != NULL && (!is_guarded(r) || cJSON_AddTrueToObject(document, "guarded") != NULL) &&
+    if (document != NULL && (!is_guarded(r) || cJSON_AddTrueToObject(document, guard_field(r)) != NULL) &&
         (!r->is_once || cron_job_make_once(document)))
         json_print(&r->order_texts, document);
     else
@@ -134,7 +144,7 @@ static void write_new_job(struct cron_request *r, const char *name)
     json_member_null(&r->w, "id");
     json_member_string(&r->w, "name", name);
     if (is_guarded(r))
-        json_member_bool(&r->w, "guarded", true);
+        json_member_bool(&r->w, guard_field(r), true);
     if (r->level >= LEVEL_POLICY && cron_command_hides_errors(r->entry.command))
         json_member_bool(&r->w, "hides_errors", true);
     if (r->is_once)

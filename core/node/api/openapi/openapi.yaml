@@ -2349,7 +2349,8 @@ types:
     name: text
     error?: text - why it was not created
     guarded?: boolean - true if the new job counts exit code 1 without output as a success
-    hides_errors?: boolean - true if the new job is not `guarded` because its line redirects standard error
+    observe_guards?: boolean - true if the new job does so only when a guard causes that code; from feature level 7
+    hides_errors?: boolean - true if the new job has neither setting because its line redirects standard error
     once?: boolean - it runs on one of its hosts, and needs the cluster
     deleted?: boolean - the release deletes it
     enabled?: boolean - whether the job is enabled; only in the response to a release
@@ -3365,13 +3366,14 @@ rules:
           outputs: &empty {type: [object, array], maxItems: 0, maxProperties: 0}
           skip_exit_codes: *empty
           guarded: {const: false}
+          observe_guards: {const: false}
           approval: {const: false}
           one_round_at_a_time: {const: false}
           calls: &no_calls {properties: {dependents: {const: false}, group_max_concurrent: {maximum: 0}, group_rate: {not: {type: string}}}}
     - if: {required: [approval], properties: {approval: {not: {const: false}}}}
       then: {properties: {calls: *no_calls}}
     - if: {anyOf: [{required: [sql]}, {required: [mqtt]}, {required: [executor], properties: {executor: {enum: [sql, mqtt]}}}]}
-      then: {properties: {skip_exit_codes: *empty, guarded: {const: false}}}
+      then: {properties: {skip_exit_codes: *empty, guarded: {const: false}, observe_guards: {const: false}}}
     - if: {anyOf: [{required: [mqtt]}, {required: [executor], properties: {executor: {const: mqtt}}}]}
       then: {properties: {outputs: *empty}}
     - if:
@@ -3435,7 +3437,7 @@ rules:
     - if: {anyOf: [{required: [kubernetes]}, {required: [executor], properties: {executor: {const: kubernetes}}}]}
       then: {properties: {placement: {propertyNames: {not: {const: hosts}}}}}
     - if: {anyOf: [{required: [webhook]}, {required: [executor], properties: {executor: {const: http}}}]}
-      then: {properties: {outputs: {type: [object, array], maxItems: 0}, skip_exit_codes: *none, guarded: {const: false}}}
+      then: {properties: {outputs: {type: [object, array], maxItems: 0}, skip_exit_codes: *none, guarded: {const: false}, observe_guards: {const: false}}}
       else: {properties: {outputs: {maxProperties: 0}}}
   Placement:
     - properties:

@@ -99,7 +99,7 @@ uint64_t check_group_key(const struct api *api, const struct checked_job *checke
     put_string(&text, team != NULL ? team->name : "");
     put_blob(&text, placement.data, placement.size);
     put_blob(&text, job->skip_exit_codes.data, job->skip_exit_codes.size);
-    put_u8(&text, job->is_guarded);
+    put_u8(&text, job->is_guarded || job->observes_guards);
     put_u32(&text, check_job_flags(&checked->spec, job));
     if (job->variables.size > 0 && job->tags != NULL)
         json_print(&text, job->tags);

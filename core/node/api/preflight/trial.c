@@ -152,9 +152,9 @@ static enum status make_input(const struct job_document *job, const struct choic
                               struct error *err)
 {
     static const char *const kept[] = {
-        "name",        "tags",           "timezone",  "executor", "config", "timeout",
-        "concurrency", "max_concurrent", "placement", "rollout",  "locks",  "skip_exit_codes",
-        "outputs",     "guarded",        "approval",  "expect",   "notify", NULL};
+        "name",      "tags",    "timezone", "executor",        "config",  "timeout", "concurrency",    "max_concurrent",
+        "placement", "rollout", "locks",    "skip_exit_codes", "outputs", "guarded", "observe_guards", "approval",
+        "expect",    "notify",  NULL};
     TRY(document_parse_members(buffer_bytes(&job->text), kept, ret, err));
     cJSON *input = *ret;
     if (job->spec.concurrency != CONCURRENCY_ALLOW) /* it limits the sets of `each` */

@@ -189,7 +189,7 @@ static enum status name_lines(struct jobs_watch *watch, struct error *err)
     TRY(state_view_begin(cluster_state(watch->node->cluster), &view, err));
     TRY(line_names_find(&view, &watch->content.manifest, renames, err));
     TRY(line_edits_find(&watch->edits, &view, &watch->content.manifest, renames, err));
-    return jobs_content_write_request(&watch->content, renames, err);
+    return jobs_content_write_request(&watch->content, renames, watch->level, err);
 }
 
 static void begin_plan(struct jobs_watch *watch, bool applies)
@@ -300,10 +300,16 @@ static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
         }
         return STATUS_OK;
     }
-    if (!is_current || cluster_feature_level(node->cluster) < LEVEL_EVERYDAY) {
+
+    /* The jobs of lines depend on the level, so the file waits for a rise that is under way, and follows a later one.
+     */
+    const uint32_t level = cluster_feature_level(node->cluster);
+    if (!is_current || level < cluster_feature_level_agreed(node->cluster)) {
         watch->agreed_ms = now_of(watch);
         return STATUS_OK;
     }
+    watch->is_wanted |= level != watch->level;
+    watch->level = level;
     runner_announce_jobs(node->runner, watch->digest);
 
     struct state_view view;

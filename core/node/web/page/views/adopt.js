@@ -31,6 +31,7 @@ function Entries({entries, words, now}) {
             h("p", {className: "quiet"}, `as ${entry.user}`, entry.job && (entry.job.id ? h(Fragment, null, ", job ", h(JobLink, {name: entry.job.name})) : `, new job ${entry.job.name}`)),
             entry.job?.once && h("p", {className: "quiet"}, "The job runs once, on any of its hosts, and needs the cluster."),
             entry.job?.guarded && h("p", {className: "quiet"}, "Exit code 1 without output is no failure."),
+            entry.job?.observe_guards && h("p", {className: "quiet"}, "Exit code 1 without output is no failure if a guard of the line causes it."),
             entry.job?.hides_errors && h("p", {className: "quiet"}, "Exit code 1 is a failure also if a test, flock -n or grep causes it, because the line redirects its errors."),
             entry.job?.error && h("p", {className: "problem"}, entry.job.error),
           ),

@@ -1,18 +1,19 @@
 /* Finds the guards of a script. It only inserts text, and from left to right. */
-#include "agent/supervisor/guard_script.h"
+#include "lib/shell/guard_script.h"
 
+#include "lib/base/cleanup.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
 
 enum { MARKED_TOKENS_MAX = 1024 }; /* each guard looks at the rest of its list */
 
 struct writer {
-    const char *directory;
-    const char *copied; /* the script is in `out` up to here */
+    const char *directory; /* of the marks; NULL: the script gets notices */
+    const char *copied;    /* the script is in `out` up to here */
     struct buffer *out;
     struct guard_plan plan;
     bool is_posix;
-    bool has_spare_descriptor; /* the script does not use number 9 */
+    bool has_spare_descriptor; /* the script does not use number 9, and for notices neither number 8 */
 };
 
 /* --- tokens --- */
@@ -251,6 +252,72 @@ static void mark_if(struct writer *w, const struct script_token *first)
     buffer_appendf(insert_at(w, last->begin), " else " DECLINE " || true; ", w->directory);
 }
 
+/* --- notices --- */
+
+/* Ends the group that the caller has opened before a command. The subshell keeps the variable from the line. */
+#define NOTICE_IF(condition) " || (s=$?; [ $s = 1 ] && " condition "echo '" GUARD_NOTICE "' >&2; exit $s); }"
+
+static void notice_test(struct writer *w, enum role role, const struct script_token *first,
+                        const struct script_token *end)
+{
+    const struct script_token *sign = pipeline_end(first);
+    if (!declines(role, false, sign, end))
+        return;
+
+    buffer_append_string(insert_at(w, first->begin), " { ");
+    buffer_append_string(insert_at(w, sign[-1].end), NOTICE_IF(""));
+}
+
+/* How a shell starts the words after the lock file as flock would. NULL: unknown. */
+static const char *start_behind_lock(const struct script_command *command, const struct script_token *file)
+{
+    /* exec must not move into a subshell, and chronic closes descriptors. */
+    SCRIPT_EACH_CALL(call, command)
+        if (call.program < file && command_is_among(call.name, " exec chronic "))
+            return NULL;
+
+    if (file[1].value[0] != '-')
+        return "\"$@\"";
+    const struct script_token *text = script_next_word(command, file + 1);
+    const bool has_one_text = text != NULL && script_next_word(command, text) == NULL;
+    return has_one_text && command_is_among(file[1].value, " -c --command ") ? "\"${SHELL:-/bin/sh}\" -c \"$2\"" : NULL;
+}
+
+/* A shell between flock and the command reports the lock through a pipe, closes the pipe and becomes the command. This
+ * needs no option of flock, because BusyBox has neither -E nor -o. BusyBox also exits with 1 if it cannot open the
+ * file. Only bash passes exported functions on, and with --posix it does not read BASH_ENV again. */
+static void notice_lock(struct writer *w, const struct script_token *first, const struct script_token *end)
+{
+    const struct script_token *sign = pipeline_end(first);
+    const struct lock lock = read_lock(main_call_of(first->command));
+    const bool can_exit_with_1 = lock.file != NULL && lock.conflict_code == 1 && sign == first->after;
+    if (!can_exit_with_1 || !w->has_spare_descriptor)
+        return;
+    const char *start = start_behind_lock(first->command, lock.file);
+    if (start == NULL || !declines(ROLE_LOCK, false, sign, end))
+        return;
+
+    buffer_append_string(insert_at(w, first->begin), " { { chronos_locked=$(exec 9>&1 >&8 8>&-; ");
+    buffer_appendf(insert_at(w, lock.file->end),
+                   " \"${BASH:-/bin/sh}\" ${BASH:+--posix} -c 'echo 1 >&9; exec 9>&-; exec %s' flock", start);
+    buffer_appendf(insert_at(w, sign[-1].end), "); } 8>&1" NOTICE_IF("[ -z \"$chronos_locked\" ] && [ -r %.*s ] && "),
+                   (int)(lock.file->end - lock.file->begin), lock.file->begin);
+}
+
+/* With pipefail, exit code 1 may also come from a program before grep. */
+static void notice_grep(struct writer *w, const struct script_command *grep)
+{
+    if (!w->is_posix || grep->first->begin < w->copied)
+        return;
+    if (grep->is_fallback) /* In `backup || grep ERROR log`, the work has failed. */
+        return;
+
+    buffer_append_string(insert_at(w, grep->first->begin), " { ");
+    buffer_append_string(insert_at(w, grep->end[-1].end), NOTICE_IF("(false | true) && "));
+}
+
+/* --- the script --- */
+
 /* No command of the line runs after this list. */
 static void mark_guards(struct writer *w, const struct script_token *first, const struct script_token *end)
 {
@@ -265,17 +332,30 @@ static void mark_guards(struct writer *w, const struct script_token *first, cons
             continue;
         }
 
+        const bool has_files = w->directory != NULL;
+        const bool is_last_if = is_last && script_token_is(first, " if ");
         if (is_test)
-            mark_test(w, role, first, end);
+            (has_files ? mark_test : notice_test)(w, role, first, end);
         else if (role == ROLE_LOCK)
-            mark_lock(w, first, end);
-        else if (is_last && script_token_is(first, " if "))
+            (has_files ? mark_lock : notice_lock)(w, first, end);
+        else if (is_last_if && has_files)
             mark_if(w, first);
 
         if (role == ROLE_WORK || role == ROLE_LOCK)
             return;
         first = sign + 1;
     }
+}
+
+/* A grep that shows no lines is no filter: its exit code is the result, as in `curl URL | grep -q OK`. */
+static bool is_quiet_grep(const struct script_command *grep)
+{
+    for (const struct script_token *token = grep->first; token < grep->end; token++) {
+        const bool redirects_lines = token->kind == WORD_OUTPUT && *token->begin != '2';
+        if (redirects_lines && strcmp(token->value, "/dev/null") == 0)
+            return true;
+    }
+    return script_find_option(grep, 'q') != NULL || script_find_argument(grep, " --quiet --silent ") != NULL;
 }
 
 static void mark_grep(struct writer *w, const struct script *script)
@@ -285,9 +365,16 @@ static void mark_grep(struct writer *w, const struct script *script)
     const bool is_grep = program != NULL && is_program(program, " grep egrep fgrep zgrep ");
     if (!is_grep || last->is_negated)
         return;
+    if (is_quiet_grep(last))
+        return;
     for (const struct script_token *token = end; token->kind != WORD_END; token++)
         if (!script_is_redirection(token) && !script_token_is(token, " ; ) } "))
             return;
+
+    if (w->directory == NULL) {
+        notice_grep(w, last);
+        return;
+    }
 
     w->plan.always_greps = !last->is_nested && pipeline_end(script->tokens) == end;
     const bool can_mark = w->is_posix && w->has_spare_descriptor && end[-1].end >= w->copied;
@@ -300,6 +387,8 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
 {
     struct writer w = {.directory = directory, .copied = script, .out = out, .is_posix = shell != GUARD_SHELL_OTHER};
     w.has_spare_descriptor = strstr(script, "9>") == NULL && strstr(script, "9<") == NULL;
+    if (directory == NULL)
+        w.has_spare_descriptor &= strstr(script, "8>") == NULL && strstr(script, "8<") == NULL;
 
     auto_script struct script read;
     script_read(script, &read);
@@ -311,4 +400,21 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
 
     buffer_append_string(out, w.copied);
     return w.plan;
+}
+
+bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out)
+{
+    const char *name = command_base_name(shell);
+    enum guard_shell kind = GUARD_SHELL_OTHER;
+    if (strcmp(name, "bash") == 0)
+        kind = GUARD_SHELL_BASH;
+    else if (command_is_among(name, " sh dash ash "))
+        kind = GUARD_SHELL_POSIX;
+    return guard_script_write(script, kind, NULL, out).has_marks;
+}
+
+bool guard_script_has_notices(const char *script, const char *shell)
+{
+    auto_buffer struct buffer ignored = {.limit = SCRIPT_BYTES_MAX};
+    return guard_script_write_notices(script, shell, &ignored);
 }
