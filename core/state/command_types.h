@@ -80,7 +80,9 @@
     X(NODE_MAINTENANCE, 65, apply_node_maintenance, 5, 0, ANY_NODE, SETTINGS) \
     X(DEPLOY,          66, apply_deploy,          5,  0, ANY_NODE, SETTINGS) \
     X(UNFIT_NODE,      67, apply_unfit_node,      6,  0, ANY_NODE, INTERNAL) \
-    X(NODE_SETTINGS,   68, apply_node_settings,   6,  0, ANY_NODE, INTERNAL)
+    X(NODE_SETTINGS,   68, apply_node_settings,   6,  0, ANY_NODE, INTERNAL) \
+    X(SANDBOX_LEAVE,   69, apply_sandbox_leave,   7,  0, ANY_NODE, INTERNAL) \
+    X(SANDBOX_ALLOW,   70, apply_sandbox_allow,   7,  0, ANY_NODE, JOBS)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

@@ -1,6 +1,10 @@
 /* Replaces plugins/executor_shell/supervisor.c. A command is a real process, but takes no simulated time: the world
- * stands still until the command ends or waits (command_wait.c). It runs as the user of the test, without limits. */
+ * stands still until the command ends or waits (command_wait.c). It runs as the user of the test, without limits.
+ *
+ * Two files beside the socket stand for the root guardian. SOCKET.starts gets a line for each command outside the
+ * sandbox. While SOCKET.upgraded exists, the guardian has another version. */
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
@@ -16,6 +20,7 @@
 
 #include <chronos/plugin_error.h>
 
+#include "../as_cron/as_cron_marks.h"
 #include "command_wait.h"
 #include "outcome.h"
 #include "supervisor.h"
@@ -27,6 +32,7 @@ struct supervisor {
     const struct chronos_host *host;
     struct keeper_link keeper;
     struct run_list runs;
+    const char *socket; /* NULL: it serves the sandbox */
 };
 
 struct command {
@@ -52,11 +58,11 @@ static int64_t now_ns(const struct command *command)
 
 /* --- the process --- */
 
-/* The texts of the spec, with a NULL behind the arguments and one behind the environment. */
+/* The texts of the spec, with a NULL behind the arguments and two behind the environment. */
 static char **unpack(const struct shell_job *job, const struct guardian_spec *spec)
 {
     const uint32_t arguments_end = SPEC_TEXTS + spec->argument_count;
-    char **texts = calloc(arguments_end + spec->environment_count + 2, sizeof *texts), *text = job->spec + sizeof *spec;
+    char **texts = calloc(arguments_end + spec->environment_count + 3, sizeof *texts), *text = job->spec + sizeof *spec;
     need(texts != NULL, "calloc");
     for (uint32_t i = 0; i < arguments_end + spec->environment_count; i++, text += strlen(text) + 1)
         texts[i + (i >= arguments_end)] = text;
@@ -67,12 +73,17 @@ static void adapt_environment(char **environment, bool has_outputs)
 {
     static char path[] = "PATH=" WORLD_COMMANDS ":/usr/bin:/bin", outputs[] = OUTPUTS_VARIABLE "=/dev/fd/101";
     static_assert(OUTPUTS_FD == 101, "as in the text");
-    for (char **variable = environment; *variable != NULL; variable++) {
+    bool has_path = false;
+    char **variable = environment;
+    for (; *variable != NULL; variable++) {
         if (strncmp(*variable, "PATH=", strlen("PATH=")) == 0)
             *variable = path;
         if (has_outputs && variable[1] == NULL)
             *variable = outputs;
+        has_path |= *variable == path;
     }
+    if (!has_path) /* outside the sandbox, it comes from PAM */
+        *variable = path;
 }
 
 static void spawn(struct command *command)
@@ -202,6 +213,32 @@ static void *run_command(void *arg)
     return NULL;
 }
 
+/* --- the root guardian --- */
+
+/* False: the run has ended. */
+static bool leave_sandbox(const struct supervisor *supervisor, uint64_t token, const struct shell_job *job)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s.upgraded", supervisor->socket);
+    if (access(path, F_OK) == 0) {
+        struct chronos_result result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, "upgraded");
+        result.cause = CAUSE_OTHER_VERSION;
+        (void)supervisor->host->ops->complete(supervisor->host, token, &result);
+        return false;
+    }
+
+    struct guardian_spec spec;
+    memcpy(&spec, job->spec, sizeof spec);
+    const char *cwd = job->spec + sizeof spec, *user = cwd + strlen(cwd) + 1;
+    (void)snprintf(path, sizeof path, "%s.starts", supervisor->socket);
+    FILE *starts = fopen(path, "ae");
+    need(starts != NULL, path);
+    (void)fprintf(starts, "%s%s%s\n", user, spec.flags & GUARDIAN_INHERITED ? " inherited" : "",
+                  spec.flags & GUARDIAN_NO_SESSION ? " without a session" : "");
+    (void)fclose(starts);
+    return true;
+}
+
 /* --- supervisor.h; only one thread of the world runs at a time, so nothing needs a lock --- */
 
 int32_t supervisor_start(struct supervisor *supervisor, uint64_t token, struct shell_job *job,
@@ -210,6 +247,8 @@ int32_t supervisor_start(struct supervisor *supervisor, uint64_t token, struct s
     const char *cwd = job->spec + sizeof(struct guardian_spec);
     if (cwd[0] != '\0' && access(cwd, X_OK) != 0)
         return plugin_error(err, CHRONOS_INVALID, 0, "cannot enter the directory \"%.200s\"", cwd);
+    if (supervisor->socket != NULL && !leave_sandbox(supervisor, token, job))
+        return CHRONOS_OK;
 
     struct command *command = calloc(1, sizeof *command);
     need(command != NULL, "calloc");
@@ -248,6 +287,14 @@ int32_t supervisor_new(const struct chronos_host *host, const char *guardian_pat
     need(*ret != NULL, "calloc");
     (*ret)->host = host;
     return keeper_link_init(&(*ret)->keeper, err);
+}
+
+int32_t supervisor_new_root(const struct chronos_host *host, const char *socket_path, const char *syslog_path,
+                            struct supervisor **ret, struct chronos_error *err)
+{
+    const int32_t code = supervisor_new(host, NULL, syslog_path, ret, err);
+    (*ret)->socket = socket_path;
+    return code;
 }
 
 const struct keeper_link *supervisor_keeper(const struct supervisor *supervisor)

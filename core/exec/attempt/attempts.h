@@ -86,6 +86,10 @@ struct attempt {
     struct detaching *detaching; /* NULL: it ends with this node */
     const char *cluster_id;      /* borrowed; NULL: unknown */
 
+    /* On a node: the command runs outside the sandbox as this user (as_cron_marks.h); "": it stays inside. */
+    char outside_user[JOB_USER_SIZE];
+    bool is_user_inherited;
+
     /* On a node: the dispatcher only writes `order`, and the loop sends that to a supervisor (exec/supervisor/). */
     bool is_supervised;
     struct buffer order;

@@ -11,6 +11,7 @@ struct run_facts {
     int64_t last_success_ms;              /* the due time of the last success; 0: none */
     char failed_step[JOB_NAME_TEXT_SIZE]; /* the job above whose failure has led to this run; "": none */
     int32_t failed_exit_code;             /* of that step; -1: it has none */
+    bool has_left_sandbox;                /* MARKS_LEFT_SANDBOX; only for the node */
 };
 
 #endif

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <as_cron_marks.h>
 #include <chronos/plugin.h>
 
+#include "exec/attempt/check/check.h"
 #include "exec/attempt/job.h"
 #include "exec/attempt/jobs_file/inherited.h"
 #include "lib/options/line_user.h"
@@ -16,7 +18,7 @@
 #define PARAM_VARIABLE "$variable"
 #define PARAM_HANDLED "$handled"
 
-enum { FACTS_MAX = 5 };
+enum { FACTS_MAX = 5, MARKS_MAX = 2 };
 
 bool executor_takes_run_variables(const char *executor)
 {
@@ -111,11 +113,21 @@ static void add_facts(struct run_variables *variables, const struct run_facts *f
     }
 }
 
+/* --- a command outside the sandbox --- */
+
+static void add_marks(struct run_variables *variables, const struct attempt *attempt)
+{
+    const char *name = attempt->is_user_inherited ? AS_CRON_INHERITED : AS_CRON_NAMED;
+    variables->params[variables->count++] = make_param(name, NULL, attempt->outside_user);
+    if (attempt->check != 0 && (attempt->check & CHECK_EXPLICIT) == 0)
+        variables->params[variables->count++] = make_param(AS_CRON_NO_SESSION, NULL, "true");
+}
+
 /* --- the list --- */
 
 bool run_variables_give(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
 {
-    size_t capacity = (size_t)run->n_params + FACTS_MAX + inherited_of(attempt->job)->count + 1;
+    size_t capacity = (size_t)run->n_params + FACTS_MAX + MARKS_MAX + inherited_of(attempt->job)->count + 1;
     if (variables->file != NULL)
         capacity += variables->file->count;
     variables->params = malloc(capacity * sizeof *variables->params + capacity);
@@ -138,6 +150,8 @@ bool run_variables_give(struct run_variables *variables, const struct attempt *a
     if (attempt->job->is_of_jobs_file && strcmp(attempt->job->executor, "shell") == 0)
         line_user_allow(line_user_of(attempt->job->tags, attempt->job->config), variables->params, variables->count);
     add_facts(variables, &attempt->facts, attempt->scheduled_ms);
+    if (attempt->outside_user[0] != '\0')
+        add_marks(variables, attempt);
 
     run->params = variables->params;
     run->n_params = variables->count;

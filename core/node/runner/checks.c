@@ -95,6 +95,7 @@ enum status runner_check(struct runner *runner, const struct job_check *check, c
     struct trial trial = {.id = check->id,
                           .name = check->job->name,
                           .check = check->flags,
+                          .must_leave_sandbox = check->must_leave_sandbox,
                           .job = check->job,
                           .values = buffer_bytes(&values),
                           .ended = on_ended};

@@ -18,7 +18,8 @@ struct job_check {
     struct id id, job_id;
     struct job *job;
     uint32_t flags;
-    struct bytes screened; /* see check_screening_add; empty: the check is for the job's own command */
+    bool must_leave_sandbox; /* job_must_leave_sandbox on this node */
+    struct bytes screened;   /* see check_screening_add; empty: the check is for the job's own command */
 };
 /* Checks the job on this node. After OK, `done` is called once, and not during this call. */
 must_use enum status runner_check(struct runner *runner, const struct job_check *check, check_done done, void *arg,

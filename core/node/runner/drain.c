@@ -4,6 +4,7 @@
 
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "node/runner/consent/consent.h"
 #include "node/runner/runner_internal.h"
 
 static void on_closed(uv_handle_t *handle)
@@ -27,6 +28,7 @@ void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void
         (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox,
         (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed};
     supervisors_close(runner);
+    consent_close(runner);
     attempts_stop_posting(&runner->attempts);
     runner->handles = NULL;
     handles->closed = closed;

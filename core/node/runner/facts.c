@@ -107,11 +107,12 @@ static enum status search_history(struct collector *c)
 static enum status find_last_success(struct collector *c, const struct job *job)
 {
     const struct open_run *run = c->run;
-    if (!id_is_zero(&run->extras.call_id))
-        return STATUS_OK; /* Calls are independent of each other. */
-
     struct job_marks marks;
     TRY(state_get_marks(&c->view, run->serial, &marks, c->err));
+    c->facts->has_left_sandbox = (marks.flags & MARKS_LEFT_SANDBOX) != 0; /* here, to save a read for each run */
+
+    if (!id_is_zero(&run->extras.call_id))
+        return STATUS_OK; /* Calls are independent of each other. */
     if (marks.success_ms == 0)
         return STATUS_OK;
 

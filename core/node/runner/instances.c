@@ -8,6 +8,7 @@
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "lib/secrets/keyring.h"
+#include "node/runner/consent/consent.h"
 #include "node/runner/runner_internal.h"
 #include "state/level.h"
 
@@ -124,6 +125,17 @@ void runner_announce_jobs(struct runner *runner, const char digest[NODE_JOBS_DIG
     attempts_wake(&runner->attempts); /* the loop announces */
 }
 
+static void name_users(struct runner *runner, struct node_row *node)
+{
+    if (runner->consent == NULL || runner->untold_level != 0)
+        return;
+
+    if (cluster_feature_level(runner->cluster) < LEVEL_MACHINES)
+        runner->untold_level = LEVEL_MACHINES;
+    else
+        memcpy(node->users, runner->consent->users, sizeof node->users);
+}
+
 void announce(struct runner *runner)
 {
     struct error err;
@@ -146,6 +158,7 @@ void announce(struct runner *runner)
         runner->untold_level = LEVEL_REPAIRS;
     else
         (void)gethostname(node.host_name, sizeof node.host_name - 1); /* the name is only shown */
+    name_users(runner, &node);
     memcpy(node.jobs_digest, runner->jobs_digest, sizeof node.jobs_digest);
     name_keys(runner, node.keys);
     memcpy(runner->announced_keys, node.keys, sizeof node.keys);

@@ -1,4 +1,5 @@
 #include "node/runner/check_here.h"
+#include "node/runner/consent/consent.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
 
@@ -308,6 +309,8 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
         status = open_local(runner, err);
     if (status == STATUS_OK)
         status = make_instances(runner, config, err);
+    if (status == STATUS_OK)
+        status = consent_open(runner, config, err);
     if (status != STATUS_OK) {
         runner_free(runner);
         return status;

@@ -153,6 +153,7 @@ struct trial {
     int64_t timeout_ms;
     const struct team *team;   /* of the caller; NULL: none */
     const struct scope *scope; /* of the caller, for variables with tags; NULL: all jobs */
+    bool must_leave_sandbox;   /* it stands for a saved job with job_must_leave_sandbox */
     /* Of a check (checks.h), in place of `document`, `timeout_ms` and `scope`; otherwise zero: */
     uint32_t check;
     struct job *job;

@@ -110,6 +110,7 @@ struct runner {
     struct host_outputs host_outputs;
     struct job_cache jobs;
     struct node_sandbox *sandbox; /* NULL: none */
+    struct consent *consent;      /* NULL: this node is no installed service with the shell executor */
     struct teams teams;
     struct map output_uses;     /* by owner */
     bool has_teams;             /* false: the next attempt loads them */
@@ -176,6 +177,7 @@ void output_shares_deinit(struct runner *runner);
 /* starts.c: carries out the applied state. */
 void starts_apply(struct runner *runner, const struct state_changes *changes);
 
+void starts_dispatch(struct runner *runner, struct attempt *attempt);  /* gives it to its dispatcher */
 void starts_follow(struct runner *runner, const struct open_run *run); /* as in the applied state */
 void starts_walk(struct runner *runner);                               /* checks all runs in the applied state */
 void starts_reload(void *arg);                                         /* a snapshot has replaced the state */

@@ -5,6 +5,7 @@
 #include "lib/base/encoding.h"
 #include "lib/base/logging.h"
 #include "lib/base/turn.h"
+#include "node/runner/consent/consent.h"
 #include "node/runner/facts.h"
 #include "node/runner/jobs_file/held.h"
 #include "node/runner/runner_internal.h"
@@ -40,6 +41,16 @@ static const char *cluster_id_of(struct runner *runner)
     return runner->cluster_id;
 }
 
+void starts_dispatch(struct runner *runner, struct attempt *attempt)
+{
+    attempt_set_places(runner, attempt);
+    attempt->in_dispatcher = true;
+    if (!dispatcher_start(attempt->dispatcher, attempt))
+        attempt_give_back(runner, attempt, REASON_CAPACITY);
+    else
+        instances_watch(runner);
+}
+
 static void start(struct runner *runner, struct attempt *attempt, const struct open_run *run)
 {
     struct error err;
@@ -72,7 +83,8 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     attempt->dispatcher = instance->dispatcher;
-    if (attempt_find_team(runner, attempt, &err) != STATUS_OK) {
+    bool leaves_sandbox_first = false;
+    if (attempt_find_user(runner, attempt, &leaves_sandbox_first, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;
     }
@@ -91,12 +103,10 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     attempt->cluster_id = cluster_id_of(runner);
-    attempt_set_places(runner, attempt);
-    attempt->in_dispatcher = true;
-    if (!dispatcher_start(instance->dispatcher, attempt))
-        attempt_give_back(runner, attempt, REASON_CAPACITY);
+    if (leaves_sandbox_first)
+        first_start_hold(runner, attempt);
     else
-        instances_watch(runner);
+        starts_dispatch(runner, attempt);
 }
 
 static bool is_internal(const struct open_run *run)

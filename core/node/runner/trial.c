@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "node/runner/consent/consent.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
 
@@ -96,16 +97,12 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     attempt->timeout_ms = job->timeout_ms;
     attempt->dispatcher = instance->dispatcher;
     runner->active++;
-    if (attempt_join_team(runner, attempt, trial->team, err) != STATUS_OK) {
+    bool is_first = false; /* it is no run of a job, so the cluster notes nothing */
+    if (attempt_choose_user(runner, attempt, trial->team, trial->must_leave_sandbox, &is_first, err) != STATUS_OK) {
         attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, err->message);
         return STATUS_OK;
     }
-    attempt_set_places(runner, attempt);
-    attempt->in_dispatcher = true;
-    if (!dispatcher_start(instance->dispatcher, attempt))
-        attempt_give_back(runner, attempt, REASON_CAPACITY);
-    else
-        instances_watch(runner);
+    starts_dispatch(runner, attempt);
     return STATUS_OK;
 }
 

@@ -6,6 +6,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "state/consent/consent.h"
 #include "state/homes/homes.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
@@ -19,6 +20,7 @@ struct survey {
     struct node_row nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
     struct teams teams;
+    struct buffer lack; /* the cause of a node_census */
     struct json_writer w;
     uint32_t total;
     struct error *err;
@@ -78,12 +80,45 @@ static enum status find_local_target(struct survey *survey, const struct job_spe
 struct node_census {
     const char *home, *able, *unfit, *cause; /* names of nodes, and why the last cannot start the job */
     uint32_t able_count;                     /* without the home */
+    bool home_lacks_consent;
 };
+
+/* Without any consent, only the checks know whether a node has the user. */
+static bool lacks_consent(const struct survey *survey, const struct node_row *node, const struct job_account *account)
+{
+    if (!node_lacks_consent(node->users, account))
+        return false;
+
+    bool uses_consent = account->must_leave_sandbox;
+    for (uint32_t i = 0; i < survey->node_count; i++)
+        uses_consent |= node_lets_out(survey->nodes[i].users, account);
+    return uses_consent;
+}
+
+/* The home matters most, because it gets the runs anyway. */
+static enum status count_lack(struct survey *survey, const struct node_row *node, const struct job_account *account,
+                              bool is_home, struct node_census *census)
+{
+    if (census->unfit != NULL && !is_home)
+        return STATUS_OK;
+
+    buffer_clear(&survey->lack);
+    consent_describe_lack(node->users, node_machine(node), account, &survey->lack);
+    if (survey->lack.failed)
+        return error_no_memory(survey->err);
+
+    census->unfit = node->name;
+    census->cause = survey->lack.data;
+    census->home_lacks_consent = is_home;
+    return STATUS_OK;
+}
 
 /* The cause is borrowed until the next read. */
 static enum status count_nodes(struct survey *survey, const struct job_spec *spec, struct node_census *ret)
 {
     const struct team *team = teams_of_job(&survey->teams, survey->view, spec->serial);
+    const struct job_account account = {spec->rules.user, team != NULL ? team->user : "",
+                                        spec->rules.has_left_sandbox != 0};
     struct job_home home;
     struct unfit_nodes unfit;
     TRY(state_get_home(survey->view, spec, &home, survey->err));
@@ -94,6 +129,12 @@ static enum status count_nodes(struct survey *survey, const struct job_spec *spe
             continue;
 
         const bool has_executor = node_has_executor(node, spec->executor);
+        const bool runs_command = has_executor && job_is_command_on_nodes(spec);
+        if (runs_command && lacks_consent(survey, node, &account)) {
+            TRY(count_lack(survey, node, &account, strcmp(node->name, home.node) == 0, ret));
+            continue;
+        }
+
         const char *cause = has_executor ? node_pairs_find(unfit.causes, node->name) : "the node lacks its executor";
         if (has_executor && strcmp(node->name, home.node) == 0) {
             ret->home = node->name;
@@ -112,6 +153,11 @@ static enum status find_obstacle(struct survey *survey, const struct job_spec *s
 {
     struct node_census census = {.home = NULL};
     TRY(count_nodes(survey, spec, &census));
+    if (census.home_lacks_consent) {
+        ret->reason = "cannot_start";
+        buffer_appendf(&ret->summary, "cannot start on its home %s: %s", census.unfit, census.cause);
+        return STATUS_OK;
+    }
     if (survey->node_count == 1 && spec_named_node(spec) != NULL)
         return STATUS_OK;
 
@@ -229,7 +275,9 @@ enum status failover_write(struct state_view *view, const char *node, struct buf
         return error_no_memory(err);
 
     *survey = (struct survey){.view = view, .only_node = node, .w = json_writer_on(out), .err = err};
+    buffer_init(&survey->lack, SUMMARY_BYTES_MAX);
     const enum status status = write_survey(survey);
+    buffer_deinit(&survey->lack);
     teams_deinit(&survey->teams);
     free(survey);
     return status;

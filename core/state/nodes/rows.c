@@ -11,12 +11,13 @@ enum {
     NODE_FIELD_DRAINED,
     NODE_FIELD_JOBS,
     NODE_FIELD_HOST_NAME,
-    NODE_FIELD_REPLACED
+    NODE_FIELD_REPLACED,
+    NODE_FIELD_USERS
 };
 
 static bool has_fields(const struct node_row *node)
 {
-    if (node->host_name[0] != '\0' || node->replaced[0] != '\0')
+    if (node->host_name[0] != '\0' || node->replaced[0] != '\0' || node->users[0] != '\0')
         return true;
     return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0 || node->jobs_digest[0] != '\0';
 }
@@ -40,6 +41,8 @@ static void put_node_fields(struct buffer *out, const struct node_row *node)
         put_field(out, NODE_FIELD_HOST_NAME, (struct bytes){node->host_name, strlen(node->host_name)});
     if (node->replaced[0] != '\0')
         put_field(out, NODE_FIELD_REPLACED, (struct bytes){node->replaced, strlen(node->replaced)});
+    if (node->users[0] != '\0')
+        put_field(out, NODE_FIELD_USERS, (struct bytes){node->users, strlen(node->users)});
     fields_end(out, begin);
 }
 
@@ -102,6 +105,8 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
             memcpy(node.host_name, value.data, value.size);
         else if (tag == NODE_FIELD_REPLACED && value.size > 0 && value.size < sizeof node.replaced)
             memcpy(node.replaced, value.data, value.size);
+        else if (tag == NODE_FIELD_USERS && value.size > 0 && value.size < sizeof node.users)
+            memcpy(node.users, value.data, value.size);
     r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)

@@ -168,6 +168,9 @@ enum rule {
     /* If a repetition on chosen hosts fails after a dismissal, no retry closes its problem. After a failed retry,
      * a problem may outlast the last host that lacks its work. */
     RULE_FAILED_RETRIES = 6,
+
+    /* No command leaves the sandbox: a job's rules lack its user, and the cause `other_version` is a failure. */
+    RULE_CONSENT = 7,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

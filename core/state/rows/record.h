@@ -262,7 +262,8 @@ enum {
     MARKS_AWAITS_HANDOVER = 512,   /* level 3: no due time is decided until old copies are dropped */
     MARKS_HAS_USUAL = 1024,        /* level 3: it has rows of state/unusual/ */
     MARKS_COUNTS_FROM_END = 2048,  /* level 4, @after: the end of a run moves the mark; none is due while one is open */
-    MARKS_FLAGS_ALL = 4095
+    MARKS_LEFT_SANDBOX = 4096,     /* level 7: a copy of rules.has_left_sandbox */
+    MARKS_FLAGS_ALL = 8191
 };
 #define METRICS_TAG "metrics=true" /* the metrics of these jobs come before those of others */
 enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_TAGGED = 80, JOB_MARKS_SIZE_ASKING = 82, JOB_MARKS_SIZE_MAX = 90 };
@@ -411,6 +412,7 @@ enum { NODE_JOBS_DIGEST_SIZE = 17 };
 /* Table `nodes`, key = name. */
 enum { NODE_EXECUTORS_MAX = 32 };
 enum { NODE_KEYS_SIZE = SECRET_KEYS_MAX * 17 + 1, NODE_HOST_NAME_SIZE = 65, NODE_REPLACED_SIZE = 8 * NODE_TEXT_SIZE };
+enum { NODE_USERS_SIZE = 2048 };
 struct node_row {
     char name[NODE_TEXT_SIZE];
     uint64_t session;
@@ -430,6 +432,8 @@ struct node_row {
     /* Level 6: */
     char host_name[NODE_HOST_NAME_SIZE];
     char replaced[NODE_REPLACED_SIZE]; /* state/nodes/replacement.h: other names, each followed by a space */
+    /* Level 7: */
+    char users[NODE_USERS_SIZE]; /* state/consent/consent.h */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

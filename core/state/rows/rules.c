@@ -78,6 +78,10 @@ static const struct member_field rule_fields[] = {
     INT(144, job_rules, trial_of),
     INT(146, job_rules, hook_in_order),
     INT(150, job_rules, skips_empty),
+    STRING(160, job_rules, user),
+    TEXTS(161, job_rules, saved_on),
+    INT(162, job_rules, has_left_sandbox),
+    TEXTS(163, job_rules, sandboxed_on),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

@@ -16,6 +16,8 @@
 /* What follows the job's last due time or run. */
 enum after_last { AFTER_LAST_DISABLE, AFTER_LAST_DELETE, AFTER_LAST_DELETE_ON_SUCCESS /* level 3 */ };
 
+enum { JOB_USER_SIZE = 64 };
+
 /* Part of struct job_spec. 0 or empty: not used. Lists (members.h) are borrowed from the row. */
 struct job_rules {
     int64_t start_ms, end_ms;   /* due times lie in [start, end) */
@@ -80,6 +82,11 @@ struct job_rules {
     int64_t report_days, report_minute; /* level 5: 1 or 7 days between reports; the local minute of the day */
     /* Level 5, of a notifier or a job (state/health/threshold.h): */
     int64_t notify_after_failures, notify_after_ms;
+    /* Level 7, of a command on nodes (state/consent/consent.h): */
+    char user[JOB_USER_SIZE];  /* that its config names */
+    struct bytes saved_on;     /* one text: the node that was asked to save that user, and had the consent */
+    int64_t has_left_sandbox;  /* 1: it has run outside the sandbox */
+    struct bytes sandboxed_on; /* texts: the nodes on which its runs of `placement: all` have never left it */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */

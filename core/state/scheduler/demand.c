@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/consent/consent.h"
 #include "state/homes/homes.h"
 #include "state/nodes/match.h"
 #include "state/runs/inputs.h"
@@ -42,15 +43,16 @@ void demands_deinit(struct scheduler *s)
 struct demand_parts {
     struct demand_head head;
     const char *team, *executor;
-    const char *node;  /* the only one, under `placement: all` */
-    const char *home;  /* a job keeps it also while it is spread */
-    const char *unfit; /* names, each followed by a space */
-    struct bytes tags; /* texts */
+    const char *node;            /* the only one, under `placement: all` */
+    const char *home;            /* a job keeps it also while it is spread */
+    const char *unfit;           /* names, each followed by a space */
+    const char *user, *saved_on; /* as in struct job_rules */
+    struct bytes tags;           /* texts */
 };
 
 enum {
-    DEMAND_KEY_MAX = sizeof(struct demand_head) + JOB_NAME_TEXT_SIZE + 2 * NODE_TEXT_SIZE + NODE_LIST_SIZE +
-                     EXECUTOR_TEXT_SIZE + NODE_TAGS_MAX * NODE_TAG_TEXT_SIZE
+    DEMAND_KEY_MAX = sizeof(struct demand_head) + JOB_NAME_TEXT_SIZE + 3 * NODE_TEXT_SIZE + JOB_USER_SIZE +
+                     NODE_LIST_SIZE + EXECUTOR_TEXT_SIZE + NODE_TAGS_MAX * NODE_TAG_TEXT_SIZE
 };
 
 struct demand_key {
@@ -81,6 +83,8 @@ static void key_begin(struct demand_key *key, const struct demand_parts *parts)
     append_text(key, parts->node);
     append_text(key, parts->home);
     append_text(key, parts->unfit);
+    append_text(key, parts->user);
+    append_text(key, parts->saved_on);
     append(key, parts->tags.data, parts->tags.size);
 }
 
@@ -93,14 +97,17 @@ static const char *text_after(const char *text)
 static struct demand_parts parts_of(const struct demand *demand)
 {
     if (demand == NULL)
-        return (struct demand_parts){.team = "", .executor = "", .node = "", .home = "", .unfit = ""};
+        return (struct demand_parts){
+            .team = "", .executor = "", .node = "", .home = "", .unfit = "", .user = "", .saved_on = ""};
 
     struct demand_parts parts = {.head = demand->head, .team = demand->key + sizeof demand->head};
     parts.executor = text_after(parts.team);
     parts.node = text_after(parts.executor);
     parts.home = text_after(parts.node);
     parts.unfit = text_after(parts.home);
-    const char *tags = text_after(parts.unfit);
+    parts.user = text_after(parts.unfit);
+    parts.saved_on = text_after(parts.user);
+    const char *tags = text_after(parts.saved_on);
     parts.tags = (struct bytes){tags, (size_t)(demand->key + demand->key_size - tags)};
     return parts;
 }
@@ -143,10 +150,14 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job *job, 
                                       .placement = (uint8_t)spec->placement,
                                       .keeps_home = job_keeps_home(spec),
                                       .follows_parent = job_follows_parent(spec),
+                                      .has_left_sandbox = spec->rules.has_left_sandbox != 0,
                                       .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0,
                                       .is_on_hosts = spec->rules.hosts.size > 0};
     parts.team = membership.team;
     parts.executor = spec->executor;
+    parts.user = spec->rules.user;
+    const struct bytes saved_on = spec->rules.saved_on;
+    parts.saved_on = saved_on.size > 0 && saved_on.size <= NODE_TEXT_SIZE ? saved_on.data : "";
     parts.tags.size = 0;
 
     struct demand_key key;
@@ -193,6 +204,9 @@ static struct demand *demand_with_job(struct scheduler *s, const struct job *job
     parts.node = own->node;
     if (own->head.home_source != HOME_OF_JOB)
         parts.home = own->home;
+    parts.head.has_own_user = own->head.has_own_user;
+    if (own->head.has_own_user)
+        parts.user = own->user;
 
     /* A pinned run stays on its node, whatever the job's placement is. Only the team can keep it from there. */
     if (own->node[0] != '\0') {
@@ -224,6 +238,11 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const s
         own.node = row->node;
     if (row->extras.parent_node.size > 0 && row->extras.parent_node.size <= NODE_TEXT_SIZE)
         own.home = row->extras.parent_node.data;
+
+    char user[JOB_USER_SIZE];
+    config_read_user(row->overrides, user);
+    own.user = user;
+    own.head.has_own_user = user[0] != '\0';
 
     struct bound_nodes bound;
     const enum status status =
@@ -422,12 +441,40 @@ static bool serves_team(const struct node *node, const struct team *team)
 
 static_assert(COMMAND_NODES_MAX <= 32, "a node is a bit");
 
+/* Adds the nodes without the consent to the unfit ones. Their checks find the same, but too late for the first run. */
+static void avoid_nodes_without_consent(const struct scheduler *s, const struct demand_parts *parts,
+                                        struct demand *demand)
+{
+    const struct team *team = demand->team->team;
+    const struct job_account account = {parts->user, team != NULL ? team->user : "", parts->head.has_left_sandbox};
+    const bool has_user = account.own[0] != '\0' || account.of_team[0] != '\0';
+    if (!has_user && !account.must_leave_sandbox)
+        return;
+
+    uint32_t consenting = 0, lacking = 0;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        consenting |= (uint32_t)node_lets_out(s->nodes[i].users, &account) << i;
+        lacking |= (uint32_t)node_lacks_consent(s->nodes[i].users, &account) << i;
+    }
+    if ((consenting & demand->nodes) == 0)
+        return;
+
+    /* If no node passes its check, a node with the consent has the more useful error. */
+    demand->unfit |= lacking;
+    if ((demand->nodes & ~demand->unfit) == 0)
+        demand->unfit = lacking;
+
+    const bool seeks_home = parts->head.keeps_home && parts->head.home_source == HOME_OF_JOB;
+    if (seeks_home)
+        demand->saved_on = nodes_named(s, parts->saved_on) & consenting;
+}
+
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
 {
     if (demand->nodes_version == s->nodes_version)
         return demand->nodes;
     demand->nodes_version = s->nodes_version;
-    demand->nodes = demand->nodes_without_team = demand->unfit = 0;
+    demand->nodes = demand->nodes_without_team = demand->unfit = demand->saved_on = 0;
     const struct demand_parts parts = parts_of(demand);
     demand->home = parts.head.keeps_home ? nodes_named(s, parts.home) : 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
@@ -437,6 +484,8 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
         demand->nodes |= (uint32_t)serves_team(&s->nodes[i], demand->team->team) << i;
     }
     demand->nodes &= demand->nodes_without_team;
+    if (strcmp(parts.executor, "shell") == 0)
+        avoid_nodes_without_consent(s, &parts, demand);
     return demand->nodes;
 }
 

@@ -144,6 +144,7 @@ void node_changed(struct scheduler *s, const struct node_row *row)
     node->is_drained = row->drained_ms != 0;
     memcpy(node->keys, row->keys, sizeof node->keys);
     memcpy(node->replaced, row->replaced, sizeof node->replaced);
+    memcpy(node->users, row->users, sizeof node->users);
     node->lease_ms = row->lease_ms;
     node->executor_count = row->executor_count;
     memcpy(node->executors, row->executors, sizeof node->executors);
@@ -312,7 +313,7 @@ static struct candidates find_candidates(const struct scheduler *s, const struct
     const uint32_t able = open & ~states.down & ~demand->unfit;
     const bool avoids_nodes = able != 0 && (open & demand->unfit) != 0 && !demand_is_for_all(demand);
     return (struct candidates){.nodes = avoids_nodes ? able : open,
-                               .preferred = home != 0 ? substitute_among(able, asking->job) : 0,
+                               .preferred = home != 0 ? substitute_among(able, asking->job) : demand->saved_on,
                                .is_narrowed = avoids_nodes};
 }
 

@@ -79,7 +79,9 @@ struct demand_head {
     uint32_t teams_version; /* by which the team was found */
     uint8_t placement;
     uint8_t keeps_home : 1, follows_parent : 1; /* job_keeps_home, job_follows_parent */
-    uint8_t home_source : 6;
+    uint8_t has_left_sandbox : 1;
+    uint8_t has_own_user : 1; /* the overrides of the run name it */
+    uint8_t home_source : 4;
     uint8_t is_internal : 1; /* of a notifier or the backups */
     uint8_t is_bound : 7;    /* placement and tags are those of an approval, and follow no edit */
     uint8_t is_on_hosts;     /* 1: it needs no node, so only its team can keep it waiting */
@@ -93,6 +95,7 @@ struct demand {
     uint32_t nodes,
         nodes_without_team; /* bits of the nodes that fit, as of nodes_version; also if the team's tags do not */
     uint32_t home, unfit;   /* likewise, the bits of these nodes */
+    uint32_t saved_on;      /* likewise; it gets the runs until the job has a home */
     uint64_t nodes_version;
     struct demand_head head;
     struct team_share *team;
@@ -306,6 +309,7 @@ struct node {
     char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE];
     char keys[NODE_KEYS_SIZE];
     char replaced[NODE_REPLACED_SIZE];
+    char users[NODE_USERS_SIZE];
     struct presence presence;
 };
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <as_cron_marks.h>
 #include <chronos/plugin.h>
 
 #include "exec/attempt/attempts.h"
@@ -58,6 +59,8 @@ void check_judge(struct attempt *attempt)
         report->outcome = RUN_CANCELLED;
     if (report->exit_code == PROBE_EXIT_CERTAIN)
         report->retry = CHRONOS_RETRY_NO;
+    if (strcmp(attempt->cause, CAUSE_OTHER_VERSION) == 0) /* a run would wait for the restart */
+        report->retry = CHRONOS_RETRY_YES;
     if (attempt->capture == NULL)
         return;
 
@@ -172,7 +175,8 @@ static bool read_param(const struct chronos_param *param, struct probe_subject *
         subject->cwd = value;
         return false;
     }
-    return command_is_among(param->name, " user group cwd nice ");
+    return command_is_among(param->name,
+                            " user group cwd nice " AS_CRON_NAMED " " AS_CRON_INHERITED " " AS_CRON_NO_SESSION " ");
 }
 
 static struct chronos_param make_param(const char *name, const char *value)

@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
 #include "lib/shell/command_uses.h"
+#include "state/consent/consent.h"
 #include "state/jobs/selection.h"
 
 enum { COMMAND_BYTES_MAX = 4096, GROUP_BYTES_MAX = 16 * 1024 };
@@ -99,6 +100,7 @@ uint64_t check_group_key(const struct api *api, const struct checked_job *checke
     put_string(&text, team != NULL ? team->name : "");
     put_blob(&text, placement.data, placement.size);
     put_blob(&text, job->skip_exit_codes.data, job->skip_exit_codes.size);
+    put_u8(&text, job_must_leave_sandbox(&checked->spec, cluster_node_id(api->config.cluster)));
     put_u8(&text, job->is_guarded || job->observes_guards);
     put_u32(&text, check_job_flags(&checked->spec, job));
     if (job->variables.size > 0 && job->tags != NULL)
@@ -147,9 +149,19 @@ static struct check_group *find(struct check_groups *groups, uint64_t key)
     return NULL;
 }
 
+/* A screening runs as the user of its first job. An editor could make two keys collide, so the key cannot decide that.
+ */
+static bool have_same_user(const struct check_group *a, const struct check_group *b)
+{
+    const char *user = json_get_text(a->first.job->config, "user");
+    return strcmp(a->team, b->team) == 0 && strcmp(user, json_get_text(b->first.job->config, "user")) == 0;
+}
+
 void check_groups_add(struct check_groups *groups, struct check_group *group)
 {
     struct check_group *place = find(groups, group->key);
+    if (place != NULL && !have_same_user(place, group))
+        return;
     if (place != NULL) {
         add_member(place, &group->first);
         check_group_deinit(group);

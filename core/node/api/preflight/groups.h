@@ -24,6 +24,7 @@ struct check_group {
     struct checked_job first; /* without a job: the group is empty */
     struct group_members members;
     uint64_t key;
+    char team[JOB_NAME_TEXT_SIZE]; /* "": none */
 };
 
 /* Start with zeros. */

@@ -389,6 +389,10 @@ static enum status load_job(struct patrol *patrol, struct state_view *view, stru
     patrol->has_nothing_local &= !job_runs_on_hosts(&spec.rules);
     if (patrol->visit.purpose == FOR_PASS && !patrol->has_nothing_local)
         patrol->group.key = check_group_key(patrol->api, &patrol->group.first, row.document);
+
+    const struct job *job = patrol->group.first.job;
+    const struct team *team = teams_find(&patrol->api->indexes.teams, job->name, job->tags);
+    (void)stpcpy(patrol->group.team, team != NULL ? team->name : "");
     return STATUS_OK;
 }
 

@@ -8,6 +8,7 @@
 #include "lib/base/json_get.h"
 #include "lib/shell/command_uses.h"
 #include "node/agent_server/checks.h"
+#include "state/consent/consent.h"
 #include "state/copies/read.h"
 #include "state/hosts/read.h"
 #include "state/nodes/match.h"
@@ -179,6 +180,7 @@ enum status place_check(struct api *api, const struct checked_job *checked, cons
 {
     struct job_check check = {.job_id = checked->spec.id,
                               .job = checked->job,
+                              .must_leave_sandbox = job_must_leave_sandbox(&checked->spec, place->name),
                               .screened = buffer_bytes(&checked->screened),
                               .flags = flags | check_job_flags(&checked->spec, checked->job)};
     store_be64(check.id.bytes, (uint64_t)cluster_wall_ms(api->config.cluster) << 16);

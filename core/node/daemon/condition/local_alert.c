@@ -82,6 +82,7 @@ static enum status send_message(const struct local_alert *alert, struct local_de
                                 .document = job.document,
                                 .context = buffer_bytes(&context),
                                 .timeout_ms = spec.timeout_ms,
+                                .must_leave_sandbox = spec.rules.has_left_sandbox != 0,
                                 .ended = on_ended,
                                 .arg = delivery};
     return runner_try(runner, &trial, err);

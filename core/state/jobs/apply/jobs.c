@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/text/phrases.h"
 #include "state/calls/apply_internal.h"
+#include "state/consent/consent.h"
 #include "state/copies/apply/copies.h"
 #include "state/homes/apply/homes_internal.h"
 #include "state/jobs/selection.h"
@@ -342,6 +344,8 @@ enum status add_new_job(struct apply *a, struct job_put *put)
         return apply_refuse(a, STATUS_TOO_MANY);
     if (is_notifier(put->spec.name) && a->state->work.notifier_count >= NOTIFIERS_MAX)
         return apply_refuse(a, STATUS_TOO_MANY);
+    if (has_rule(a, RULE_CONSENT))
+        TRY(consent_follow_edit(&a->view, NULL, put->document, &put->spec, a->err));
     status = judge_names(a, put, NULL);
     return status || a->result->status ? status : put_new_job(a, put);
 }
@@ -482,6 +486,17 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
 
+/* The new spec then borrows from `kept`, because the edit loads specs again. */
+static enum status follow_consent(struct apply *a, struct job_put *put, uint64_t serial, struct buffer *kept)
+{
+    if (!has_rule(a, RULE_CONSENT))
+        return STATUS_OK;
+
+    struct job_spec before;
+    TRY(apply_load(a, KEY(&sched_table, serial), kept, &before));
+    return consent_follow_edit(&a->view, &before, put->document, &put->spec, a->err);
+}
+
 /* A put that only enables or disables the job is no drift. */
 static enum status edit_and_follow_source(struct apply *a, struct job_put *put, struct decision_reader *due,
                                           struct job *job)
@@ -492,6 +507,8 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
         return status;
     bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    TRY(follow_consent(a, put, job->row.serial, &kept));
     status = edit_job(a, put, due, job);
     if (!status)
         status = trials_follow_edit(a, job->row.serial);

@@ -259,6 +259,7 @@ uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old)
     bool has_rules = rules->disable_on_failure > 0 || rules->max_silence_ms > 0 || job_rules_have_gate(rules) ||
                      rules->deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
     bool has_more = rules->depends_count > 0 || rules->ping_grace_ms > 0 || rules->has_hook;
+    old = (uint16_t)((old & ~MARKS_LEFT_SANDBOX) | (rules->has_left_sandbox ? MARKS_LEFT_SANDBOX : 0));
     return (uint16_t)((old & ~(MARKS_HAS_RULES | MARKS_HAS_MORE)) | (has_rules ? MARKS_HAS_RULES : 0) |
                       (has_more ? MARKS_HAS_MORE : 0));
 }

@@ -11,6 +11,9 @@
 
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
+/* The delays add up to an hour. If the node has not restarted by then, the run fails, so that somebody hears of it. */
+enum { RESTART_STEP_MS = 2000, RESTART_ATTEMPTS_MAX = 60 };
+
 /* The node's clock counts only while it does not contradict the leader's: nothing starts in the future. */
 int64_t report_started_at(const struct apply *a, const struct run_report *report)
 {
@@ -121,23 +124,41 @@ static enum status end_run(struct apply *a, const struct open_run *run, struct j
     return result ? result : save_marks(a, run->serial, marks);
 }
 
+/* The package of the node was upgraded, and the command can start after its restart. The attempt has not begun, so it
+ * counts as no failure. The text is CAUSE_OTHER_VERSION of plugins/as_cron/as_cron_marks.h. */
+static bool awaits_restart(const struct apply *a, const struct open_run *run)
+{
+    const char *cause = run->history[run->history_count - 1].cause;
+    const bool is_other_version = strcmp(cause, "other_version") == 0 && strcmp(run->executor, "shell") == 0;
+    const bool may_wait = run->cancel == REASON_NONE && run->attempt <= RESTART_ATTEMPTS_MAX;
+    return has_rule(a, RULE_CONSENT) && is_other_version && may_wait;
+}
+
+static enum status back_off(struct apply *a, struct open_run *run, int64_t delay_ms)
+{
+    run_move(run, PHASE_BACKOFF, REASON_RETRY);
+    run->next_attempt_ms = a->now_ms + delay_ms;
+    TRY(free_locks(a, run));
+    return save_open(a, run);
+}
+
 /* The attempt failed or timed out: the run is tried again later, or ends. */
 static enum status fail_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
                                 const struct run_report *report)
 {
     struct job_spec spec;
-    run->failures++;
+    const bool waits = awaits_restart(a, run);
+    run->failures += !waits;
     if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->extras.is_call_withdrawn)
         return end_run(a, run, marks, report, report->outcome, report->reason);
+    if (waits)
+        return back_off(a, run, (int64_t)run->attempt * RESTART_STEP_MS);
     enum status status = need_spec(a, run->serial, &spec);
     if (status)
         return status;
     if (!policy_retries(&spec.retry, run->failures, run->cancel, report))
         return end_run(a, run, marks, report, report->outcome, report->reason);
-    run_move(run, PHASE_BACKOFF, REASON_RETRY);
-    run->next_attempt_ms = a->now_ms + policy_retry_delay_ms(&spec.retry, run->failures, &run->execution, report);
-    status = free_locks(a, run);
-    return status ? status : save_open(a, run);
+    return back_off(a, run, policy_retry_delay_ms(&spec.retry, run->failures, &run->execution, report));
 }
 
 static enum status end_interrupted(struct apply *a, const struct open_run *run, struct job_marks *marks,
