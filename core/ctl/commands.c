@@ -77,7 +77,7 @@ static const struct command *const commands[] = {
         &command_job_trigger, &command_job_logs, &command_job_enable, &command_job_disable, &command_job_renew_ping_url,
         &command_job_renew_hook_url, &command_job_pause, &command_job_resume, &command_job_rename, &command_job_clone,
         &command_job_upcoming, &command_job_history, &command_job_missed, &command_job_trends, &command_job_explain,
-        &command_job_backfill, &command_job_hosts,
+        &command_job_backfill, &command_job_hosts, &command_job_allow_sandbox,
         &command_job_versions, &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
         &command_run_approvals, &command_run_approve, &command_run_refuse,

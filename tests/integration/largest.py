@@ -212,6 +212,7 @@ def the_node(c, admin):
     c.get("executors?limit=1000", "executors/shell")
     c.ask("POST", "executors/shell/test", {"config": large_config()})
     c.ask("POST", "executors/shell/release", status=(404,))  # it is not quarantined
+    c.ask("POST", "jobs/stuck/allow-sandbox")
     c.ask("POST", "cluster/join", {"node_id": "n" * 63, "address": f"127.0.0.1:{c.node.port}"}, status=(409,))  # this node has no links
     c.ask("POST", "cluster/transfer-leadership", {"node_id": "n" * 63}, status=(404, 409))
     c.get("node-tokens", "cluster/keys")

@@ -150,6 +150,9 @@ class Samples:
     def renewPingUrl(self):
         return f"jobs/{self.job(command=None, schedule='@yearly', ping={'grace': '1h'})}/renew-ping-url", None
 
+    def allowSandbox(self):
+        return f"jobs/{self.job()}/allow-sandbox", None
+
     def renewHookUrl(self):
         return f"jobs/{self.job(hook=True)}/renew-hook-url", None
 

@@ -14,7 +14,7 @@ extern const struct command command_job_list, command_job_get, command_job_creat
     command_job_trigger, command_job_enable, command_job_disable, command_job_renew_ping_url,
     command_job_renew_hook_url, command_job_upcoming, command_job_missed, command_job_trends, command_job_explain,
     command_job_backfill, command_job_versions, command_job_diff, command_job_rollback, command_job_validate_schedule;
-extern const struct command command_job_history;
+extern const struct command command_job_history, command_job_allow_sandbox;
 extern const struct command command_run_list, command_run_get, command_run_output, command_run_cancel,
     command_run_replay, command_run_hosts, command_run_pause, command_run_resume, command_run_give_up;
 extern const struct command command_round_list, command_round_get, command_round_cancel, command_round_retry;

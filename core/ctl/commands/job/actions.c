@@ -1,4 +1,5 @@
-/* `job delete`, `enable`, `disable`, `renew-ping-url` and `renew-hook-url`: one request for each job. */
+/* `job delete`, `enable`, `disable`, `allow-sandbox`, `renew-ping-url` and `renew-hook-url`: one request for each job.
+ */
 #include <string.h>
 
 #include "ctl/client/resolve.h"
@@ -159,6 +160,33 @@ static int run_job_renew_hook_url(struct invocation *invocation)
     return selection_run(invocation, SELECT_HOOK_JOBS, renew_hook_urls);
 }
 
+static int allow_sandbox(struct invocation *invocation, const char *text)
+{
+    char reference[REFERENCE_SIZE];
+    int code = resolve_job(invocation, text, reference);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    auto_buffer struct buffer path = {.size = 0};
+    auto_json cJSON *response = NULL;
+    api_path(&path, "jobs", reference, "/allow-sandbox");
+    code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true}, &response,
+                     NULL);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    if (invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", reference);
+    else if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "job \"%s\" may run in the sandbox until its next run outside\n", reference);
+    return EXIT_CODE_OK;
+}
+
+static int run_job_allow_sandbox(struct invocation *invocation)
+{
+    return for_each_job(invocation, allow_sandbox);
+}
+
 /* --- flags and help --- */
 
 static const struct flag tag_flags[] = {TAG_INSTEAD_FLAG, END_OF_FLAGS};
@@ -210,6 +238,20 @@ const struct command command_job_disable = {
         "Runs that have started continue. Queued runs and the further hosts of a rollout are skipped, unless a user\n"
         "requested them. You can still trigger the jobs.\n"
         "Jobs are disabled one by one; pause create stops many at once.\n",
+};
+
+const struct command command_job_allow_sandbox = {
+    .group = "job",
+    .name = "allow-sandbox",
+    .operands = "JOB...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .run = run_job_allow_sandbox,
+    .summary = "Let jobs return to the sandbox",
+    .examples = "chronosctl job allow-sandbox cleanup\n",
+    .details = "A job that has run outside the sandbox fails on a node that does not allow its user.\n"
+               "After this command, such a node uses its sandbox, until the job next runs outside.\n"
+               "Only an administrator may do this. For a notifier, write notifier:NAME.\n",
 };
 
 const struct command command_job_renew_ping_url = {

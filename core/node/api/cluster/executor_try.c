@@ -6,6 +6,7 @@
 
 #include "lib/base/logging.h"
 #include "lib/plugin/descriptions.h"
+#include "node/api/jobs/consent.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/executor_check.h"
@@ -14,8 +15,10 @@
 #include "node/api/request/team_rules.h"
 #include "model/document.h"
 #include "lib/base/messages/field_errors.h"
+#include "node/runner/consent/job_user.h"
 #include "node/views/result_description.h"
 #include "model/read_member.h"
+#include "state/consent/consent.h"
 
 enum {
     ANSWER_MAX = 4 << 20,
@@ -158,6 +161,17 @@ static void on_checked(struct operation *operation, enum status status, const st
     operation_refuse_fields(operation, STATUS_INVALID, &errors);
 }
 
+static void check_command(struct operation *operation)
+{
+    const struct executor_trial *data = operation->data;
+    const struct validated_job job = {.spec = &data->job.spec,
+                                      .team = teams_of_scope(&operation->api->indexes.teams, &operation->caller.scope),
+                                      .params = &data->job.params};
+    struct error err;
+    const enum status status = consent_validate(operation->api, &job, &err);
+    on_checked(operation, status, &err);
+}
+
 static void check(struct change *change)
 {
     struct operation *operation = change->operation;
@@ -166,6 +180,8 @@ static void check(struct change *change)
     struct error err;
     if (executor->ops.executor.validate == NULL)
         begin(operation);
+    else if (runner_takes_consent(change->api->config.runner) && job_is_command_on_nodes(&data->job.spec))
+        check_command(operation);
     else if (check_start(operation, executor->id, &data->job.params, trial_name, on_checked, &err) != STATUS_OK)
         operation_refuse(operation, &err);
 }

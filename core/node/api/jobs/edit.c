@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/api/jobs/consent.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/request/executor_check.h"
 #include "node/job/masks.h"
@@ -247,7 +248,7 @@ static enum status ask_on_pool(struct edit *edit, const char *executor, struct p
     return change_defer(change, is_again ? NULL : edit_queue_leave);
 }
 
-enum status edit_ask_executor(struct edit *edit, const struct job_current *present,
+enum status edit_ask_executor(struct edit *edit, const struct job_current *present, const struct job_spec *spec,
                               const struct plugin_component *executor, struct plugin_params *params, struct error *err)
 {
     const struct runner *runner = edit->change.api->config.runner;
@@ -265,6 +266,11 @@ enum status edit_ask_executor(struct edit *edit, const struct job_current *prese
         return STATUS_OK;
     if (!runner_validates_quickly(runner, executor->id))
         return ask_on_pool(edit, executor->id, params, is_again, err);
-    const enum status status = runner_validate(runner, executor->id, params->items, params->count, edit->name, &reason);
+    const struct validated_job job = {.spec = spec,
+                                      .before = present != NULL ? &present->spec : NULL,
+                                      .team = teams_get(change_teams(&edit->change), edit->check.team),
+                                      .params = params,
+                                      .warnings = &edit->warnings};
+    const enum status status = consent_validate(edit->change.api, &job, &reason);
     return take_check(edit, status, &reason, err);
 }

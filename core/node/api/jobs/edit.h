@@ -68,7 +68,7 @@ struct edit {
         bool agreed;   /* the executor has accepted the config */
         struct id job; /* that was built from this version of this job; zero for a new job */
         uint32_t version;
-        char team[sizeof((struct team *)0)->name]; /* of a dry run */
+        char team[sizeof((struct team *)0)->name]; /* of the job; "": none */
         char refusal[256]; /* of a dry run: why this node would not start the job; "": it would */
     } check;
     struct { /* the job after this change */
@@ -137,10 +137,10 @@ enum status edit_set_name_taken(const struct edit *edit, struct error *err);
 
 /* True if the executor has accepted the config that this edit makes of `present` (NULL: a new job). */
 bool edit_is_agreed(const struct edit *edit, const struct job_current *present);
-/* OK: the executor accepts the config, or has accepted it before. May take `params`. */
+/* OK: the executor accepts the config, or has accepted it before. `spec`: after the edit. May take `params`. */
 must_use enum status edit_ask_executor(struct edit *edit, const struct job_current *present,
-                                       const struct plugin_component *executor, struct plugin_params *params,
-                                       struct error *err);
+                                       const struct job_spec *spec, const struct plugin_component *executor,
+                                       struct plugin_params *params, struct error *err);
 
 /* --- edit_document.c: the steps of a route that sets `instead` --- */
 

@@ -9,6 +9,7 @@
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
+#include "node/api/jobs/consent.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/finished.h"
@@ -262,9 +263,10 @@ static enum status check_team(struct edit *edit, const struct job_current *prese
     use_shares(&edit->change, present, job);
     if (!is_prepared(&edit->change))
         warn_of_place(edit, present, job, team);
+    (void)stpcpy(edit->check.team, team != NULL ? team->name : "");
     if (edit->change.is_dry_run)
-        (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");
-    else if (is_new && team_census_reserve(api->indexes.team_census, &edit->job, team, &edit->reservation) != STATUS_OK)
+        return STATUS_OK;
+    if (is_new && team_census_reserve(api->indexes.team_census, &edit->job, team, &edit->reservation) != STATUS_OK)
         return error_no_memory(err);
     return STATUS_OK;
 }
@@ -451,6 +453,7 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
         return status;
     if (is_too_early(edit, &put.spec))
         return change_wait(&edit->change, err);
+    consent_note_node(edit->change.api, put.document, &put.spec);
     encode_put(edit, &put, present);
     return STATUS_OK;
 }
@@ -488,13 +491,16 @@ static enum status store(struct edit *edit, const struct job_current *present, s
     enum status status = is_run ? check_team(edit, present, job, err) : STATUS_OK;
     allow_user_of_line(edit, present, job);
     if (status == STATUS_OK && is_run)
-        status = edit_ask_executor(edit, present, job->executor, &job->params, err);
+        status = edit_ask_executor(edit, present, &job->spec, job->executor, &job->params, err);
     if (status)
         return status;
     if (edit->instead != NULL) {
         if (job->spec.rules.ping_grace_ms > 0)
             return error_set_field(err, STATUS_INVALID, "/ping", "the job runs elsewhere, so it has no check or trial");
         TRY(check_name_free(edit, present, err));
+        auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+        TRY(consent_follow_saved(edit->change.api, present != NULL ? &present->spec : NULL, buffer_bytes(&job->text),
+                                 &job->spec, &kept, err));
         return edit->instead(edit, present, job, err);
     }
     return edit->change.is_dry_run ? preview(edit, present, job, err) : write_put(edit, present, job, err);

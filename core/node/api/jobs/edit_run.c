@@ -264,7 +264,9 @@ static enum status check_merged(struct edit *edit, const struct job_current *pre
     if (edit->overrides.failed)
         return error_no_memory(err);
     memcpy(edit->name, present->spec.name, sizeof edit->name);
-    return edit_ask_executor(edit, present, executor, params, err);
+    const struct team *team = teams_find(change_teams(change), edit->name, json_get(present->document, "tags"));
+    (void)stpcpy(edit->check.team, team != NULL ? team->name : "");
+    return edit_ask_executor(edit, present, &present->spec, executor, params, err);
 }
 
 /* Checks the overrides and stores them for the run. */

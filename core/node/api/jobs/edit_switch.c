@@ -1,4 +1,5 @@
-/* Changes that leave a job's document as it is: delete, enable, disable, and a new ping_url or hook_url. */
+/* Changes that leave a job's document as it is: delete, enable, disable, a new ping_url or hook_url, and the return to
+ * the sandbox. */
 #include "lib/base/json_get.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/protection.h"
@@ -8,6 +9,7 @@
 #include "model/autonomous.h"
 #include "model/ping.h"
 #include "node/views/dropped_work.h"
+#include "state/consent/consent.h"
 #include "state/copies/commands.h"
 #include "state/level.h"
 
@@ -119,6 +121,25 @@ static enum status write_renewal(struct edit *edit, const struct job_current *pr
     return STATUS_OK;
 }
 
+/* --- back into the sandbox --- */
+
+/* It also takes the job of a notifier, whose command can have left the sandbox, too. */
+static enum status build_allowance(struct change *change, struct state_view *view, struct error *err)
+{
+    struct id job;
+    struct job_row row;
+    struct job_spec spec;
+    TRY(job_lookup_any(view, change->match.params[0], &job, err));
+    TRY(state_get_job(view, &job, &row, err));
+    TRY(state_get_spec(view, row.serial, &spec, err));
+
+    char id[ID_TEXT_SIZE];
+    id_format(JOB_ID_PREFIX, &job, id);
+    sandbox_allow_encode(&job, change->command);
+    change_audit(change, &(struct audit_target){.type = "job", .id = id, .name = spec.name}, NULL, NULL);
+    return STATUS_OK;
+}
+
 /* --- routes --- */
 
 static enum status build(struct change *change, struct state_view *view, struct error *err)
@@ -159,6 +180,13 @@ static const struct change_type deletion = {
     .http_status = 204,     .read = read_deletion,    .build = build,
     .takes_if_match = true, .may_list_dropped = true,
 };
+static const struct change_type allowance = {
+    .action = "job.allow_sandbox",
+    .http_status = 204,
+    .level = LEVEL_MACHINES,
+    .build = build_allowance,
+    .refusal = "the job was deleted",
+};
 
 const struct route edit_switch_routes[] = {
     {METHOD_DELETE, "/api/v1/jobs/:job", change_handle, ROLE_EDITOR, &deletion},
@@ -166,5 +194,6 @@ const struct route edit_switch_routes[] = {
     {METHOD_POST, "/api/v1/jobs/:job/disable", change_handle, ROLE_OPERATOR, &disabling},
     {METHOD_POST, "/api/v1/jobs/:job/renew-ping-url", change_handle, ROLE_EDITOR, &renewing},
     {METHOD_POST, "/api/v1/jobs/:job/renew-hook-url", change_handle, ROLE_EDITOR, &renewing_hook},
+    {METHOD_POST, "/api/v1/jobs/:job/allow-sandbox", change_handle, ROLE_ADMINISTRATOR, &allowance},
     {.pattern = NULL},
 };

@@ -3,10 +3,12 @@
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/loop/budget.h"
+#include "node/api/jobs/consent.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/request/output_rights.h"
 #include "node/job/masks.h"
 #include "model/scope.h"
+#include "state/consent/consent.h"
 #include "state/rounds/inheritance.h"
 
 /* The job before and after the edit. */
@@ -34,6 +36,23 @@ struct review {
 static bool differ(const struct review *r, const char *member)
 {
     return !json_members_equal(r->before.document, r->after.document, member);
+}
+
+/* The field by which an edit may take the job's runs, and so the steps below, to another node. NULL: none. */
+static const char *changed_place(const cJSON *before, const cJSON *after)
+{
+    static const char *const fields[] = {"/placement", "/executor", "/each", "/depends_match", "/calls"};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (!json_members_equal(before, after, fields[i] + 1))
+            return fields[i];
+    return NULL;
+}
+
+bool protected_steps_may_move(const cJSON *before, const cJSON *after)
+{
+    const bool may_change_team =
+        !json_members_equal(before, after, "name") || !json_members_equal(before, after, "tags");
+    return may_change_team || changed_place(before, after) != NULL;
 }
 
 bool protected_inputs_may_change(const cJSON *before, const cJSON *after)
@@ -257,6 +276,62 @@ static enum status check_heir(struct review *r, uint64_t serial)
     return or_absent(status);
 }
 
+/* --- the node of a step --- */
+
+static const struct team *team_of(const struct teams *teams, const cJSON *document)
+{
+    return teams_find(teams, json_get_text(document, "name"), json_get(document, "tags"));
+}
+
+/* *ret NULL: the edit moves nothing. A team can have nodes of its own. */
+static enum status find_move(struct review *r, const char **ret)
+{
+    __attribute__((cleanup(teams_deinit))) struct teams teams = {.count = 0};
+    TRY(teams_load(&teams, r->view, r->err));
+
+    if (!texts_equal(r->before.depends, r->after.depends))
+        *ret = "/depends_on";
+    else if (team_of(&teams, r->before.document) != team_of(&teams, r->after.document))
+        *ret = differ(r, "tags") ? "/tags" : "/name";
+    else
+        *ret = changed_place(r->before.document, r->after.document);
+    return STATUS_OK;
+}
+
+static enum status check_step(struct review *r, uint64_t serial, const char *field)
+{
+    if (budget_is_spent())
+        return budget_refusal(r->err);
+
+    bool is_guarded = false;
+    TRY(or_absent(consent_guards_home(r->view, serial, &is_guarded, r->err)));
+    if (is_guarded)
+        return error_set_field(
+            r->err, STATUS_FORBIDDEN, field,
+            "only an administrator may change this, because it can move a step that has \"user\" to another node; editors may if that step is pinned with --node");
+    return STATUS_OK;
+}
+
+/* A step runs on its parent's node, and only an administrator chooses the machine for an allowed user. */
+static enum status check_steps(struct review *r)
+{
+    bool has_consent = false;
+    const char *field = NULL;
+    TRY(state_find_any_consent(r->view, &has_consent, r->err));
+    if (has_consent)
+        TRY(find_move(r, &field));
+    if (field == NULL)
+        return STATUS_OK;
+    TRY(check_step(r, r->serial, field));
+
+    __attribute__((cleanup(lineage_deinit))) struct lineage below;
+    lineage_init(&below, r->view, &children_table);
+    lineage_add_links(&below, r->serial);
+    for (const struct relative *at = lineage_next(&below, NULL); at != NULL; at = lineage_next(&below, at))
+        TRY(check_step(r, at->serial, field));
+    return below.status ? lineage_error(&below, r->err) : STATUS_OK;
+}
+
 /* --- all together --- */
 
 static enum status check_changes(struct review *r)
@@ -304,6 +379,8 @@ enum status protected_inputs_check(void *data, struct state_view *view, struct b
     enum status status = read_sides(&r, edit, &depends);
     if (!status)
         status = check_changes(&r);
+    if (!status)
+        status = check_steps(&r);
     output_rights_deinit(&r.rights);
     lineage_deinit(&r.lost);
     lineage_deinit(&r.above);

@@ -6,6 +6,7 @@
 
 /* False: with the same depends_on, such an edit changes no input of any job. */
 bool protected_inputs_may_change(const cJSON *before, const cJSON *after);
+bool protected_steps_may_move(const cJSON *before, const cJSON *after); /* likewise, the node of any step */
 /* A `read` for change_compute. Compares the stored job edit->serial with edit->written and edit->depends. FORBIDDEN
  * with a field: the edit changes what reaches a job with an option for administrators. */
 must_use enum status protected_inputs_check(void *edit, struct state_view *view, struct buffer *out, struct error *err);

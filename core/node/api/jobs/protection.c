@@ -115,7 +115,7 @@ enum status protection_check_edit(struct edit *edit, const struct job_current *p
     enum status status = check_own(&r);
     if (status == STATUS_OK)
         status = check_placement(&r, present->row.serial);
-    if (status || !may_change_inputs)
+    if (status || (!may_change_inputs && !protected_steps_may_move(present->document, document)))
         return status;
     edit->serial = present->row.serial;
     return change_compute(&edit->change, protected_inputs_check, present->row.serial << 32 ^ present->row.version, err);

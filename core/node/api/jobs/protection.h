@@ -1,6 +1,6 @@
 /* Only an administrator weakens what protects a job that has an option for administrators, such as `user`, or an
  * approval by administrators. node/api/request/job_rights.h keeps the config of such a job; this file keeps its
- * approval, its team, and the parameters and outputs that reach it. Loop thread. */
+ * approval, its team, its node, and the parameters and outputs that reach it. Loop thread. */
 #ifndef CHRONOS_NODE_API_JOBS_PROTECTION_H
 #define CHRONOS_NODE_API_JOBS_PROTECTION_H
 

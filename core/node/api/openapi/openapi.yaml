@@ -410,6 +410,10 @@ routes:
     takes: If-Match
     "200": Job
     sends: ETag
+  POST /api/v1/jobs/{job}/allow-sandbox:
+    id: allowSandbox
+    summary: Let a job that has run outside the sandbox run inside it again, on nodes that do not allow its user
+    "204":
   POST /api/v1/jobs/{job}/renew-ping-url:
     id: renewPingUrl
     summary: Give a job another ping_url; the old one stops working

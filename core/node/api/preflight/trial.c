@@ -7,6 +7,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/time_order.h"
 #include "model/trial/outputs.h"
+#include "node/api/jobs/consent.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
 #include "node/api/preflight/trial_values.h"
@@ -104,6 +105,22 @@ static enum status choose_home(const struct trial_request *trial, const struct j
     texts_add(&choice->names, home.node);
     choice->count = 1;
     choice->is_at_home = true;
+    return STATUS_OK;
+}
+
+/* An editor must not take the command of an allowed user to another machine than its home. */
+static enum status check_choice(const struct trial_request *trial, const struct job_current *saved, struct error *err)
+{
+    const bool editor_chooses = trial->on[0] != '\0' && trial->edit.change.caller->role != ROLE_ADMINISTRATOR;
+    if (!editor_chooses || saved == NULL)
+        return STATUS_OK;
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    bool is_guarded = false;
+    TRY(state_view_begin(edit_state(&trial->edit), &view, err));
+    TRY(or_absent(consent_guards_home(&view, saved->row.serial, &is_guarded, err)));
+    if (is_guarded)
+        return error_set(err, STATUS_FORBIDDEN, "only an administrator may choose the node of a job that has \"user\"");
     return STATUS_OK;
 }
 
@@ -297,6 +314,7 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
         .has_sets = definition->spec.rules.set_count > 0 && cJSON_GetArraySize(trial->values.params) == 0};
     auto_json cJSON *input = NULL;
     TRY(check_definition(definition, err));
+    TRY(check_choice(trial, saved, err));
     TRY(choose_places(trial, definition, &choice, err));
     TRY(choose_home(trial, saved, definition, &choice, err));
     TRY(make_input(definition, &choice, &input, err));
@@ -312,6 +330,9 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
         return edit_reject_fields(edit, false, status, err);
 
     struct job_rules *rules = &job.spec.rules;
+    rules->saved_on = definition->spec.rules.saved_on;
+    rules->has_left_sandbox = definition->spec.rules.has_left_sandbox;
+    rules->sandboxed_on = definition->spec.rules.sandboxed_on;
     if (saved != NULL)
         obey_saved_job(saved, rules);
     if (rules->approval_role != 0 && rules->approval_timeout_ms == 0)

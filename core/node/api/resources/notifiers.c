@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/api/jobs/consent.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/executor_check.h"
@@ -78,8 +79,8 @@ static void on_checked(struct operation *operation, enum status status, const st
 }
 
 /* OK: the executor accepts the config, or has accepted it before. */
-static enum status ask_executor(struct resource_edit *edit, int64_t version, struct job_document *job,
-                                struct error *err)
+static enum status ask_executor(struct resource_edit *edit, int64_t version, const struct team *team,
+                                struct job_document *job, struct error *err)
 {
     struct change *change = &edit->change;
     const struct runner *runner = change->api->config.runner;
@@ -92,7 +93,9 @@ static enum status ask_executor(struct resource_edit *edit, int64_t version, str
     edit->agreed_version = version;
     memcpy(edit->job_name, job->spec.name, sizeof edit->job_name); /* some options are for notifiers alone */
     if (runner_validates_quickly(runner, executor)) {
-        if (runner_validate(runner, executor, job->params.items, job->params.count, edit->job_name, err) == STATUS_OK)
+        const struct validated_job validated = {
+            .spec = &job->spec, .team = team, .params = &job->params, .warnings = &edit->warnings};
+        if (consent_validate(change->api, &validated, err) == STATUS_OK)
             return STATUS_OK;
         check_add_error(err, change->body.errors);
         return STATUS_INVALID;
@@ -136,7 +139,7 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
     const struct team_entrant entrant = {change_teams(&edit->change),
                                          change_is_blind(&edit->change) ? NULL : &edit->change.caller->scope,
                                          buffer_bytes(&document->text), stored};
-    const struct team *team;
+    const struct team *team = NULL;
     bool is_new;
     if (status == STATUS_OK)
         status = team_check_entry(&entrant, &team, &is_new, err);
@@ -146,7 +149,7 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
     write_notifier(edit, present, stored, document);
     edit->warnings = document->job.warnings;
     warnings_init(&document->job.warnings);
-    status = ask_executor(edit, version, &document->job, err);
+    status = ask_executor(edit, version, team, &document->job, err);
     if (status)
         return status;
     struct job_put put = {

@@ -4,6 +4,7 @@ const ACTIONS = {
   "job.enable": "enabled",
   "job.disable": "disabled",
   "job.renew_hook_url": "renewed the hook URL of",
+  "job.allow_sandbox": "allowed the sandbox for",
   "job.renew_ping_url": "renewed the ping URL of",
   "source.deploy": "deployed",
   "source.disown": "removed the source of",

@@ -1,0 +1,29 @@
+/* What saving a command has to do with root's consent (state/consent/consent.h). Loop thread. */
+#ifndef CHRONOS_NODE_API_JOBS_CONSENT_H
+#define CHRONOS_NODE_API_JOBS_CONSENT_H
+
+#include "lib/base/messages/warnings.h"
+#include "lib/options/schema.h"
+#include "node/api/request/context.h"
+
+struct validated_job {
+    const struct job_spec *spec;
+    const struct job_spec *before; /* NULL: unknown, or the job is new */
+    const struct team *team;       /* NULL: none */
+    const struct plugin_params *params;
+    struct warnings *warnings; /* NULL: the job runs only once, on this node */
+};
+/* runner_validate for an executor that validates quickly. The sandbox of this node does not judge a command that runs
+ * outside of it, here or on another node. */
+must_use enum status consent_validate(const struct api *api, const struct validated_job *job, struct error *err);
+
+/* Sets rules.saved_on, if this node has the consent for the job's user. */
+void consent_note_node(const struct api *api, struct bytes document, struct job_spec *spec);
+/* For a check or trial: gives `spec` the rules that saving it would give. `saved` may be NULL. `spec` then borrows from
+ * `kept`. */
+must_use enum status consent_follow_saved(const struct api *api, const struct job_spec *saved, struct bytes document,
+                                          struct job_spec *spec, struct buffer *kept, struct error *err);
+/* Whether the stored job names a user with a consent, and its placement leaves the choice of its home open. */
+must_use enum status consent_guards_home(struct state_view *view, uint64_t job, bool *ret, struct error *err);
+
+#endif
