@@ -14,6 +14,7 @@ import unittest
 
 from harness import BUILD, DEADLINE_S, ROOT, Node, Receiver, TestCase, wait_for
 from manual import Page
+from releases import LEVEL
 from shown_output import missing_line
 
 BODY = r"(?:(?! *```\n).*\n)*"
@@ -26,7 +27,7 @@ class Examples(TestCase):
         examples = list(EXAMPLE.finditer(text))
         self.assertEqual(len(examples), text.count("<!-- example"), "a mark is misspelled, or no block follows it")
         node = self.enterContext(Node(environment={"CHRONOS_CLUSTER_NODE_ID": "chronos-1"}))
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 6, "the newest feature level")
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == LEVEL, "the newest feature level")
         receiver = self.enterContext(Receiver())
         directory = node.work / "reader"
         directory.mkdir()
@@ -57,7 +58,7 @@ class Examples(TestCase):
         def running():
             return [run["id"] for run in node.get("/api/v1/executions?status=running").json["executions"]]
 
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 6, "the newest feature level")
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == LEVEL, "the newest feature level")
         for name in ("one", "two"):
             node.create(name=name, schedule="* * * * * *", concurrency="forbid", command="sleep 600")
         wait_for(lambda: len(running()) == 2, "both jobs to run")

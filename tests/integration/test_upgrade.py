@@ -1,11 +1,13 @@
 # ctest: once release builds timeout=900
 """A cluster of the newest release is upgraded node by node, and then its agents. Old and new nodes each lead, while jobs run and clients write."""
+import signal
 import subprocess
 import threading
 import unittest
 from collections import Counter
 
 from agents import PROGRAM, Agent
+from counting import ENVIRONMENT, Counting, is_whole
 from fleet import Fleet
 from harness import instant, wait_for
 from laws.inbox import Inbox
@@ -144,6 +146,49 @@ class UnderLoad(FromRelease):
             finally:
                 self.writer.is_over.set()
                 self.writer.thread.join()
+
+
+class WithCommands(FromRelease):
+    """New daemons take over the commands of the release's supervisors."""
+
+    def begin(self, name, node, **fields):
+        command = Counting(self)
+        write(node, **command.job(name, placement={"node": node.name}, **fields))
+        run = node.trigger(name)["id"]
+        command.goes_on()
+        return run, command
+
+    def test_commands_outlive_the_upgrade(self):
+        self.found(self.old_node)
+        for node in self.cluster.nodes:
+            node.environment |= {**ENVIRONMENT, "SERVICE_RESTART_SIGNAL": "SIGINT"}
+        with self.cluster:
+            self.at_level(self.release.level)
+            bound = [self.begin(f"bound-{node.name}", node) for node in self.cluster.nodes]
+            leased = [self.begin(f"leased-{node.name}", node, locks=[node.name]) for node in self.cluster.nodes]
+            unwanted_run, unwanted_command = self.begin("unwanted", self.cluster.leader())
+            old_supervisors = {pid for node in self.cluster.nodes for pid in node.supervisors()}
+            self.assertEqual(len(old_supervisors), 3)
+
+            for node in self.cluster.nodes:
+                node.process.send_signal(signal.SIGINT)  # as `systemctl restart`
+                self.assertEqual(node.wait_exit(), 0)
+                node.program = NEW
+                node.start()
+                self.cluster.settle()
+            self.at_level(LEVEL)
+
+            node = self.cluster.leader()
+            wait_for(lambda: node.post(f"/api/v1/executions/{unwanted_run}/cancel").status != 503, "a leader to take the cancel")
+            self.assertEqual(node.ended(unwanted_run)["status"], "cancelled")
+            wait_for(lambda: not unwanted_command.is_alive(), "the cancelled command to end")
+            for run, command in bound + leased:
+                command.goes_on()
+                command.end()
+                done = node.ended(run)
+                self.assertEqual((done["status"], len(done["attempts"]), len(command.starts())), ("success", 1, 1), done)
+                self.assertTrue(is_whole(node.get(f"/api/v1/executions/{run}/output").body.decode()))
+            wait_for(lambda: all(old_supervisors.isdisjoint(one.supervisors()) for one in self.cluster.nodes), "the old supervisors to end")
 
 
 class WithAlerts(FromRelease):

@@ -16,7 +16,7 @@ from nodes import LEASE_S
 CUTOFF_S = LEASE_S - 3
 RENEWAL_S = 1.0  # after a silence, a node renews its lease with its next heartbeat
 SPAWN_S = 0.5  # a command that was being started when its supervisor died can still record its start
-LOSSES = ("power cut", "supervisor killed", "daemon of 0.5.0 killed", "removal")
+LOSSES = ("power cut", "supervisor killed", "removal")
 
 
 def reported_by(traces, events):

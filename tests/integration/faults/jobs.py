@@ -2,7 +2,6 @@
 
 Each run writes a trace to a file, which shows its effect independently of the history.
 """
-from harness import BUILD
 from nodes import JOBS, WITH_SECRET, certain
 from operators import EDITED, TRIGGERED
 
@@ -45,8 +44,6 @@ class Jobs:
     def document(self, name, seconds, more):
         effects = {what: EFFECT.format(what=what, folder=self.folder) for what in ("begin", "end", "failure")}
         command = more.get("command", "{begin}; sleep {seconds}; {end}" if seconds else "{begin}; {end}").format(seconds=seconds, **effects)
-        if more.get("placement") == "spread" and self.cluster.build != BUILD:
-            more = {**more, "placement": "any"}  # its name in 0.5.0
         return {"name": name, "schedule": EACH_SECOND, **WITH_SECRET, **more,
                 "command": f"{USE_SECRET.format(folder=self.cluster.folder)}; {command}"}
 

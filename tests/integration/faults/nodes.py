@@ -265,7 +265,7 @@ auth:
         begin = time.time()
         self.process.kill()
         self.process.wait()
-        self.note("daemon killed" if self.build == BUILD else "daemon of 0.5.0 killed", begin)
+        self.note("daemon killed", begin)
 
     def restart(self, build=None):
         """As `systemctl restart`, after the installation of `build`."""

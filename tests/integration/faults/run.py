@@ -79,8 +79,7 @@ class Test:
     def __init__(self, chosen, folder):
         self.chosen, self.folder = chosen, folder
         self.rng = random.Random(chosen.seed)
-        without = chosen.without + ["new_addresses"] * bool(chosen.upgrade)  # 0.5.0 does not recover from it
-        self.deck = deck(self.rng, without, chosen.faults >= LONG_FAULTS and chosen.nodes == 3)
+        self.deck = deck(self.rng, chosen.without, chosen.faults >= LONG_FAULTS and chosen.nodes == 3)
         self.began = time.time()
         self.disturbances, self.count = [], Counter()
         self.problems = []
@@ -181,7 +180,7 @@ class Test:
         self.disturb()
         self.cluster.settle()
         self.cluster.await_level(releases.LEVEL)
-        if self.chosen.upgrade:  # commands survive from now on, and the mix may have had its restart already
+        if self.chosen.upgrade:  # commands must also survive at the new level, and the mix may have had its restart already
             self.happen([FAULTS["rolling_restart"]], 0)
         self.say("healed")
         calls.stop()  # its last calls become due meanwhile
