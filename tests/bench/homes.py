@@ -34,13 +34,13 @@ def successes(node, count):
 
 
 def spread(count):
-    with Cluster() as cluster:
+    with Cluster().with_elections() as cluster:
         create_jobs(cluster.leader(), count, f"@at {rfc3339(int(time.time()) + 5 + count // 100)}")
         return dict(Counter(run["node_id"] for run in successes(cluster.leader(), count)))
 
 
 def lateness(freezes_leader):
-    with Cluster() as cluster:
+    with Cluster().with_elections() as cluster:
         observer, follower = cluster.followers()
         victim = cluster.leader() if freezes_leader else follower
         due = int(time.time()) + 8

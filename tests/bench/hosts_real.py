@@ -24,7 +24,7 @@ CLONE_NEWNET = 0x40000000
 def real_agents(count):
     """Yields the leader of three nodes, and the agents. Each agent chooses its node."""
     with contextlib.ExitStack() as stack:
-        node = stack.enter_context(Cluster(extra=LISTENS)).leader()
+        node = stack.enter_context(Cluster(extra=LISTENS).with_elections()).leader()
         wait_for(lambda: len(node.get("/api/v1/host-key").json["addresses"]) == 3, "the addresses of all nodes")
         word = token(node, uses=count)
         yield node, [stack.enter_context(Agent(f"host-{number}").join(word)) for number in range(count)]

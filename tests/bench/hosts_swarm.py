@@ -52,7 +52,7 @@ class Site(contextlib.ExitStack):
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            self.cluster = stack.enter_context(Cluster(extra=LISTENS + self.config))
+            self.cluster = stack.enter_context(Cluster(extra=LISTENS + self.config).with_elections())
             self.node = self.cluster.leader()
             wait_for(lambda: len(self.node.get("/api/v1/host-key").json["addresses"]) == 3, "the addresses of all nodes")
             self.token = token(self.node, uses=self.count + 1)

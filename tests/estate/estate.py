@@ -62,7 +62,7 @@ class Estate(contextlib.ExitStack):
             os.mkfifo(self.folder / job.name)
 
     def start_node(self) -> None:
-        cluster = Cluster(3, extra=LISTENS + "storage: {execution_retention: 30d}\nserver: {http: {idle_timeout: 1d}}\n", clock=self.clock)
+        cluster = Cluster(3, extra=LISTENS + "storage: {execution_retention: 30d}\nserver: {http: {idle_timeout: 1d}}\n", clock=self.clock).with_elections()
         for node in cluster.nodes:
             node.config = node.config.replace("1000ms", "5s")
         self.cluster = self.push(cluster)

@@ -1,4 +1,7 @@
-"""Real daemons on loopback that form one cluster."""
+"""Real daemons on loopback that form one cluster.
+
+Nodes are steady by default: the first one leads until it hands over, however long the machine stalls. A test calls `with_elections()` if it
+ends, freezes or removes a leader. It also does if a node must notice a silence, a lost chunk of a snapshot, or its own removal."""
 import functools
 import itertools
 import os
@@ -15,6 +18,7 @@ NETWORK = f"127.{os.getpid() // 256 % 128}.{os.getpid() % 256}"
 
 FOUNDING_S = 3  # a node waits so long for an existing cluster before it founds one
 PORTS_PER_BLOCK = 32
+STEADY = {"CHRONOS_CLUSTER_RAFT_ELECTION_TIMEOUT": "10m", "CHRONOS_CLUSTER_RAFT_HEARTBEAT_TIMEOUT": "200ms"}
 
 
 @functools.lru_cache(maxsize=None)
@@ -62,7 +66,7 @@ cluster:
 executors:
   shell: {{}}
 {extra}
-""", environment={"CHRONOS_CLUSTER_NODE_ID": self.name}, clock=clock)
+""", environment={"CHRONOS_CLUSTER_NODE_ID": self.name, **STEADY}, clock=clock)
 
     def begin(self):
         """Starts the node and waits only until it listens, because a majority may be missing."""
@@ -73,15 +77,17 @@ executors:
     def status(self):
         return self.get("/api/v1/cluster/status").json
 
-    def steady(self):
-        """The node starts no election within a test, however long the machine stalls. For tests in which the leader neither stops nor dies."""
-        self.environment |= {"CHRONOS_CLUSTER_RAFT_ELECTION_TIMEOUT": "10m", "CHRONOS_CLUSTER_RAFT_HEARTBEAT_TIMEOUT": "200ms"}
+    def with_elections(self):
+        """From its next start, the node has the timeouts of its configuration file."""
+        for name in STEADY:
+            del self.environment[name]
         return self
 
 
 class Cluster:
     def __init__(self, size=3, extra="", clock=None):
         self.nodes = []
+        self.settled = {}  # for each node: its process and the `since` of its row at the last settle()
         for number in range(1, size + 1):
             self.nodes.append(Member(number, peers=self.nodes[:], bootstrap=number == 1, extra=extra, clock=clock))
 
@@ -97,16 +103,16 @@ class Cluster:
                 print(f"--- {node.name}: {node.process.poll()}\n{node.log()[-4000:]}", flush=True)
             node.close()
 
-    def steady(self):
+    def with_elections(self):
         for node in self.nodes:
-            node.steady()
+            node.with_elections()
         return self
 
     def running(self):
         return [n for n in self.nodes if n.process and n.process.poll() is None]
 
     def settle(self):
-        """Waits until every running node agrees on a running leader and all members vote."""
+        """Waits until every running node agrees on a running leader, all members vote, and the running nodes take runs."""
         def agreed():
             states = [n.status() for n in self.running()]
             leaders = {s["leader_id"] for s in states}
@@ -114,7 +120,24 @@ class Cluster:
             voters = all(len(s["peers"]) == len(self.nodes) and all(p["state"] != "Learner" for p in s["peers"]) for s in states)
             return voters and len(leaders) == 1 and leaders <= alive and all(n.get("/ready").status == 200 for n in self.running())
         wait_for(agreed, "the nodes to agree on a leader")
+        wait_for(self.take_runs, "the nodes to take runs")
         return self.leader()
+
+    def take_runs(self):
+        """Whether each running node knows that all of them do. A killed process leaves its row behind, so that row does not count."""
+        running, seen = self.running(), {}
+        for observer in running:
+            rows = {row["id"]: row for row in observer.get("/api/v1/cluster/nodes").json["nodes"]}
+            for node in running:
+                row = rows.get(node.name)
+                if not row or not row["capacity"]:
+                    return False
+                process, since = self.settled.get(node, (None, None))
+                if process is not node.process and since == row["since"]:
+                    return False
+                seen[node] = node.process, row["since"]
+        self.settled |= seen
+        return True
 
     def leader(self):
         def leads():

@@ -118,7 +118,7 @@ def state_of(node):
 
 class UpgradeCase(TestCase):
     def found(self, old, extra=""):
-        self.cluster = Cluster(extra=extra)
+        self.cluster = Cluster(extra=extra).with_elections()
         for node in self.cluster.nodes:
             node.program = old
 

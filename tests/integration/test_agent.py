@@ -374,7 +374,7 @@ class WithOneNode(AgentCase):
 
 class WithACluster(AgentCase):
     def test_an_agent_follows_a_new_key_and_outlives_its_node(self):
-        cluster = Cluster(3)
+        cluster = Cluster(3).with_elections()
         for node in cluster.nodes:
             node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
         with cluster:

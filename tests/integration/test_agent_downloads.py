@@ -135,7 +135,7 @@ class Line(CtlCase):
         self.problem(self.node.get("/api/v1/host-installer", headers={"Authorization": f"Bearer {made['token']}"}), 403, "FORBIDDEN")
 
     def test_the_line_names_each_node_with_the_same_files(self):
-        cluster = Cluster().steady()
+        cluster = Cluster()
         deaf, first, second = cluster.nodes
         folders = [serve(first), serve(second)]
         with cluster:

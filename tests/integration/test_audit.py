@@ -35,7 +35,7 @@ def check_of_the_docs(node):
 
 class Audit(TestCase):
     def test_all_nodes_have_one_chain(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             first, second, third = cluster.nodes
             for node in cluster.nodes:
                 level_2(node)
@@ -68,7 +68,7 @@ class Audit(TestCase):
         return done.stdout.decode()
 
     def test_members_are_in_the_log(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             for node in cluster.nodes:
                 level_2(node)
             leader = cluster.leader()

@@ -428,7 +428,7 @@ class Cluster(AuthCase):
         """Each node checks tokens for its own clients; the nodes need none among themselves."""
         nodes = []
         for number in (1, 2, 3):
-            node = Member(number, peers=nodes[:], bootstrap=number == 1).steady()
+            node = Member(number, peers=nodes[:], bootstrap=number == 1)
             self.addCleanup(node.close)
             path = node.work / "tokens"
             path.write_text(line("ci", 1))

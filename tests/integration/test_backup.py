@@ -196,7 +196,7 @@ class Check(BackupCase):
 
 class InACluster(BackupCase):
     def test_once_for_each_time_while_leaders_die(self):
-        with Cluster(extra=f"backup: {{schedule: {SECOND}, directory: {self.folder}, keep: 1000}}\n") as cluster:
+        with Cluster(extra=f"backup: {{schedule: {SECOND}, directory: {self.folder}, keep: 1000}}\n").with_elections() as cluster:
             leaders = set()
             for _ in range(3):
                 leader = cluster.settle()
@@ -221,7 +221,7 @@ class InACluster(BackupCase):
             self.assertEqual(len(made), len(backups))
 
     def test_backups_go_on_under_a_leader_without_them(self):
-        with Cluster(2, extra=f"backup: {{schedule: '@daily', directory: {self.folder}}}\n").steady() as cluster:
+        with Cluster(2, extra=f"backup: {{schedule: '@daily', directory: {self.folder}}}\n") as cluster:
             first, second = cluster.nodes
             self.assertEqual(self.trigger(cluster.leader())["status"], "success")
             second.terminate()

@@ -15,7 +15,7 @@ EACH_SECOND = {"schedule": "* * * * * *", "executor": "shell", "config": {"comma
 
 class Clocks(TestCase):
     def setUp(self):
-        self.cluster = Cluster(3, clock=self.enterContext(Clock())).steady()
+        self.cluster = Cluster(3, clock=self.enterContext(Clock()))
         for node in self.cluster.nodes[1:]:
             node.clock = self.enterContext(Clock())
         self.cluster.__enter__()

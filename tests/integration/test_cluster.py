@@ -14,7 +14,7 @@ from members import QUIET, Cluster, Member, write
 
 class Forming(TestCase):
     def test_as_on_the_page(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             first = cluster.nodes[0]
             self.assertIn("became leader", first.log())
             for node in cluster.nodes:
@@ -41,7 +41,7 @@ class Forming(TestCase):
             cluster.__exit__()
 
     def test_a_node_with_the_name_of_a_member(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             twin = Member(9, peers=cluster.nodes, name="chronos-3").begin()
             try:
                 wait_for(lambda: "not admitted" in twin.log(), "the refusal")
@@ -64,7 +64,7 @@ class Forming(TestCase):
 
     def test_a_second_cluster(self):
         """Node 1 has a new disk and starts before the others of its cluster: the cluster that it creates is abandoned."""
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             first = cluster.nodes[0]
             write(cluster.leader(), name="before", **QUIET)
             for node in cluster.nodes:
@@ -87,7 +87,7 @@ class Forming(TestCase):
             cluster.settle()
             self.assertEqual(cluster.nodes[1].get("/api/v1/jobs/before").status, 200)
             shutil.rmtree(first.data_dir)
-            fresh = Member(1, peers=cluster.nodes[1:], name=first.name).begin()  # the log gives this advice
+            fresh = Member(1, peers=cluster.nodes[1:], name=first.name).with_elections().begin()  # the log gives this advice
             wait_for(lambda: "chronosctl cluster join" in fresh.log(), "the node to ask")
             self.assertEqual(cluster.nodes[1].post("/api/v1/cluster/join", {"node_id": first.name, "address": fresh.raft}).status, 200)
             cluster.nodes[0] = fresh
@@ -121,7 +121,7 @@ class Forming(TestCase):
 
 class Writing(TestCase):
     def test_on_every_node(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             for node in cluster.nodes:
                 job = write(node, name=f"of-{node.name}", **QUIET)
                 self.assertEqual(node.get(f"/api/v1/jobs/{job['id']}").status, 200)  # the client that wrote it sees it
@@ -137,7 +137,7 @@ class Writing(TestCase):
             self.assertEqual(cluster.leader().get("/api/v1/jobs/of-chronos-1?consistent=true").status, 404)
 
     def test_hundreds_on_a_follower(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             node = cluster.followers()[0]
             for i in range(300):
                 self.assertEqual(node.post("/api/v1/jobs", {"name": f"job-{i}", **QUIET}).status, 201)
@@ -148,7 +148,7 @@ class Writing(TestCase):
 
 class Running(TestCase):
     def test_each_run_once_wherever_it_was_asked_for(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             ran = cluster.nodes[0].work / "ran"
             job = write(cluster.nodes[1], name="mark", schedule="@manually", executor="shell", concurrency="allow", placement="spread",
                         config={"command": f'echo "$CHRONOS_EXECUTION_ID $CHRONOS_NODE_ID" >> {ran}; sleep 0.2'})
@@ -179,7 +179,7 @@ class Commands(TestCase):
         return done.stdout if code == 0 else done.stderr
 
     def test_chronosctl(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             leader, (one, two) = cluster.settle(), cluster.followers()
             lines = self.ctl(leader, "cluster", "status").splitlines()
             self.assertIn(f"Leader:    {leader.name}", lines)

@@ -12,7 +12,7 @@ class Changing(TestCase):
     TRANSFER = "/api/v1/cluster/transfer-leadership"
 
     def test_leadership_is_handed_over(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             leader = cluster.settle()
             answer = leader.post(self.TRANSFER)
             self.assertEqual(answer.status, 200, answer)
@@ -33,7 +33,7 @@ class Changing(TestCase):
             self.problem(cluster.nodes[0].delete("/api/v1/cluster/nodes/chronos-1"), 409, "CONFLICT", "the last one that votes")
 
     def test_a_stop_hands_over(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader = cluster.settle()
             before = leader.status()["term"]
             self.assertEqual(leader.stop(), 0)
@@ -41,7 +41,7 @@ class Changing(TestCase):
             self.assertEqual(cluster.settle().status()["term"], before + 1)  # no node had to time out and start an election
 
     def test_a_member_that_answers_says_itself_where_it_is(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             for node in cluster.nodes:
                 answer = cluster.nodes[0].post("/api/v1/cluster/join", {"node_id": node.name, "address": f"{node.host}:9"})
                 self.problem(answer, 409, "CONFLICT", node.raft)
@@ -59,7 +59,7 @@ class Changing(TestCase):
             self.assertEqual(len(cluster.nodes[0].status()["peers"]), 1)
 
     def test_a_node_is_invited(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             new = Member(4).begin()
             try:
                 wait_for(lambda: "waiting to be invited" in new.log(), "the node to wait")
@@ -93,7 +93,7 @@ class Changing(TestCase):
                 self.problem(node.post(join, {"node_id": "a", "address": address}), 422, "INVALID", "write one that", field="/address")
 
     def test_a_node_is_removed_and_comes_back_empty(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             gone = cluster.followers()[0]
             left = [n for n in cluster.nodes if n is not gone]
             self.problem(gone.delete("/api/v1/cluster/nodes/chronos-9"), 404, "NOT_FOUND", "chronos-9")
@@ -121,7 +121,7 @@ class Changing(TestCase):
             for node in left:
                 node.begin()
             cluster.settle()
-            fresh = Member(gone.number, peers=left, name=gone.name).begin()
+            fresh = Member(gone.number, peers=left, name=gone.name).with_elections().begin()
             wait_for(lambda: f"chronosctl cluster join {gone.name} {fresh.raft}" in fresh.log(), "the node to be told what to do")
             self.assertEqual(left[0].post("/api/v1/cluster/join", {"node_id": gone.name, "address": fresh.raft}).status, 200)
             cluster.nodes.append(fresh)
@@ -130,7 +130,7 @@ class Changing(TestCase):
             gone.close()
 
     def test_the_leader_is_removed(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader = cluster.settle()
             wait_for(lambda: leader.delete(f"/api/v1/cluster/nodes/{leader.name}").status == 204, "the removal")  # or BUSY
             wait_for(lambda: "was removed from the cluster" in leader.log(), "the node to know that it is out")

@@ -12,7 +12,7 @@ class Failing(TestCase):
         return sorted(instant(run["scheduled_time"]) for run in node.executions(job))
 
     def test_the_leader_dies_again_and_again(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             job = write(cluster.nodes[1], name="tick", schedule="@every 1s", executor="shell", concurrency="allow",
                         config={"command": "true"})["id"]
             for round_ in range(4):
@@ -33,7 +33,7 @@ class Failing(TestCase):
                 self.assertEqual(node.ended(run)["status"], "success")
 
     def test_without_a_majority_it_only_reads(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             run = cluster.nodes[0].trigger("kept")["id"]
             leader = cluster.settle()
@@ -55,7 +55,7 @@ class Failing(TestCase):
             self.assertEqual(leader.get("/api/v1/jobs/lost?consistent=true").status, 404)
 
     def test_all_of_them_die(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             for i in range(20):
                 write(cluster.nodes[i % 3], name=f"job-{i}", **QUIET)
             for node in cluster.nodes:
@@ -66,7 +66,7 @@ class Failing(TestCase):
             self.assertEqual(len(leader.get("/api/v1/jobs?limit=100&consistent=true").json["jobs"]), 20)
 
     def test_a_graceful_stop(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader = cluster.settle()
             self.assertEqual(leader.stop(), 0)
             write(cluster.running()[0], name="on", **QUIET)
@@ -76,7 +76,7 @@ class Failing(TestCase):
                 self.assertEqual(node.stop(), 0)
 
     def test_a_node_far_behind(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             behind = cluster.followers()[0]
             behind.kill9()
             node = cluster.followers()[0]

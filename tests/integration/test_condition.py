@@ -60,6 +60,7 @@ class Condition(TestCase):
         node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(path)
 
     def test_a_dead_node_and_then_a_lost_quorum(self):
+        self.cluster.with_elections()
         self.start()
         self.third.kill9()
         self.step_until(self.titles, "a message")
@@ -78,7 +79,6 @@ class Condition(TestCase):
         self.step_until(lambda: set(self.titles("recovered")) == set(self.titles()) and not self.problems(), "both alerts to close")
 
     def test_a_node_that_keeps_failing(self):
-        self.cluster.steady()
         self.start()
         for _ in range(3):
             self.assertEqual(self.problems(), [])
@@ -95,7 +95,6 @@ class Condition(TestCase):
         self.step_until(lambda: not self.problems(), "the problem to end")
 
     def test_runs_avoid_a_node_with_another_key_until_it_has_ours(self):
-        self.cluster.steady()
         for node, digit in zip(self.cluster.nodes, "aab"):
             self.give_key(node, digit)
         self.start()
@@ -115,7 +114,6 @@ class Condition(TestCase):
         wait_for(lambda: node_of_run() == self.third.name, "a run on that node")
 
     def test_disk_clock_certificate_and_hosts(self):
-        self.cluster.steady()
         authority = Authority(self.first.work, 365)
         for serial, (node, days) in enumerate(zip(self.cluster.nodes, (365, 2, 365)), 1):
             node.config = node.config.replace("    heartbeat_timeout", authority.sign(node.name, serial, days) + "\n    heartbeat_timeout")
@@ -151,7 +149,6 @@ class Condition(TestCase):
         self.cluster.clock.step_until(lambda: "node chronos-1 has a full disk" in self.titles(), "the node's own message", LOOK_S)
 
     def test_leadership_does_not_move_to_a_drained_node(self):
-        self.cluster.steady()
         self.start()
         transfer = "/api/v1/cluster/transfer-leadership"
         for node in (self.second, self.third):
@@ -168,7 +165,6 @@ class Condition(TestCase):
         self.assertIn("no quorum", subprocess.check_output([CTL, "-s", self.third.address(), "node", "drain", "chronos-2"], stderr=subprocess.STDOUT, text=True))
 
     def test_a_rolling_restart_with_drain_starts_each_run_once(self):
-        self.cluster.steady()
         self.start()
         journal, runs = self.first.work / "journal", []
         journal.touch()
@@ -202,7 +198,6 @@ class Condition(TestCase):
         self.assertEqual((self.receiver.received, self.problems()), ([], []))
 
     def test_edits_through_a_follower_get_their_turn(self):
-        self.cluster.steady()
         self.start()
         write(self.third, name="shared", **QUIET)
         is_over = threading.Event()
@@ -221,14 +216,12 @@ class Condition(TestCase):
 
     if os.environ.get("CHRONOS_TEST_SCALE") == "full":
         def test_an_upgrade_that_keeps_the_old_level(self):
-            self.cluster.steady()
             self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "4"
             self.start()
             self.step_until(self.titles, "a message")
             self.assertEqual(set(self.titles()), {"the cluster has an unfinished upgrade"})
 
         def test_an_upgrade_within_one_level(self):
-            self.cluster.steady()
             version = subprocess.check_output([self.third.program, "--version"]).split()[1]
             newer = self.third.work / "bin/chronos"
             newer.parent.mkdir()
@@ -242,7 +235,6 @@ class Condition(TestCase):
             self.assertEqual(self.problems(), [("upgrade", "the cluster")])
 
         def test_a_node_whose_disk_hangs(self):
-            self.cluster.steady()
             library, gate = self.third.work / "sync.so", self.third.work / "gate"
             gate.touch()
             subprocess.run(["gcc", "-shared", "-fPIC", f'-DGATE="{gate}"', "-o", library, "-xc", "-"], input=GATED_SYNC, text=True, check=True)

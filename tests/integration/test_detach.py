@@ -219,7 +219,7 @@ class OneNode(DetachCase):
 
 class ThreeNodes(DetachCase):
     def cluster(self, isolation, clock=None):
-        return Cluster(extra="  lease_timeout: 5s\n" + self.config(isolation), clock=clock)
+        return Cluster(extra="  lease_timeout: 5s\n" + self.config(isolation), clock=clock).with_elections()
 
     def on_leader(self, cluster, name, *files, **job):
         work = Work(self, cluster.leader(), name, *files, placement="leader", **job)

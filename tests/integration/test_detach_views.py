@@ -19,7 +19,7 @@ class Views(DetachCase):
         wait_for(lambda: text in out(), f"`{' '.join(words)}` to say {text!r}")
 
     def test_a_takeover(self):
-        with Cluster(extra=self.config("in_process")) as cluster:
+        with Cluster(extra=self.config("in_process")).with_elections() as cluster:
             work = Work(self, cluster.leader(), "report")
             name = work.called("committed")["node"]
             first = next(node for node in cluster.nodes if node.name == name)

@@ -12,7 +12,7 @@ class LeaderDiskTest(DiskCase):
     """The disk of one node of three is full: the cluster continues while others have space."""
 
     def small_cluster(self, extra="", while_alone=lambda node: None):
-        cluster = Cluster(3, extra=extra).steady()
+        cluster = Cluster(3, extra=extra)
         for node in cluster.nodes:
             node.environment["CHRONOS_STORAGE_MIN_FREE"] = "8MiB"
             self.mount(node, "64m")

@@ -84,7 +84,7 @@ class Edits(TestCase):
 
     def test_through_all_nodes(self):
         """Edits from several nodes conflict on the leader and are repeated: every node makes progress, and few log entries are useless."""
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             write(cluster.leader(), name="hot", **QUIET)
             before = cluster.leader().metric("chronos_raft_commit_index")
             clients = Clients(12, EDITS_IN_CLUSTER, lambda client, number: cluster.nodes[client % 3].patch(

@@ -67,7 +67,7 @@ def is_job(name):
 class Events(TestCase):
     def test_resumed_on_other_nodes(self):
         """One listener stays, another one changes its node again and again: both hear the same."""
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             runs = [write(cluster.nodes[0], **{**QUIET, "name": f"job-{i}"})["id"] for i in range(3)]
 
             def work():
@@ -96,7 +96,7 @@ class Events(TestCase):
                 self.assertGreater(len(heard), 60)
 
     def test_a_node_dies_and_comes_back(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             follower = cluster.followers()[0]
             other = next(n for n in cluster.nodes if n is not follower)
             listener = Listener(follower, "?topic=job")
@@ -113,7 +113,7 @@ class Events(TestCase):
                 self.assertTrue(message == {"topic": "reset"} or message.get("name") == "second", message)
 
     def test_the_cluster(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader = cluster.leader()
             follower = cluster.followers()[0]
             with Listener(follower, "?topic=cluster") as listener:
@@ -160,7 +160,7 @@ class Followed(TestCase):
         return node.get(f"/api/v1/executions/{run}/output?follow=true{query}", timeout=DEADLINE_S)
 
     def test_on_every_node_with_retries(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             go = cluster.nodes[0].work / "go"
             command = (f'echo begin $CHRONOS_ATTEMPT; while [ ! -e {go} ]; do sleep 0.05; done; echo end $CHRONOS_ATTEMPT; '
                        '[ "$CHRONOS_ATTEMPT" = 2 ]')

@@ -58,7 +58,7 @@ class OneNode(TestCase):
 
 class FrozenNode(TestCase):
     def test_the_successor_has_the_greater_number(self):
-        with tempfile.TemporaryDirectory(prefix="chronos-test-") as folder, Cluster(extra=LEASE) as cluster:
+        with tempfile.TemporaryDirectory(prefix="chronos-test-") as folder, Cluster(extra=LEASE).with_elections() as cluster:
             starts = Path(folder) / "starts"
             starts.touch()
 

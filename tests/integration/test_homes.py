@@ -31,13 +31,12 @@ def create_at(node, name, home, **fields):
 class HomeTest(TestCase):
     def setUp(self):
         # The scheduler can be several steps of the clock behind, and its runs must still count as punctual.
-        self.cluster = QuickCluster(extra="scheduler: {misfire_threshold: 10m}").steady()
+        self.cluster = QuickCluster(extra="scheduler: {misfire_threshold: 10m}")
         self.leader, self.second, self.third = self.cluster.nodes
         self.third.environment["ONLY_HERE"] = "yes"
         self.leader.environment["ONLY_ON_LEADER"] = "yes"
         self.addCleanup(self.cluster.__exit__)
         self.cluster.__enter__()
-        wait_for(lambda: all(node["hostname"] for node in self.leader.get("/api/v1/cluster/nodes").json["nodes"]), "each node to take runs")
 
     def drain(self, node, is_drained=True):
         self.assertEqual(self.leader.patch(f"/api/v1/cluster/nodes/{node.name}", {"drained": is_drained}).status, 204)
@@ -184,7 +183,7 @@ class HomeTest(TestCase):
 class ContainerTest(TestCase):
     def test_a_container_follows_its_parent(self):
         """The choice of the node needs no engine."""
-        with QuickCluster(extra="  container: {socket: /nonexistent/engine.sock}").steady() as cluster:
+        with QuickCluster(extra="  container: {socket: /nonexistent/engine.sock}") as cluster:
             leader = cluster.leader()
             create(leader, "dump", placement={"node": "chronos-2"})
             leader.create(name="upload", executor="container", config={"image": "upload"}, depends_on=["dump"],

@@ -41,7 +41,7 @@ def follow_guide(page, heading, node, folder, replaced=(), token=None):
 class Journey(TestCase):
     def test_each_node_takes_a_delivery_once(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cluster = self.enterContext(Cluster(extra=key_file(folder)).steady())
+        cluster = self.enterContext(Cluster(extra=key_file(folder)))
         leader, (first, second) = cluster.leader(), cluster.followers()
         wait_for(lambda: leader.status()["feature_level"] >= 4, "feature level 4")
         url, secret = follow_guide("hooks", "Start a job from another service", leader, folder)
@@ -64,7 +64,7 @@ class Journey(TestCase):
         self.assertFalse([node.name for node in cluster.nodes if url in node.log()])
 
     def test_an_event_waits_for_a_leader_or_becomes_a_problem(self):
-        cluster = self.enterContext(QuickCluster())
+        cluster = self.enterContext(QuickCluster().with_elections())
         leader, (node, other) = cluster.leader(), cluster.followers()
         wait_for(lambda: node.status()["feature_level"] >= 5, "feature level 5")
         url = node.create(name="j", command="true", hook=True, concurrency="forbid", enabled=False)["hook_url"]

@@ -334,7 +334,7 @@ class Copies(TestCase):
 
 class Failover(TestCase):
     def test_agents_keep_the_runs_of_a_killed_node_and_leave_one_without_a_leader(self):
-        with Cluster(extra=LISTENS) as cluster:
+        with Cluster(extra=LISTENS).with_elections() as cluster:
             wait_for(lambda: len(cluster.leader().get("/api/v1/host-key").json["addresses"]) == 3, "three addresses")
             dying, other = cluster.leader(), cluster.followers()[0]
             with Swarm(token(dying, "web"), prefix="web-", hosts=6, hold=True) as swarm:

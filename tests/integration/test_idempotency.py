@@ -71,7 +71,7 @@ class Idempotency(TestCase):
         self.assertEqual(len(node.executions(job, consistent="true")), runs)
 
     def test_over_a_change_of_leader(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader, (one, other) = cluster.leader(), cluster.followers()
             first = one.post("/api/v1/jobs", {"name": "job", **JOB}, **keyed("create"))
             self.assertEqual((first.status, first.headers["Idempotency-Replayed"]), (201, None))
@@ -103,7 +103,7 @@ class Idempotency(TestCase):
             self.assert_once(cluster.nodes[0], job, 1)
 
     def test_answers_that_are_lost_with_their_leader(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             job = cluster.leader().create(name="job", **JOB)["id"]
             path, done = f"/api/v1/jobs/{job}/trigger", {}
             for number in range(KILLS):

@@ -360,7 +360,7 @@ class Interrupted(TransferCase):
 class IntoACluster(TransferCase):
     def test_while_the_leader_dies(self):
         text = "".join(f"- {{name: j{i}, schedule: '@manually', executor: shell, config: {{command: 'echo {i}'}}}}\n" for i in range(300))
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             leader = cluster.settle()
             servers = ",".join(f"127.0.0.1:{node.port}" for node in cluster.followers() + [leader])
             process = subprocess.Popen([str(CTL), "-s", servers, "job", "import", "-f", self.file("jobs.yaml", text)],

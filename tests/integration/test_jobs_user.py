@@ -203,7 +203,6 @@ class OtherDataTest(ServiceCase):
             cluster.settle()
             self.assertEqual((node.process.pid, children(pid)), (pid, [keeper, *node.supervisors()]))
             self.assertEqual(node.log().count("jobs run as the user nobody"), 2)
-            wait_for(lambda: all(row["executors"] for row in node.get("/api/v1/cluster/nodes").json["nodes"]), "both nodes to take runs")
             node.create(name="started-with", schedule="@manually", command="umask", placement="all")
             node.trigger("started-with")
             runs = [node.ended(run["id"]) for run in node.executions("started-with")]

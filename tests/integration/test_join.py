@@ -195,7 +195,7 @@ class Join(JoinCase):
         self.assertEqual((node.work / "repaired/keys/secrets.key").read_text(), key_file.read_text())
 
     def test_a_cluster_with_a_ca_generates_a_key_and_makes_no_token(self):
-        cluster = QuickCluster(2).steady()
+        cluster = QuickCluster(2)
         authority = Authority(cluster.nodes[0].work)
         for serial, node in enumerate(cluster.nodes, 1):
             node.config = node.config.replace("    heartbeat_timeout", authority.sign(node.name, serial) + "\n    heartbeat_timeout")

@@ -70,7 +70,7 @@ class Leases(TestCase):
 
     def test_a_result_that_waits_for_a_majority(self):
         """The run ends while the followers are stopped, and its node is killed: the node reports the result after its next start."""
-        with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="chronos-test-") as folder:
+        with Cluster().with_elections() as cluster, tempfile.TemporaryDirectory(prefix="chronos-test-") as folder:
             leader, starts, go = cluster.leader(), Path(folder) / "starts", Path(folder) / "go"
             write(leader, name="once", schedule="@manually", placement="leader",
                   command=f"echo x >> {starts}; until [ -e {go} ]; do sleep 0.01; done")
@@ -92,7 +92,7 @@ class Leases(TestCase):
 
     def test_a_dead_nodes_run_goes_on_elsewhere(self):
         pids = Pids(self)
-        with QuickCluster(extra=LONG_LEASE).steady() as cluster:
+        with QuickCluster(extra=LONG_LEASE) as cluster:
             job, execution, node, pid = self.long_run(cluster, pids)
             started = len(pids.read())
             node.kill9()
@@ -116,7 +116,7 @@ class Leases(TestCase):
 
     def test_at_most_once_is_lost(self):
         pids = Pids(self)
-        with QuickCluster(extra=LONG_LEASE).steady() as cluster:
+        with QuickCluster(extra=LONG_LEASE) as cluster:
             _, execution, node, pid = self.long_run(cluster, pids, on_node_loss="fail")
             node.kill9()
             self.outlast_lease(cluster, pids, node, pid)
@@ -125,7 +125,7 @@ class Leases(TestCase):
 
     def test_all_nodes_start_again(self):
         """What was due meanwhile starts: no run goes to a process that has ended."""
-        with Clock() as clock, Cluster(clock=clock) as cluster:
+        with Clock() as clock, Cluster(clock=clock).with_elections() as cluster:
             for number in range(10):
                 write(cluster.leader(), name=f"due-{number}", schedule="@every 1s", command="true", on_node_loss="fail")
             for node in cluster.nodes:
@@ -141,7 +141,7 @@ class Leases(TestCase):
                 self.assertEqual([run for run in cluster.leader().executions(job, status="lost") if instant(run["scheduled_time"]) > killed], [])
 
     def test_a_dead_node_gets_no_runs(self):
-        with QuickCluster(extra=LONG_LEASE).steady() as cluster:
+        with QuickCluster(extra=LONG_LEASE) as cluster:
             dead = cluster.followers()[0]
             job = write(cluster.leader(), name="quick", schedule="@manually", command="echo $CHRONOS_NODE_ID", concurrency="allow", placement="spread")
             dead.kill9()
@@ -152,7 +152,7 @@ class Leases(TestCase):
 
     def test_a_node_that_nobody_answers_ends_its_runs(self):
         pids = Pids(self)
-        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock) as cluster:
+        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock).with_elections() as cluster:
             _, _, node, pid = self.long_run(cluster, pids)
             for other in cluster.nodes:
                 if other is not node:
@@ -163,7 +163,7 @@ class Leases(TestCase):
 
     def test_a_run_that_goes_on_without_a_lease(self):
         pids = Pids(self)
-        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock) as cluster:
+        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock).with_elections() as cluster:
             _, execution, node, pid = self.long_run(cluster, pids, on_lease_loss="continue")
             wait_for(lambda: cluster.leader().execution(execution)["status"] == "running", "the cluster to know of the start")
             others = [other for other in cluster.nodes if other is not node]
@@ -183,7 +183,7 @@ class Leases(TestCase):
 
     def test_a_node_that_was_silent_begins_anew(self):
         pids = Pids(self)
-        with QuickCluster(extra=LONG_LEASE).steady() as cluster:
+        with QuickCluster(extra=LONG_LEASE) as cluster:
             _, execution, node, pid = self.long_run(cluster, pids)
             started = len(pids.read())
             os.kill(node.process.pid, signal.SIGSTOP)
@@ -200,7 +200,7 @@ class Leases(TestCase):
 
     def test_a_node_that_left_is_forgotten(self):
         pids = Pids(self)
-        with Cluster(extra=LEASE).steady() as cluster:
+        with Cluster(extra=LEASE) as cluster:
             _, execution, gone, _ = self.long_run(cluster, pids)
             gone.kill9()
             left = cluster.leader()
@@ -210,7 +210,7 @@ class Leases(TestCase):
 
     def test_a_node_that_was_forgotten_comes_back(self):
         """A node is removed, forgotten and added again while it is running: it announces itself again and gets runs."""
-        with Cluster(extra=LEASE) as cluster:
+        with Cluster(extra=LEASE).with_elections() as cluster:
             gone = cluster.followers()[0]
             left = [n for n in cluster.nodes if n is not gone]
             wait_for(lambda: left[0].delete(f"/api/v1/cluster/nodes/{gone.name}").status == 204, "the removal") # or BUSY

@@ -27,7 +27,7 @@ class Levels(TestCase):
         wait_for(lambda: all(n.status()["feature_level"] == level for n in nodes), f"level {level} on {[n.name for n in nodes]}")
 
     def test_a_cluster_is_upgraded_node_by_node(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             self.at(cluster.nodes, LEVEL)
             for node in cluster.nodes[:2]:
                 restart(node, NEXT)
@@ -50,7 +50,7 @@ class Levels(TestCase):
             self.assertIn(f"the cluster is at feature level {NEXT}", late.log())
             self.assertIn(f"knows {LEVEL}: install that of the other nodes", late.log())
 
-            joining = Member(4, peers=cluster.nodes[:2])
+            joining = Member(4, peers=cluster.nodes[:2]).with_elections()
             try:
                 joining.begin()  # claims nothing, so it has the level of this build
                 wait_for(lambda: "not admitted" in joining.log(), "the refusal")
@@ -68,7 +68,7 @@ class Levels(TestCase):
 
     def test_a_member_that_was_down_meanwhile(self):
         """It claimed the next level before it went down: its old version stops at the entry that it does not know."""
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             for node in (cluster.nodes[1], cluster.nodes[2]):
                 restart(node, NEXT)
                 cluster.settle()

@@ -53,7 +53,7 @@ class MessagePartsTest(TestCase):
         def answer(path, nth):
             return (429, {"Retry-After": "600"}, b"") if nth == 3 else (202, {}, b"")
 
-        with QuickCluster(extra="  lease_timeout: 1h") as cluster, Receiver(answer) as pager:
+        with QuickCluster(extra="  lease_timeout: 1h").with_elections() as cluster, Receiver(answer) as pager:
             leader = cluster.leader()
             self.fail_four_jobs(leader, pager)
             first, = waiting_message(leader, "pager")["attempts"]

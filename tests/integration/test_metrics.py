@@ -85,7 +85,7 @@ class MetricsTest(TestCase):
             self.assertEqual(node.metric("chronos_job_series_omitted"), 1)
 
     def test_every_node_has_the_same_values(self):
-        with QuickCluster(now=instant("2035-01-01T09:05:00Z")).steady() as cluster:
+        with QuickCluster(now=instant("2035-01-01T09:05:00Z")) as cluster:
             leader = cluster.leader()
             wait_for(lambda: leader.status()["feature_level"] >= 2, "feature level 2")
             write(leader, name="good", schedule="@hourly", command="sleep 0.01")

@@ -62,7 +62,7 @@ class Minority(TestCase):
             self.assertEqual(node.get(f"/api/v1/jobs/{name}?consistent=true").status, 404)
 
     def test_the_leader_is_left_alone(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             leader, others = cluster.settle(), cluster.followers()
             self.assertEqual(leader.get("/api/v1/jobs").headers[CONTACT], "0")
@@ -76,7 +76,7 @@ class Minority(TestCase):
             self.none_was_taken(leader)
 
     def test_a_follower_is_left_alone(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             cluster.settle()
             alone = cluster.followers()[0]
@@ -99,7 +99,7 @@ class Minority(TestCase):
 
     def test_the_others_are_silent(self):
         """The links are open, but nobody responds, as in a network that drops packets."""
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             leader, others = cluster.settle(), cluster.followers()
             for node in others:
@@ -114,7 +114,7 @@ class Minority(TestCase):
 
     def test_a_write_under_way(self):
         """The leader has accepted the write and is cut off: it responds when it steps down, and answers later requests with NO_QUORUM."""
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             leader, others = cluster.settle(), cluster.followers()
             for node in (leader, *others):  # a leader that stands still cannot step down before the write arrives
@@ -136,7 +136,7 @@ class Minority(TestCase):
 
     def test_an_election_is_no_partition(self):
         """The majority's side answers NO_LEADER during the election, and then accepts writes again."""
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.nodes[0], name="kept", **QUIET)
             dead, survivor = cluster.settle(), cluster.followers()[0]
             dead.kill9()

@@ -43,7 +43,7 @@ class Case(TestCase):
 class Reading(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(QuickCluster(extra=KEPT).steady())
+        cls.cluster = cls.enterClassContext(QuickCluster(extra=KEPT))
 
     def test_the_same_on_every_node(self):
         cluster = self.cluster
@@ -104,7 +104,7 @@ class Reading(Case):
 
 class NodesStop(Case):
     def test_times_and_streams_of_lines(self):
-        with QuickCluster(extra=KEPT) as cluster:
+        with QuickCluster(extra=KEPT).with_elections() as cluster:
             def lines(node, run):
                 answer = output(node, run, format="lines")
                 self.assertEqual((answer.status, answer.json and answer.json["complete"]), (200, True), answer)
@@ -156,7 +156,7 @@ class NodesStop(Case):
         self.assertTrue(execution["output"].endswith("199999\n200000\n"))
 
     def test_its_node_is_down(self):
-        with QuickCluster(extra=KEPT) as cluster:
+        with QuickCluster(extra=KEPT).with_elections() as cluster:
             run, ran = self.run_once(cluster, "numbers", "seq 1 200000")
             short, ran_short = self.run_once(cluster, "short", "echo short")
             ran.kill9()
@@ -172,7 +172,7 @@ class NodesStop(Case):
                 self.is_whole(node, run, NUMBERS)
 
     def test_its_node_is_silent(self):
-        with QuickCluster(extra=KEPT) as cluster:
+        with QuickCluster(extra=KEPT).with_elections() as cluster:
             run, ran = self.run_once(cluster, "numbers", "seq 1 200000")
             other = next(n for n in cluster.nodes if n is not ran)
             ran.process.send_signal(signal.SIGSTOP)
@@ -182,7 +182,7 @@ class NodesStop(Case):
                 ran.process.send_signal(signal.SIGCONT)
 
     def test_its_node_is_no_member_any_more(self):
-        with QuickCluster(extra=KEPT) as cluster:
+        with QuickCluster(extra=KEPT).with_elections() as cluster:
             run, ran = self.run_once(cluster, "numbers", "seq 1 200000")
             other = next(n for n in cluster.nodes if n is not ran)
             wait_for(lambda: other.delete(f"/api/v1/cluster/nodes/{ran.name}").status in (204, 404), "the removal")

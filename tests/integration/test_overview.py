@@ -103,7 +103,7 @@ class Overview(TestCase):
             self.problem(node.get(f"/api/v1/executions/{run}/output?format=marks&follow=true"), 400, "MALFORMED", "takes no offset")
 
     def test_nodes(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             cluster.nodes[0].create(name="slow", schedule="@manually", command="exec sleep 600")
             ran = cluster.nodes[0].trigger("slow")["id"]
             wait_for(lambda: cluster.nodes[0].execution(ran)["status"] == "running", "the run")

@@ -16,7 +16,7 @@ def hook(name, **more):
 class PassesTest(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = QuickCluster().steady()
+        cls.cluster = QuickCluster()
         node = cls.cluster.nodes[1]
         node.config = node.config.replace("  shell: {}", "  shell: {}\n  http: false")
         cls.cluster.__enter__()

@@ -46,7 +46,7 @@ class PingTest(PingCase):
             self.assertEqual(node.get(url).status, 404)
 
     def test_every_node_takes_pings(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             url = self.create(cluster.leader())
             for node in cluster.nodes:
                 self.assertEqual(node.get(url).status, 200)  # also where the job is not known yet
@@ -90,7 +90,7 @@ class Senders(PingCase):
 
 class Keys(PingCase):
     def test_renewal(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             node = cluster.followers()[0]
             old = self.create(node)
             before = node.get("/api/v1/jobs/nas").json
@@ -113,7 +113,7 @@ class Outages(PingCase):
 
     def test_a_failover_adds_only_its_own_time(self):
         idle_s = 120
-        with Clock() as clock, Cluster(clock=clock) as cluster:
+        with Clock() as clock, Cluster(clock=clock).with_elections() as cluster:
             node = cluster.followers()[0]
             self.create(node, ping={"grace": "1h"})
             opened = node.trigger("nas")["id"]

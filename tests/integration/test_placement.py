@@ -36,7 +36,6 @@ class Placement(TestCase):
     def test_tags(self):
         with self.cluster(n1="zone=a", n2="disk=ssd,zone=a", n3="disk=ssd,zone=b") as cluster:
             for node in cluster.nodes:
-                wait_for(lambda: all(n["version"] for n in self.nodes(node).values()), "the rows of all nodes")
                 seen = self.nodes(node)
                 self.assertEqual({name: n["tags"] for name, n in seen.items()},
                                  {"chronos-1": {"zone": "a"}, "chronos-2": {"disk": "ssd", "zone": "a"},
@@ -73,7 +72,7 @@ class Placement(TestCase):
         return (run["status"], run["reason"]) == ("pending", "no_node")
 
     def test_no_node_until_one_joins(self):
-        with self.cluster(n2="disk=ssd").steady() as cluster:
+        with self.cluster(n2="disk=ssd") as cluster:
             leader = cluster.leader()
             gpu = write(leader, name="gpu", placement={"tags": {"gpu": "yes"}}, **WHERE)
             scheduled = write(leader, name="scheduled", placement={"tags": {"gpu": "yes"}}, **{**WHERE, "schedule": "* * * * * *"},
@@ -95,7 +94,7 @@ class Placement(TestCase):
             for execution in waiting[:3]:
                 self.assertTrue(self.waits(leader, execution))
 
-            fourth = Member(4, peers=cluster.nodes, extra=LEASE).steady()
+            fourth = Member(4, peers=cluster.nodes, extra=LEASE)
             self.tag(fourth, "gpu=yes")
             cluster.nodes.append(fourth)
             fourth.start()
@@ -104,7 +103,7 @@ class Placement(TestCase):
             self.assertEqual(self.runs(leader, gpu, 3), {"chronos-4"})
 
     def test_no_node_until_the_window_is_over(self):
-        with self.cluster(n2="disk=ssd").steady() as cluster:
+        with self.cluster(n2="disk=ssd") as cluster:
             leader, other = cluster.leader(), cluster.followers()[0]
             wanted = {"placement": {"tags": {"gpu": "yes"}}, **WHERE}
             short, forever = write(leader, name="short", catchup_window="2m", **wanted), write(leader, name="forever", **wanted)
@@ -120,7 +119,6 @@ class Placement(TestCase):
 
     def test_tags_that_change_with_a_restart(self):
         with self.cluster(n2="disk=ssd") as cluster:
-            cluster.settle()
             job = write(cluster.leader(), name="ssd", placement={"tags": {"disk": "ssd"}}, **WHERE)
             second, third = cluster.nodes[1], cluster.nodes[2]
             self.assertEqual(self.runs(cluster.leader(), job, 3), {second.name})
@@ -129,7 +127,6 @@ class Placement(TestCase):
                 self.tag(node, text)
                 node.start()
             cluster.settle()
-            wait_for(lambda: not self.nodes(cluster.leader())[second.name]["tags"], "the tags to be gone")
             self.assertEqual(self.runs(cluster.leader(), job, 3), {third.name})
 
 

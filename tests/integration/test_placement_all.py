@@ -15,22 +15,16 @@ THREE = ["chronos-1", "chronos-2", "chronos-3"]
 
 class PlacementAll(TestCase):
     def cluster(self, **tags):
-        cluster = QuickCluster(extra="  lease_timeout: 120s").steady()
+        cluster = QuickCluster(extra="  lease_timeout: 120s")
         for node in cluster.nodes:
             node.environment["CHRONOS_CLUSTER_TAGS"] = tags.get(f"n{node.number}", "")
         return cluster
-
-    def all_have(self, cluster):
-        """Waits until every node knows the executors of all, so that each can get the request."""
-        for node in cluster.running():
-            wait_for(lambda: all(n["executors"] for n in node.get("/api/v1/cluster/nodes").json["nodes"]), "the rows of all nodes")
 
     def runs(self, node, triggered):
         return {run["node_id"]: run for run in (node.execution(one) for one in triggered["executions"])}
 
     def test_a_run_of_each_slot_on_each_node(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader = cluster.leader()
             job = write(cluster.followers()[0], name="everywhere", schedule="* * * * * *", command=COMMAND, placement="all",
                         concurrency="allow")
@@ -49,7 +43,6 @@ class PlacementAll(TestCase):
 
     def test_a_trigger_with_tags(self):
         with self.cluster(n1="disk=ssd", n3="disk=ssd") as cluster:
-            self.all_have(cluster)
             job = write(cluster.leader(), name="ssd", schedule="@manually", command=COMMAND, placement={"all": True, "tags": {"disk": "ssd"}})
             for node in cluster.nodes:  # any node may get the request
                 wait_for(lambda: node.get(f"/api/v1/jobs/{job['id']}").status == 200, "the job to be known")
@@ -74,7 +67,6 @@ class PlacementAll(TestCase):
 
     def test_a_retry_runs_only_on_the_node_that_failed(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader = cluster.leader()
             write(leader, name="job", schedule="@manually", command="test $CHRONOS_NODE_ID != chronos-2", placement="all")
             for one in leader.trigger("job")["executions"]:
@@ -88,7 +80,6 @@ class PlacementAll(TestCase):
 
     def test_a_retry_asks_before_it_repeats_a_lost_node_and_takes_effect_once(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, lost = cluster.leader(), cluster.followers()[0]
             command = f"test $CHRONOS_NODE_ID = {lost.name} && sleep 300"
             write(leader, name="step", schedule="@manually", command=command, placement="all", on_node_loss="fail")
@@ -110,7 +101,6 @@ class PlacementAll(TestCase):
 
     def test_a_success_without_a_node_does_not_cover_its_failure(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, down = cluster.leader(), cluster.followers()[0]
             jobs = {"early": ("false", "failed"), "late": ("sleep 300", "running")}  # "late" fails after the newer run
             for job, (command, status) in jobs.items():
@@ -128,7 +118,6 @@ class PlacementAll(TestCase):
 
     def test_a_retry_includes_a_node_whose_older_run_failed_late(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, late = cluster.leader(), cluster.followers()[0]
 
             def start(job, command, statuses):
@@ -162,7 +151,6 @@ class PlacementAll(TestCase):
 
     def test_a_node_whose_newer_run_was_cancelled_still_owes_its_failure(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, slow = cluster.leader(), cluster.followers()[0]
             write(leader, name="job", schedule="@manually", command="false", placement="all")
             for one in leader.trigger("job")["executions"]:
@@ -182,7 +170,6 @@ class PlacementAll(TestCase):
 
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, lost = cluster.leader(), cluster.followers()[0]
             others = sorted(name for name in THREE if name != lost.name)
             job = write(leader, name="long", schedule="@manually", command="sleep 300", placement="all", on_node_loss="retry")
@@ -212,7 +199,6 @@ class PlacementAll(TestCase):
 
     def test_a_node_that_restarts_within_its_lease(self):
         with self.cluster() as cluster:
-            self.all_have(cluster)
             leader, restarted = cluster.leader(), cluster.followers()[0]
             job = write(leader, name="long", schedule="@manually", command="sleep 300", placement="all")
             triggered = leader.trigger(job["id"])

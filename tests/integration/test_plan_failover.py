@@ -79,7 +79,7 @@ class Failover(TestCase):
         return bool(killed)
 
     def test_each_step(self):
-        numbers, step, cluster = random.Random(SEED), 1, QuickCluster()
+        numbers, step, cluster = random.Random(SEED), 1, QuickCluster().with_elections()
         for node in cluster.nodes:
             node.environment |= {"LD_PRELOAD": str(BUILD / "tests" / "kill_at_step.so"), "KILL_AT": str(node.work / "kill-at")}
         with cluster as self.cluster:

@@ -267,7 +267,7 @@ class Elsewhere(TestCase):
                     self.assertEqual(results, ["ok", "cannot_start" if is_refused else "ok"], (owner, group, mode, use))
 
     def test_each_node_checks_and_a_trial_runs_on_the_chosen_ones(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             node = cluster.followers()[0]
             wait_for(lambda: check(node, command="/no/such")["counts"]["cannot_start"] == 3, "a check on all nodes")
             job = {"name": "everywhere", "schedule": "@daily", "command": "true"}
@@ -276,7 +276,7 @@ class Elsewhere(TestCase):
                 self.assertEqual([node.ended(run)["node_id"] for run in runs], [f"chronos-{name}" for name in names])
 
     def test_the_leader_ends_the_warning_of_a_dead_node(self):
-        with QuickCluster(extra="  lease_timeout: 1h").steady() as cluster:
+        with QuickCluster(extra="  lease_timeout: 1h") as cluster:
             def warns_of_running_nodes(step_s):
                 cluster.step(step_s)
                 check(cluster.leader(), command="true")  # it ends after the automatic checks, which further steps would time out

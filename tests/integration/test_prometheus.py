@@ -149,7 +149,7 @@ class Files(TestCase):
 class Scraping(TestCase):
     def test_three_nodes(self):
         """A scrape that takes longer than INTERVAL fails, and hides the series of its node until the next one. So each check waits."""
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             write(cluster.nodes[0], name="x", schedule="@manually", executor="shell", config={"command": "true"})
             targets = {node: f"127.0.0.1:{node.port}" for node in cluster.nodes}
             with Prometheus(list(targets.values())) as prometheus:

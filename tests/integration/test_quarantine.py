@@ -29,7 +29,7 @@ class ClusterTest(TestCase):
     def cluster(self):
         place = Node()
         self.addCleanup(place.close)
-        cluster = QuickCluster(3, extra=LEASE + config(place.work / "plugins"))
+        cluster = QuickCluster(3, extra=LEASE + config(place.work / "plugins")).with_elections()
         self.addCleanup(cluster.__exit__)
         cluster.__enter__()
         wait_for(lambda: cluster.leader().status()["feature_level"] >= 3, "feature level 3")

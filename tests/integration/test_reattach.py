@@ -61,7 +61,7 @@ class ReattachTest(TestCase):
 class ClusterTest(TestCase):
     def test_each_node_ends_once(self):
         """Whether it leads or follows: the other nodes do not take its runs."""
-        with QuickCluster(extra=EXECUTOR) as cluster:
+        with QuickCluster(extra=EXECUTOR).with_elections() as cluster:
             gate = cluster.nodes[0].work / "gate"
             cluster.nodes[0].create(name="away", schedule="@manually", executor="probe", concurrency="allow",
                                     config={"act": "detached", "gate": str(gate)})

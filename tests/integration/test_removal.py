@@ -77,7 +77,7 @@ class Removal(TestCase):
             node.close()
 
     def test_the_next_leader_gives_it_no_runs(self):
-        with QuickCluster(size=4, extra=LONG).steady() as cluster:
+        with QuickCluster(size=4, extra=LONG) as cluster:
             leader = cluster.settle()
             job = write(leader, name="quick", schedule="@manually", command="true", on_node_loss="fail", concurrency="allow", placement="spread")
             gone = cluster.followers()[0]
@@ -93,7 +93,7 @@ class Removal(TestCase):
 
     def test_it_leaves_when_its_runs_have_ended(self):
         gate = Gate(self)
-        with QuickCluster(extra=LONG).steady() as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, gate.command)
             asked = next(n for n in cluster.nodes if n is not leader and n is not gone)
@@ -117,7 +117,7 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_it_leaves_after_a_lease_at_the_latest(self):
-        with QuickCluster(extra=LONG).steady() as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, "[ $CHRONOS_ATTEMPT = 2 ] || exec sleep 300")
             self.remove(gone, gone)
@@ -135,7 +135,7 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_a_dead_node_leaves_within_a_lease(self):
-        with QuickCluster(extra=LONG).steady() as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, "[ $CHRONOS_ATTEMPT = 2 ] || exec sleep 300")
             gone.kill9()
@@ -146,7 +146,7 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_a_dead_node_without_runs_leaves_at_once(self):
-        with QuickCluster(extra=LONG).steady() as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             gone = cluster.followers()[0]
             gone.kill9()
             self.assertEqual(cluster.leader().delete(f"/api/v1/cluster/nodes/{gone.name}").status, 204)
@@ -154,7 +154,7 @@ class Removal(TestCase):
 
     def test_another_leader_goes_on_with_it(self):
         gate = Gate(self)
-        with QuickCluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).with_elections() as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, gate.command)
             self.remove(leader, gone)
@@ -170,7 +170,7 @@ class Removal(TestCase):
 
     def test_the_leader_drains_once_another_leads(self):
         gate = Gate(self)
-        with QuickCluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).with_elections() as cluster:
             gone = cluster.settle()
             execution, _ = self.run_on(cluster, gate.command, lambda node: node is gone)
             asked = cluster.followers()[0]
@@ -182,7 +182,7 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_an_idle_leader_leaves_at_once(self):
-        with QuickCluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).with_elections() as cluster:
             gone = cluster.settle()
             other = cluster.followers()[0]
             self.assertEqual(other.delete(f"/api/v1/cluster/nodes/{gone.name}").status, 204)
@@ -191,7 +191,7 @@ class Removal(TestCase):
 
     def test_leader_after_leader(self):
         """Each removal closes the links that carry its answer; sent to a follower, and to the leader itself."""
-        with QuickCluster(5, extra=LONG) as cluster:
+        with QuickCluster(5, extra=LONG).with_elections() as cluster:
             for asks_itself in (False, True, False):
                 gone = cluster.settle()
                 asked = gone if asks_itself else cluster.followers()[0]
@@ -203,7 +203,7 @@ class Removal(TestCase):
 
     def test_a_join_takes_it_back(self):
         gate = Gate(self)
-        with QuickCluster(extra=LONG).steady() as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             execution, node = self.run_on_follower(cluster, gate.command)
             self.remove(leader, node)
@@ -222,7 +222,7 @@ class Removal(TestCase):
 
     def test_chronosctl_waits_for_it(self):
         gate = Gate(self)
-        with QuickCluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).with_elections() as cluster:
             leader = cluster.settle()
             _, gone = self.run_on_follower(cluster, gate.command)
             out, told = self.ctl(leader, "--no-wait", gone.name).communicate(timeout=60)

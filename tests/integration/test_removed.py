@@ -34,7 +34,7 @@ class Secure(TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
         self.authority = Revoker(self.folder)
-        self.cluster = QuickCluster()
+        self.cluster = QuickCluster().with_elections()
         for node in self.cluster.nodes:
             self.secure(node)
         self.addCleanup(self.cluster.__exit__)
@@ -64,7 +64,7 @@ class Secure(TestCase):
         """The node returns with its certificate and an empty disk, like a new machine, and asks the others to admit it."""
         node.stop()
         shutil.rmtree(node.data_dir)
-        fresh = self.secure(Member(node.number, peers=others, name=node.name))
+        fresh = self.secure(Member(node.number, peers=others, name=node.name).with_elections())
         self.addCleanup(fresh.close)
         self.cluster.nodes[self.cluster.nodes.index(node)] = fresh.begin()
         node.close()
@@ -101,7 +101,7 @@ class Removed(Secure):
         gone.stop()
         shutil.rmtree(gone.data_dir)
         self.problem(others[0].post(JOIN, {"node_id": gone.name, "address": gone.raft}), 404, "NOT_FOUND", "The node is not refused any more")
-        fresh = self.secure(Member(gone.number, peers=others, name=gone.name))
+        fresh = self.secure(Member(gone.number, peers=others, name=gone.name).with_elections())
         self.addCleanup(fresh.close)
         self.cluster.nodes[self.cluster.nodes.index(gone)] = fresh.begin()
         gone.close()

@@ -104,7 +104,7 @@ class Requests(TestCase):
 
 class Members(TestCase):
     def test_members_are_shown_alike(self):
-        first, second = Member(1, bootstrap=True).steady(), Member(2).steady()
+        first, second = Member(1, bootstrap=True), Member(2)
         self.addCleanup(first.close)
         self.addCleanup(second.close)
         first.start()

@@ -67,7 +67,7 @@ class Resources(TestCase):
             self.assertEqual(node.metric("chronos_paused"), 0)
 
     def test_pause_holds_through_a_change_of_leader(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             leader = cluster.leader()
             follower = next(n for n in cluster.nodes if n is not leader)
             until = cluster.clock.now() + 600

@@ -40,7 +40,7 @@ class RollingRestartTest(TestCase):
         return runs
 
     def test_nothing_is_lost_or_held_back(self):
-        with QuickCluster(extra=CONFIG, now=MIDNIGHT + 1) as cluster:
+        with QuickCluster(extra=CONFIG, now=MIDNIGHT + 1).with_elections() as cluster:
             node = cluster.leader()
             for i in range(JOBS):
                 node.create(name=f"job-{i}", schedule="*/5 * * * *", command="true", concurrency="allow", placement="spread")
@@ -54,7 +54,7 @@ class RollingRestartTest(TestCase):
             self.assertEqual(len(cluster.settle().executions()), len(turns) * JOBS)
 
     def test_a_run_is_cancelled_on_a_node_that_hands_over(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             runs = self.run_on_each(cluster, "sleep 300")
             node = cluster.leader()
             here, = runs[node.name]
@@ -72,7 +72,7 @@ class RollingRestartTest(TestCase):
 
     def test_all_stop_together(self):
         """No node hands leadership to one that is stopping too, because the end of a run cannot be committed while leadership moves."""
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             node = cluster.leader()
             gate = node.work / "gate"
             runs = self.run_on_each(cluster, f"until [ -e {gate} ]; do sleep 0.05; done", 3)

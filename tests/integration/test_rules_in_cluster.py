@@ -85,7 +85,7 @@ class MailTest(StageCase):
 class HealthTest(TestCase):
     def test_held_while_its_only_node_is_down(self):
         clock = self.enterContext(Clock())
-        cluster = Cluster(extra=SCHEDULER, clock=clock).steady()
+        cluster = Cluster(extra=SCHEDULER, clock=clock)
         first, _, gpu = cluster.nodes
         gpu.config = gpu.config.replace("cluster:\n", 'cluster:\n  tags: {gpu: "yes"}\n')
 
@@ -112,11 +112,10 @@ class HealthTest(TestCase):
 
 class ApprovalTest(TestCase):
     def test_one_decision_covers_all_nodes_and_survives_a_new_leader(self):
-        with Cluster().steady() as cluster:
+        with Cluster() as cluster:
             old = cluster.leader()
             wait_for(lambda: old.status()["feature_level"] >= 3, "feature level 3")
             old.create(name="load", schedule="@manually", command="true", placement="all", approval=True)
-            wait_for(lambda: all(node["capacity"] for node in old.get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
             approved, refused = (old.trigger("load")["executions"] for _ in range(2))
             self.assertEqual(old.post("/api/v1/cluster/transfer-leadership", {"node_id": cluster.followers()[0].name}).status, 200)
             cluster.settle()
@@ -138,7 +137,7 @@ class ApprovalTest(TestCase):
 
 class RolloutTest(TestCase):
     def test_a_new_leader_continues_a_rollout(self):
-        cluster = Cluster()
+        cluster = Cluster().with_elections()
         for node in cluster.nodes:
             node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
         with cluster, Fleet(cluster.followers()[0]) as fleet:
@@ -164,7 +163,7 @@ class RolloutTest(TestCase):
 
 class CallTest(TestCase):
     def test_calls_outlive_their_leader(self):
-        with Cluster() as cluster, Receiver() as target:
+        with Cluster().with_elections() as cluster, Receiver() as target:
             leader, follower = cluster.leader(), cluster.followers()[0]
             await_feature_level(follower)
             write(follower, name="remind", schedule="@manually", webhook=target.url, enabled=False)

@@ -161,14 +161,13 @@ class SearchTest(TestCase):
 
 class ClusterTest(TestCase):
     def start(self, cluster):
-        wait_for(lambda: all(node["capacity"] for node in cluster.leader().get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
         cluster.leader().create(name="everywhere", schedule="@manually", command=f"echo first; {LONG}", placement={"all": True})
         cluster.leader().trigger("everywhere")
         for node in cluster.nodes:
             wait_for(lambda: [one["status"] for one in node.executions("everywhere")] == ["success"] * len(cluster.nodes), "the runs")
 
     def test_other_nodes_and_one_that_is_away(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             self.start(cluster)
             asked, (away, _) = cluster.leader(), cluster.followers()
             matches, end = search(asked, "row 2000", limit=1000)
@@ -183,7 +182,7 @@ class ClusterTest(TestCase):
             self.assertIn(f"Node {away.name} did not answer", err)
 
     def test_older_runs_on_all_hosts_are_the_same_on_every_node(self):
-        with QuickCluster(extra=LISTENS).steady() as cluster, Fleet(cluster.leader()) as fleet:
+        with QuickCluster(extra=LISTENS) as cluster, Fleet(cluster.leader()) as fleet:
             fleet.add("web-1")
             fleet.job("all", command="seq 2000; echo NEEDLE; seq 2000")
             runs = [fleet.run("all")["id"] for _ in range(4)]
@@ -203,7 +202,7 @@ class ClusterTest(TestCase):
                 self.assertIn(b"NEEDLE", asked.get(f"{oldest}/output?host=web-1{query}").body)
 
     def test_older_members_are_not_asked(self):
-        cluster = QuickCluster(2).steady()
+        cluster = QuickCluster(2)
         cluster.nodes[0].environment["CHRONOS_TEST_FEATURE_LEVEL"] = "2"
         with cluster:
             self.start(cluster)

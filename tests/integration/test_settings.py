@@ -41,7 +41,7 @@ def plugin(name):
 
 class ClusterCase(TestCase):
     def setUp(self):
-        self.cluster = QuickCluster().steady()
+        self.cluster = QuickCluster()
         self.addCleanup(self.cluster.__exit__)
         self.nodes = self.first, self.second, self.third = self.cluster.nodes
         self.plain = [node.config for node in self.nodes]
@@ -184,7 +184,7 @@ class RestoreTest(TestCase):
 
 class JoinOptionTest(TestCase):
     def test_a_joining_node_knows_its_sources(self):
-        with QuickCluster(2).steady() as cluster:
+        with QuickCluster(2) as cluster:
             first, second = cluster.nodes
             address = setting(first, "cluster.raft.address")[0]
             second.stop()

@@ -128,7 +128,7 @@ class Cluster(TestCase):
         cls.addClassCleanup(lambda: [node.close() for node in cls.nodes])
         cls.users = {name: user_line(name, f"{name}'s pass phrase", role) for name, role in (("ana", "editor"), ("bob", "viewer"))}
         for number in (1, 2, 3):
-            node = Member(number, peers=cls.nodes[:], bootstrap=number == 1).steady()
+            node = Member(number, peers=cls.nodes[:], bootstrap=number == 1)
             tokens = node.work / "tokens"
             tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
             tokens.chmod(0o600)

@@ -41,7 +41,7 @@ def setUpModule():
     unittest.addModuleCleanup(folder.cleanup)
     file = os.path.join(folder.name, "snapshot")
     prepared["size"] = make_snapshot(file)
-    cluster = Cluster()
+    cluster = Cluster().with_elections()
     unittest.addModuleCleanup(cluster.__exit__)
     cluster.nodes[0].arguments = ["--restore-snapshot", file]  # has no effect at a restart
     cluster.__enter__()
@@ -54,6 +54,7 @@ class Joiner(Member):
 
     def __init__(self, number, peers):
         super().__init__(number, peers=peers)
+        self.with_elections()
         self.incoming = self.data_dir / "snapshots" / "incoming"
 
     def received(self):

@@ -38,7 +38,7 @@ class Sending(TestCase):
             self.assertEqual(jobs[0], other)
 
     def test_nodes_behind_the_log(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             behind = cluster.followers()[0]
             behind.kill9()
             fill(cluster.leader())
@@ -59,7 +59,7 @@ class Sending(TestCase):
             behind.kill9()  # the node starts with the new state and log
             behind.start()
             cluster.settle()
-            new = Member(4, peers=cluster.nodes[:])
+            new = Member(4, peers=cluster.nodes[:]).with_elections()
             cluster.nodes.append(new)
             new.start()
             cluster.settle()
@@ -69,7 +69,7 @@ class Sending(TestCase):
     def test_a_node_that_is_too_old(self):
         """The feature level rises while the node is down, and it returns with an older version: it must not accept a snapshot that it
         cannot read."""
-        cluster = Cluster()
+        cluster = Cluster().with_elections()
         first, heard, behind = cluster.nodes
         for node in (heard, behind):
             node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(LEVEL + 1)

@@ -104,7 +104,7 @@ class Taking(TestCase):
                 wait_for(snapshots, "the first snapshot")
 
     def test_while_writes_go_on(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             node = cluster.followers()[0]
             for i in range(300):
                 write(cluster.leader(), name=f"job-{i}", **QUIET)
@@ -269,7 +269,7 @@ class Restoring(TestCase):
         self.assertEqual(self.runs_after("--restore-catch-up"), [1, 2, 3, 4, 5, 6])
 
     def test_a_cluster_that_lives_goes_on(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.leader(), name="kept", **QUIET)
             self.snapshot(cluster.leader())
             first, *others = cluster.nodes
@@ -307,7 +307,7 @@ class Founding(TestCase):
 
     def test_on_the_empty_disk_of_a_member(self):
         """The machine of the first node is installed again with the same file: it must not create a second cluster."""
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             first, *others = cluster.nodes
             write(first, name="kept", **QUIET)
             first.kill9()
@@ -318,7 +318,7 @@ class Founding(TestCase):
             self.assertEqual(first.get("/health").json["leader"], False)
             wait_for(lambda: any(n.status()["is_leader"] for n in others), "the others to elect")
             first.stop()
-            again = Member(1, peers=others, name=first.name)
+            again = Member(1, peers=others, name=first.name).with_elections()
             self.addCleanup(again.close)
             cluster.nodes[0] = again
             again.begin()

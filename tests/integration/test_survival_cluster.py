@@ -15,15 +15,14 @@ class ClusterSurvival(TestCase):
     def form(self, extra="", kills_leader=False):
         """Only the last node has the tag `disk=big`."""
         self.cluster = QuickCluster(extra=extra)
-        if not kills_leader:
-            self.cluster.steady()
+        if kills_leader:
+            self.cluster.with_elections()
         for node in self.cluster.nodes:
             node.environment |= ENVIRONMENT
         self.tagged = self.cluster.nodes[-1]
         self.tagged.config = self.tagged.config.replace("cluster:\n", "cluster:\n  tags: {disk: big}\n", 1)
         self.enterContext(self.cluster)
         wait_for(lambda: all(node.status()["feature_level"] >= 6 for node in self.cluster.nodes), "the feature level")
-        wait_for(lambda: all(node["capacity"] for node in self.cluster.leader().get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
         self.command = Counting(self)
 
     def begin(self, **fields):

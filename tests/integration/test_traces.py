@@ -220,7 +220,7 @@ class Traces(TestCase):
         self.assertEqual(attributes(named(spans, "a")[0])["chronos.status"], "failed")
 
     def test_a_cluster_sends_each_run_once(self):
-        with Collector() as collector, QuickCluster(extra=collector.config()).steady() as cluster:
+        with Collector() as collector, QuickCluster(extra=collector.config()) as cluster:
             write(cluster.leader(), name="a", schedule="@manually", command="true")
             follower = cluster.followers()[0]
             wait_for(lambda: follower.get("/api/v1/jobs/a").status == 200, "the job on a follower")

@@ -55,7 +55,7 @@ class Case(TestCase):
         shutil.copy(node.post("/api/v1/cluster/snapshots").json["file"], self.folder / "snapshot")
 
     def restored(self, number, peers=()):
-        node = Member(number, peers=peers)
+        node = Member(number, peers=peers).with_elections()
         self.addCleanup(node.close)
         node.arguments = ["--restore-snapshot", str(self.folder / "snapshot")]
         return node
@@ -79,7 +79,7 @@ class Addresses(Case):
         wait_for(lambda: sorted(p["address"] for p in leader.status()["peers"]) == sorted(addresses), "the new addresses")
 
     def test_all_change_and_then_swap(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             write(cluster.leader(), name="kept", **QUIET)
             addresses = [f"{NETWORK}.{n}:{free_port(f'{NETWORK}.{n}')}" for n in (11, 12, 13)]
             self.restart_at(cluster, addresses)
@@ -102,7 +102,7 @@ class Addresses(Case):
 
 class Twins(Case):
     def test_a_copy_never_stops_production(self):
-        with QuickCluster() as production:
+        with QuickCluster().with_elections() as production:
             self.tick(production.leader())
             self.snapshot(production.leader())
             self.runs_on(*production.nodes)
@@ -137,7 +137,7 @@ class Twins(Case):
 
     def test_the_old_cluster_starts_late(self):
         """Only the restored node knows the others, and they elect a leader before it calls."""
-        with QuickCluster(size=1) as old:
+        with QuickCluster(size=1).with_elections() as old:
             node, = old.nodes
             self.tick(node)
             self.snapshot(node)
@@ -175,7 +175,7 @@ class OldDisks(Case):
         shutil.move(self.folder / node.name, node.data_dir)
 
     def test_the_leader_repairs_its_followers(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             leader, followers = cluster.leader(), cluster.followers()
             for node in followers:
                 self.copy_disk(node)
@@ -192,14 +192,14 @@ class OldDisks(Case):
             self.assertEqual(warnings(cluster.settle()), "")
 
     def test_the_last_leader_saves_its_data(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             leader = cluster.leader()
             for node in cluster.followers():
                 node.kill9()
             self.assertEqual(leader.post("/api/v1/cluster/snapshots").status, 201)
 
     def test_a_node_with_entries_that_the_leader_lacks_ends(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             leader, followers = cluster.leader(), cluster.followers()
             for node in followers:
                 self.copy_disk(node)

@@ -186,7 +186,7 @@ class Histories(TestCase):
 
     def test_histories(self):
         for seed in range(SEED, SEED + SEEDS):
-            self.numbers, self.count, self.kept, self.story, cluster = random.Random(seed), 0, {}, [], QuickCluster()
+            self.numbers, self.count, self.kept, self.story, cluster = random.Random(seed), 0, {}, [], QuickCluster().with_elections()
             for node in cluster.nodes:
                 key = node.work / "secrets.key"
                 key.write_text("5a" * 32 + "\n")

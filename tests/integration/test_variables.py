@@ -53,7 +53,7 @@ class Variables(TestCase):
             self.assertIn('there is no variable "NOWHERE"', node.get(path).json["error"])
 
     def test_secrets_need_the_key(self):
-        with QuickCluster() as cluster:
+        with QuickCluster().with_elections() as cluster:
             for node in cluster.nodes:
                 self.level_2(node)
             first, second, third = cluster.nodes
@@ -66,7 +66,6 @@ class Variables(TestCase):
                 node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(path)
                 node.start()
             cluster.settle()
-            wait_for(lambda: all(node["capacity"] for node in third.get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
             self.assertEqual(first.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).status, 201)
             job = shell('echo "$PW" | tr s S', PW="${var:PW}")
             wait_for(lambda: second.post("/api/v1/jobs", {"name": "all", **job, "placement": "all"}).status == 201, "the job to be taken")

@@ -622,7 +622,7 @@ class Page(PageCase):
             wait_for(lambda: "No answer" not in page.text(), "the page to find the node again")
 
     def test_a_node_dies(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             gone, here, other = cluster.leader(), *cluster.followers()
             runs = {}
             for name, command in (("short", "seq 100000"), ("long", "exec sleep 600")):
@@ -650,7 +650,7 @@ class Page(PageCase):
             page.sees(f"(?s)short succeeded.*Answered by {other.name}")
 
     def test_cluster(self):
-        with Cluster() as cluster:
+        with Cluster().with_elections() as cluster:
             left, old, last = [cluster.leader(), *cluster.followers()]
             left.create(name="a", schedule="@manually", command="true")
             page = self.show(left, "cluster")
@@ -663,7 +663,7 @@ class Page(PageCase):
             page.sees("2 nodes remain. None of them may fail then")
             page.press(f"Delete {old.name}", "dialog button")
             page.sees("2 nodes online")
-            gone = Member(4).begin()
+            gone = Member(4).with_elections().begin()
             cluster.nodes.append(gone)
             page.press("Add a node")
             page.press("Add a node that is already configured")

@@ -163,10 +163,9 @@ class Health(PageCase):
             page.sees(r"OK\.")
 
     def test_a_node_that_fails(self):
-        with QuickCluster().steady() as cluster:
+        with QuickCluster() as cluster:
             node, bad = cluster.leader(), cluster.followers()[0].name
             node.create(name="fleet", schedule="@manually", placement="all", command=f"[ $CHRONOS_NODE_ID != {bad} ]")
-            wait_for(lambda: all(one["capacity"] for one in node.get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
             for run in node.trigger("fleet")["executions"]:
                 node.ended(run)
             page = self.agree(node, "fleet", "failing")

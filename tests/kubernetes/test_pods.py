@@ -26,7 +26,7 @@ class PodCase(RunCase):
 class Failover(PodCase):
     def setUp(self):
         self.namespace = self._testMethodName.replace("_", "-")
-        self.nodes = Cluster()
+        self.nodes = Cluster().with_elections()
         extra = settings(self.cluster, {self.namespace: "restricted"}, {"lease_timeout": "10s"})
         for node in self.nodes.nodes:
             node.config = node.config.replace("executors:\n  shell: {}\n", extra)

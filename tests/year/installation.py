@@ -50,7 +50,7 @@ class Installation(contextlib.ExitStack):
         (folder / "tokens").chmod(0o600)
         self.tls = ssl.create_default_context(cafile=authority.certificate)
         self.tls.verify_flags |= NO_CHECK_TIME
-        self.cluster = self.push(Cluster(3, clock=clock))
+        self.cluster = self.push(Cluster(3, clock=clock).with_elections())
         self.nodes: dict[str, Member] = {node.name: node for node in self.cluster.nodes}
         for number, node in enumerate(self.cluster.nodes):
             peers = json.dumps([peer.raft for peer in self.cluster.nodes[:number]])

@@ -48,7 +48,7 @@ class Stage:
         self.patience_s = None  # for wait_for
 
     def make_cluster(self, size, config, now):
-        cluster = Cluster(size, config, self.cleanup.enter_context(Clock(now)))
+        cluster = Cluster(size, config, self.cleanup.enter_context(Clock(now))).with_elections()
         if size == 1:  # without an address it founds its cluster at once
             cluster.nodes[0].config = cluster.nodes[0].config.replace(f"    address: {cluster.nodes[0].raft}\n", "")
         return cluster
