@@ -32,7 +32,6 @@ from bisect import bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from faults import CLOCK_SEEN_S
 from harness import instant
 from jobs import SPANNING_S
 from nodes import ELECTION_S, LEASE_S
@@ -341,7 +340,7 @@ class JobCheck:
     def check_run(self, run):
         status, reason = run.status, run.reason
         clocks = [d for d in self.disturbances if d.kind.startswith("clock")]
-        if run.is_misdated() and not disturbed(clocks, run.slot - CLOCK_SEEN_S, run.slot):
+        if run.is_misdated() and not disturbed(clocks, run.slot - CLOCK_TOLERANCE_S, run.slot):
             self.verdict.untrue.append(f"{run} has an id of {run.decided - run.slot:.0f} s after it, so lists have it in a wrong place")
         concurrency = self.job["concurrency"]
         if status == "success":

@@ -9,12 +9,13 @@ import json
 import sys
 from pathlib import Path
 
-from check_hosts import REPORT_S, Verdict, clock, group
+from check_hosts import Verdict, clock, group
 from nodes import LEASE_S
 
 # The lease, less scheduler.grace, the node's margin, and the age of its newest heartbeat; a second each. The node then ends its commands.
 CUTOFF_S = LEASE_S - 3
 RENEWAL_S = 1.0  # after a silence, a node renews its lease with its next heartbeat
+REPORT_S = 2.0  # from the end of a command until the cluster has its result; a silence of the node adds its own length
 SPAWN_S = 0.5  # a command that was being started when its supervisor died can still record its start
 LOSSES = ("power cut", "supervisor killed", "removal")
 

@@ -236,6 +236,10 @@ class AllSlots(Judged):
     def test_an_id_of_a_clock_that_was_ahead(self):
         self.add(4, decided=3600)
         self.only("untrue")
+        self.disturbances.append(Disturbance("clock_jump", BASE - 9, BASE - 2, False))
+        self.only("untrue")  # the clock has been right for 6 s
+        self.disturbances.append(Disturbance("clock_jump", BASE - 1, BASE, False))
+        self.good()
 
     def test_a_run_that_never_ends(self):
         self.runs[4]["status"] = "running"

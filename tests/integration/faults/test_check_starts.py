@@ -29,8 +29,8 @@ class Starts(unittest.TestCase):
     def test_a_power_cut_loses_only_an_unreported_result(self):
         ended = (*REPEATED, (1, "end", 110))
         self.assertFalse(verdict_of(ended, ("power cut", 111, 111)).lines())
-        self.assertTrue(verdict_of(ended, ("power cut", 117, 117)).lines())
-        self.assertFalse(verdict_of(ended, ("power cut", 117, 117), ("silence", 110, 113)).lines())
+        self.assertTrue(verdict_of(ended, ("power cut", 114, 114)).lines())
+        self.assertFalse(verdict_of(ended, ("power cut", 114, 114), ("silence", 110, 113)).lines())
 
     def test_a_failure_is_retried(self):
         self.assertFalse(verdict_of((*REPEATED, (1, "failure", 101))).lines())
