@@ -3,11 +3,12 @@
 import itertools
 import os
 import random
+import shutil
 import time
 import unittest
 
 from counting import ENVIRONMENT, Counting, files_with_secret, is_whole
-from harness import Node, TestCase, wait_for
+from harness import BUILD, Node, TestCase, wait_for
 
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 VICTIMS = ("daemon", "supervisor", "both")
@@ -24,10 +25,7 @@ class Kills(TestCase):
         self.node.create(name="owner", schedule="@manually", command="ps -o ppid= -p $PPID")
 
     def await_supervisor(self):
-        """Until a new supervisor is ready, the daemon runs commands itself. If one was killed during its start, that lasts a minute."""
-        if "the supervisor did not start" in self.node.log():
-            self.assertEqual(self.node.stop(), 0)
-            self.node.start()
+        """Until a new supervisor is ready, the daemon runs commands itself."""
         wait_for(lambda: int(self.node.ended(self.node.trigger("owner")["id"])["output"]) in self.node.supervisors(), "a supervisor to take commands")
 
     def reach(self, step, run, command):
@@ -71,6 +69,22 @@ class Kills(TestCase):
         self.assertLessEqual(len(command.starts()), 1 if victim == "daemon" or step == "cancelled" else len(done["attempts"]), done)
         if step != "cancelled":
             self.assertTrue(is_whole(self.node.get(f"/api/v1/executions/{run}/output").body.decode()), done)
+
+    def test_a_supervisor_is_killed_during_its_start(self):
+        self.assertEqual(self.node.stop(), 0)
+        programs, helpers = self.node.work / "bin", self.node.work / "lib/chronos"
+        programs.mkdir()
+        self.node.program = shutil.copy(self.node.program, programs)
+        shutil.copytree(BUILD / "lib/chronos", helpers)
+        (helpers / "chronos-supervisor").rename(helpers / "real")
+        (helpers / "chronos-supervisor").write_text("#!/bin/sh\nkill -9 $$\n")
+        (helpers / "chronos-supervisor").chmod(0o755)
+
+        self.node.start()
+        self.assertIn("the supervisor did not start", self.node.log())
+        (helpers / "real").rename(helpers / "chronos-supervisor")
+        self.await_supervisor()
+        self.try_kill("daemon", "running")
 
     def test_each_victim_at_each_step(self):
         cases = list(itertools.product(VICTIMS, STEPS))

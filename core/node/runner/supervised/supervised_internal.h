@@ -32,6 +32,7 @@ struct supervisors {
     struct supervisor_link *links;
     struct supervisor_link *current; /* for new commands, once it is ready; NULL: none */
     int64_t start_at_ms;             /* monotonic: without `current`, when the next one may be started */
+    int64_t start_wait_ms;           /* from the newest start until start_at_ms */
     uv_timer_t timer;
     uv_prepare_t flush;
     int open_handles;

@@ -10,6 +10,7 @@
 #include "exec/supervisor/watch.h"
 #include "lib/base/encoding.h"
 #include "lib/base/system_clock.h"
+#include "lib/base/time_order.h"
 #include "lib/base/timer.h"
 #include "node/runner/supervised/supervised_internal.h"
 
@@ -18,7 +19,9 @@ enum {
     /* The guardian kills the commands of a lost supervisor at once. Their attempts end so much later, because the
      * cluster may then repeat them. */
     KILLED_AFTER_MS = 500,
-    START_AGAIN_MS = 60 * 1000, /* after a supervisor that could not work */
+    /* The wait after a failed start doubles. It begins short, because commands have no supervisor meanwhile. */
+    START_WAIT_MIN_MS = 250,
+    START_WAIT_MAX_MS = 60 * 1000,
     /* The node cancels its runs LEASE_MARGIN_MS earlier than it must. A supervisor steps in a little after that. */
     LEASE_RESERVE_MS = LEASE_MARGIN_MS / 2,
 };
@@ -88,8 +91,10 @@ static void start_if_missing(struct runner *runner)
     if (!is_wanted || runner_now_ms(runner) < all->start_at_ms)
         return;
 
+    all->start_wait_ms = earlier(later(2 * all->start_wait_ms, START_WAIT_MIN_MS), START_WAIT_MAX_MS);
+    all->start_at_ms = runner_now_ms(runner) + all->start_wait_ms;
+
     struct error err;
-    all->start_at_ms = runner_now_ms(runner) + START_AGAIN_MS;
     if (start_supervisor(runner, &err) != STATUS_OK)
         warn_unsupervised(err.message);
 }
@@ -232,7 +237,7 @@ void supervisors_note_loss(struct supervisor_link *link)
 
     all->current = NULL;
     if (link->is_ready)
-        all->start_at_ms = 0;
+        all->start_at_ms = all->start_wait_ms = 0;
     else
         warn_unsupervised("the supervisor did not start");
     start_if_missing(runner);
