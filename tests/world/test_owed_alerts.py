@@ -300,6 +300,22 @@ class Stops(Case):
         self.follow("chronosctl retry --all --yes")
         self.assertEqual((self.problems(), sorted(run["params"]["who"] for run in self.successes("step"))), ([], ["b", "c"]))
 
+    def test_an_alert_of_a_step_has_its_problem_during_the_pause(self):
+        self.job("first", schedule=EACH_MINUTE, every_run_counts=True)
+        self.job("step", depends_on=["first"], every_run_counts=True)
+        self.out("job", "pause", "first", "--for", "200s")
+        self.minutes()
+        self.assertEqual((self.told(), self.problems()), ([], []))
+
+        self.notifier("steps", on=["blocked", "recovered"])
+        self.minutes()
+        self.assertEqual((self.events("steps")[-1]["event"], self.problems("job_name")), ("blocked", [("step",)]))
+        self.follow(self.problems()[0]["command"])
+        self.assertEqual((self.events("steps")[-1]["event"], self.problems(), len(self.successes("step"))), ("recovered", [], 2))
+
+        self.minutes(2)
+        self.assertEqual(self.problems("job_name", "blocks"), [("first", ["step"])])
+
     def test_a_long_pause_reopens_no_work_of_a_step(self):
         self.job("first", schedule=EACH_MINUTE)
         self.job("step", depends_on=["first"], every_run_counts=True)

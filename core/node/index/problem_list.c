@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "model/scope.h"
 #include "node/views/line_group.h"
+#include "node/views/paused_cause.h"
 #include "state/differences/rows.h"
 #include "state/tables.h"
 
@@ -82,7 +83,7 @@ static bool add_problem(void *arg, const struct problem *problem)
     if (!a->has_effects && line_group_hides(a->view, a->reader->scope, problem))
         return true;
     if (!a->has_effects && a->status == STATUS_OK)
-        a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);
+        a->status = problem_is_listed_with_cause(a->reader, a->view, problem, &is_effect, a->err);
     if (a->status != STATUS_OK)
         return false;
     const int64_t culprit = problem_is_echo(problem) ? problem->failed.culprit : problem->blocked.culprit;

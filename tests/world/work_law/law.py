@@ -155,12 +155,5 @@ def alerts_match(story, problems):
             yield f"a job with a problem has no open alert: {job.key}"
         is_on_its_way = any(work.job is job and (is_resumed(story, work) or is_triggered_again(story.ledger, work)) for work in story.in_progress)
         is_listed = own or any(job.name in problem["blocks"] for problem in problems)
-        if is_open == {True} and not is_listed and not is_on_its_way and not is_blocked_in_pause(story, job, events[-1]):
+        if is_open == {True} and not is_listed and not is_on_its_way:
             yield f"a job without a problem has an open alert: {job.key}"
-
-
-def is_blocked_in_pause(story, job, event):
-    """The parent's problem opens when its pause ends. Until then, only the step's own list has the problem that `blocked` names."""
-    if event["event"] != "blocked" or not story.is_now("paused", job.parent.key):
-        return False
-    return any(problem["id"] == event["problem"] for problem in story.api("GET", f"/problems?job={job.id}")["problems"])

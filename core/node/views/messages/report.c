@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/text/safe.h"
 #include "node/views/mutes.h"
+#include "node/views/paused_cause.h"
 #include "state/health/lapses.h"
 #include "state/homes/homes.h"
 #include "state/hosts/read.h"
@@ -121,7 +122,7 @@ static enum status find_covered(const struct report *report, uint64_t serial)
 static enum status add_problem(struct report *report, const struct problem *problem)
 {
     bool is_effect = false;
-    TRY(state_problem_is_effect(report->r->view, problem, &is_effect, report->r->err));
+    TRY(problem_is_listed_with_cause(&report->r->health, report->r->view, problem, &is_effect, report->r->err));
     if (problem->is_dismissed || problem_is_echo(problem))
         return STATUS_OK;
     if (is_effect && find_covered(report, (uint64_t)problem->blocked.culprit) == STATUS_OK)
