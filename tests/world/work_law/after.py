@@ -1,6 +1,11 @@
 """Stories whose first job has `@after`. Each time that the job announces as its next run is work that was asked for, and the chain of runs neither
 stops nor gets ahead of the ends in the journal."""
+import math
+
 from harness import instant, rfc3339
+
+from work_law import quiet
+from work_law.journal import Span
 
 SEEDS = range(1_000_000, 2_000_000)
 WAIT_S = 25  # longer than the time between two looks, so the story sees each announcement
@@ -32,12 +37,53 @@ def due_after_absence(story):
     return next((time for time in times if time > story.asked_until and any(-0.01 < time - end < WAIT_S for end in ends)), None)
 
 
-def due_in_pause(story):
-    """A paused job announces nothing, but the times that it drops can count."""
-    for dropped in reversed(story.api("GET", f"/jobs/{story.first.id}/missed")["missed"]):
-        if dropped["reason"] == "paused":
-            times = (round(instant(dropped["last"]) - WAIT_S * back, 3) for back in reversed(range(dropped["count"])))
-            yield from (time for time in times if time > story.asked_until)
+def next_due(story, runs):
+    """As the manual says: WAIT_S after the last due time, the enabling, or the end of any run. Infinite while a run is open."""
+    delays = story.ledger.spans["disabled", story.first.key] + [Span(begin_of(run), end_of(story, run)) for run in runs]
+    time = story.asked_until + WAIT_S
+    for delay in sorted(delays, key=lambda span: span.begin):
+        if delay.begin < time:
+            time = max(time, delay.end + WAIT_S)
+    return round(time, 3)
+
+
+def begin_of(run):
+    return instant(run["scheduled_time"]) if run["trigger"] in ("schedule", "catchup") else quiet.opened(run["id"])
+
+
+def end_of(story, run):
+    """The wait for an absent host after the last attempt does not count."""
+    if not run["completed_at"]:
+        return math.inf
+    hosts = story.api("GET", f"/executions/{run['id']}/hosts")["hosts"] if "hosts" in run else []
+    return max((instant(host["completed_at"]) for host in hosts if host["attempts"]), default=instant(run["completed_at"]))
+
+
+def listed_as_paused(story):
+    ranges = [one for one in story.api("GET", f"/jobs/{story.first.id}/missed")["missed"] if one["reason"] == "paused"]
+    return {round(instant(one["last"]) - WAIT_S * back, 3) for one in ranges for back in range(one["count"])}
+
+
+def follow_pause(story):
+    """A paused job announces nothing, but the times that it drops can count. So the story calculates them. It takes only their milliseconds from
+    the history, because the leader counts from the log entry about an end."""
+    if not story.ledger.spans["paused", story.first.key]:
+        return
+    runs, listed = story.node.executions(story.first.id), listed_as_paused(story)
+    while True:
+        due = next_due(story, runs)
+        time = next((time for time in listed if abs(time - due) < quiet.MOMENT_S), None)
+        is_surely_paused = all(story.ledger.holds("paused", story.first.key, due + by) for by in (-quiet.MOMENT_S, quiet.MOMENT_S))
+        if not time and not (is_surely_paused and due + quiet.MOMENT_S <= story.now):
+            return
+        story.ask_due(time or due)
+
+
+def paused_times_match(story):
+    listed = listed_as_paused(story)
+    asked = {work.time for work in story.ledger.work if work.origin == "schedule" and story.ledger.holds("paused", story.first.key, work.time)}
+    yield from (f"the history lacks a due time in a pause: {rfc3339(time)}" for time in sorted(asked - listed))
+    yield from (f"a pause has dropped a time that was not due: {rfc3339(time)}" for time in sorted(listed - asked))
 
 
 def is_postponed(story):
@@ -58,13 +104,13 @@ def follow(story):
         story.ask_due(story.announced)
         story.announced = None
     if not story.is_now("outage", None):
-        for time in due_in_pause(story):
-            story.ask_due(time)
+        follow_pause(story)
         time = story.api("GET", f"/jobs/{story.first.id}")["next_run"]
         story.announced = instant(time) if time and instant(time) > story.asked_until else None
 
 
 def violations(story):
+    yield from paused_times_match(story)
     first = story.first
     is_idle = not any(run["job_id"] == first.id for run in story.runs) and not any(story.is_now(what, first.key) for what in ("paused", "disabled"))
     if is_idle and not (story.announced and story.announced <= story.now + WAIT_S + 0.001):

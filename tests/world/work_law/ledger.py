@@ -192,8 +192,8 @@ class Ledger:
         if self.outlasts_drain(work):
             return NO
         if any(span.begin <= work.open.begin and work.open.end <= span.end for span in self.spans["drained", work.machine]):
-            if work.job.fields.get("every_run_counts"):
-                return MAYBE  # a trigger or a call: a person has asked for it during the drain
+            if work.origin == "trigger" and work.job.fields.get("every_run_counts"):
+                return MAYBE  # a person has asked for it during the drain
             return MAYBE if self.met("absent", host, work.open) or self.met("outage", None, work.open) else YES
         return MAYBE if self.met("drained", host, work.open) else NO
 

@@ -32,7 +32,7 @@ def mute(story):
 
 
 def opened(identifier):
-    return sum(ID_DIGITS.index(digit) * 32**place for place, digit in enumerate(reversed(identifier.removeprefix("prob_")[:10]))) / 1000
+    return sum(ID_DIGITS.index(digit) * 32**place for place, digit in enumerate(reversed(identifier.rpartition("_")[2][:10]))) / 1000
 
 
 def may_be_muted(story, job, problem):
