@@ -135,7 +135,8 @@ class Cluster:
                 process, since = self.settled.get(node, (None, None))
                 if process is not node.process and since == row["since"]:
                     return False
-                seen[node] = node.process, row["since"]
+                if isinstance(node, Member):  # a node of the world restarts in no time, so its `since` can repeat
+                    seen[node] = node.process, row["since"]
         self.settled |= seen
         return True
 
