@@ -93,6 +93,23 @@ class Lines(TestCase):
         run, = wait_for(lambda: [r for r in self.node.executions(job) if r["scheduled_time"].startswith(stamp) and r["status"] not in ("pending", "running")], stamp)
         return run["status"], run.get("reason"), [row["host"] for row in self.node.get(f"/api/v1/executions/{run['id']}/hosts").json["hosts"]]
 
+    def test_only_a_guard_excuses_exit_code_1(self):
+        self.host("h", lines=f"0 4 * * * {USER} test -d /absent && false a\n0 5 * * * {USER} test -d / && false b\n")
+        jobs = self.adopt(2)
+        self.assertEqual(self.run_at(jobs["a"], 0, 4)[:2], ("success", "skips_rest"))
+        self.assertEqual(self.run_at(jobs["b"], 0, 5)[0], "failed")
+
+    def test_a_small_step_back_repeats_no_minute_of_cron(self):
+        notes = self.node.work / "notes"
+        host = self.host("h", line=f"0 * * * * {USER} echo ran >>{notes}\n")
+        job, = self.adopt(1).values()
+        self.clock.set(START - 60)
+        self.assertEqual(host.call("reload").returncode, 0)
+        wait_for(lambda: "the wall clock was set back" in host.log(), "the agent to see the step")
+        self.clock.step(START - 12 - self.clock.now())
+        self.assertEqual(host.call("reload").returncode, 0)
+        self.assertEqual((self.run_at(job, 0, 1)[0], notes.read_text()), ("success", "ran\n"))
+
     def test_edited_lines_go_back_to_cron(self):
         text = f"TO=old\nDB_PASSWORD=one\n0 4 * * * {USER} echo a\n0 4 * * * {USER} echo b\n"
         host = self.host("h", two=text, copy=f"0 4 * * * {USER} echo c\n")
