@@ -118,13 +118,22 @@ class Clocks(Hosts):
         self.assertEqual([(run["status"], run["reason"]) for run in self.node.executions("one")], [("skipped", "clock_ahead"), ("success", None)])
         self.assertEqual({run["status"] for run in self.node.executions("all")}, {"success"})
 
-    def test_the_own_result_of_a_time_counts_after_an_early_one(self):
-        self.noting("job", f"test ! -e {self.folder}/broken", schedule="* * * * *", autonomous=True)
+    def test_a_small_correction_repeats_no_early_run(self):
+        self.noting("job", schedule="* * * * *", autonomous=True)
         self.fleet.agents["web-1"].skew(50)
         wait_for(self.starts, "the early run")
         self.fleet.agents["web-1"].skew(0)
-        (self.folder / "broken").touch()
         self.node.clock.step(75)
+        self.assertEqual([(run["status"], run["reason"]) for run in self.node.executions("job")], [("skipped", "clock_ahead"), ("success", None)])
+        self.assertEqual((len(self.starts()), self.problems()), (1, []))
+
+    def test_the_own_result_of_a_time_counts_after_an_early_one(self):
+        self.noting("job", f"test ! -e {self.folder}/broken", schedule="41 * * * *", autonomous=True)
+        self.fleet.agents["web-1"].skew(350)
+        wait_for(self.starts, "the early run")
+        self.fleet.agents["web-1"].skew(0)
+        (self.folder / "broken").touch()
+        self.node.clock.step(375)
         self.assertEqual([run["status"] for run in self.node.executions("job")], ["failed", "success"])
 
     def test_a_node_that_was_a_day_ahead_leaves_nothing_missed(self):
