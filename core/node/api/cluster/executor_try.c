@@ -6,7 +6,7 @@
 
 #include "lib/base/logging.h"
 #include "lib/plugin/descriptions.h"
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/executor_check.h"

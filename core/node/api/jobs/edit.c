@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/request/executor_check.h"
 #include "node/job/masks.h"

@@ -9,7 +9,7 @@
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/finished.h"

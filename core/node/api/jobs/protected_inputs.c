@@ -3,7 +3,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/loop/budget.h"
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/request/output_rights.h"
 #include "node/job/masks.h"

@@ -7,7 +7,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/time_order.h"
 #include "model/trial/outputs.h"
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
 #include "node/api/preflight/trial_values.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/executor_check.h"

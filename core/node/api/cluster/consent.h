@@ -1,6 +1,6 @@
 /* What saving a command has to do with root's consent (state/consent/consent.h). Loop thread. */
-#ifndef CHRONOS_NODE_API_JOBS_CONSENT_H
-#define CHRONOS_NODE_API_JOBS_CONSENT_H
+#ifndef CHRONOS_NODE_API_CLUSTER_CONSENT_H
+#define CHRONOS_NODE_API_CLUSTER_CONSENT_H
 
 #include "lib/base/messages/warnings.h"
 #include "lib/options/schema.h"

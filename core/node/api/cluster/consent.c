@@ -1,5 +1,5 @@
 /* The node that is asked need not be the node that runs the command, so it also reads the users of the others. */
-#include "node/api/jobs/consent.h"
+#include "node/api/cluster/consent.h"
 
 #include <stdlib.h>
 #include <string.h>
