@@ -3,15 +3,22 @@ import unittest
 
 from world import Agent, Node, Stage, listens
 
+from consent_list import ConsentList
 from laws import world
 from laws.case import Laws
 from laws.operations import NothingToDo
+from laws.sandbox import CONSENT
 from laws.stage import MARKERS
 
 
 class World(Stage, world.World):
     """Real nodes check the laws 6 and 7, which are about chronosctl, and 10, which needs a second node."""
     own_jobs, can_reboot = MARKERS, True
+
+    def start(self):
+        self.consent = ConsentList(self.node, "jobs")
+        self.consent.write(CONSENT)
+        return super().start()
 
     def make_cluster(self, size, config, now):
         return super().make_cluster(1, config, now)
@@ -58,7 +65,7 @@ class World(Stage, world.World):
 
 class LawsTest(Laws, unittest.TestCase):
     new_world, seeds, laws = World, 6, Laws.laws - {6, 7, 10}
-    more_seeds = (101,)
+    more_seeds = (101, 203)
     kept_steps = ("handover-during-trigger.json", "replay-behind-held-trigger.json", "replay-for-missed-host.json", "two-rounds-for-one-time.json",
                   "replaced-before-last-host.json", "resume-without-output.json", "approved-on-pinned-node.json",
                   "round-behind-unapproved-resume.json", "small-clock-steps.json")

@@ -23,14 +23,16 @@ from laws.pictures import check_rename
 from laws.pipeline_operations import draw_pipeline, region
 from laws.pipelines import check_pipeline
 from laws.records import check_records
+from laws.sandbox import check_sandbox
 from laws.world import AFTER, Violation
 
 # In the order of checking: the last two send changes.
 LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts,
-        11: check_records, 12: check_machines, 7: check_export, 6: check_apply}
+        11: check_records, 12: check_machines, 13: check_sandbox, 7: check_export, 6: check_apply}
 EVENTUAL = {1, 2, 10, 11}  # metrics, messages and the output of hosts follow a moment after the runs, and a node needs time to attach
 STEPS = 24
 AFTER_FROM_SEED = 100
+AGREEMENTS_FROM_SEED = 200
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
 performed = collections.Counter()
@@ -53,6 +55,8 @@ def draw_sequence(seed):
     steps, numbers = draw_steps(seed), random.Random(f"options {seed}")
     steps = [{**step, "do": "trigger_while_drained"} if step["do"] == "trigger" and seed % 6 in (0, 5) else step for step in steps]
     steps = [{**step, "fields": step["fields"] | draw_options(numbers)} if step["do"] == "create" else step for step in steps]
+    if seed >= AGREEMENTS_FROM_SEED:
+        steps.insert(-STEPS // 2, {"do": "allow_sandbox", "job": KEYS[0]})
     numbers = random.Random(f"nodes {seed}")
     return [{**step, "fields": draw_node(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
 

@@ -116,6 +116,8 @@ class World(Stage):
         self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
         self.pipeline = None  # only in the sequences about one
         self.attempts_before = 0  # how many had started when this step began
+        self.consent = None  # a ConsentList; real nodes have none, because it needs a root guardian
+        self.agreements = {}  # by the id of a job: how many attempts had started at its newest allow-sandbox
         self.companion = None
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down

@@ -129,7 +129,7 @@ static const struct sample {
     {"/api/v1/jobs/:job/enable", METHOD_POST, A "/enable", NULL, "job.enable"},
     {"/api/v1/jobs", METHOD_POST, "/api/v1/jobs", "{\"name\":\"p\",\"schedule\":\"@daily\",\"ping\":{}}", "job.create"},
     {"/api/v1/jobs/:job/renew-ping-url", METHOD_POST, "/api/v1/jobs/p/renew-ping-url", NULL, "job.renew_ping_url"},
-    {"/api/v1/jobs/:job/allow-sandbox", METHOD_POST, A "/allow-sandbox", NULL, "job.allow_sandbox"},
+    {"/api/v1/jobs/:job/allow-sandbox", METHOD_POST, NULL, NULL, NULL}, /* level 7: world/test_consent.py */
     {"/api/v1/jobs/:job/rollback/:version", METHOD_POST, A "/rollback/1", NULL, "job.rollback"},
     {"/api/v1/jobs/:job/backfill", METHOD_POST, A "/backfill",
      "{\"from\":\"2026-01-01T00:00:00Z\",\"to\":\"2026-01-02T00:00:00Z\"}", "job.backfill"},

@@ -1,0 +1,137 @@
+# ctest: once
+"""Root's consent belongs to one machine of a cluster. world/test_consent.py has the rules of a single node."""
+import os
+import socket
+import threading
+import unittest
+from contextlib import suppress
+
+from consent_list import ConsentList
+from harness import wait_for
+from members import Member, QuickCluster
+from root_guardian import Machine
+from test_homes import create, run
+from test_jobs_user import JOBS, NODE, ServiceCase
+
+WHERE = "id -un; grep NoNewPrivs /proc/self/status"  # only the sandbox has that flag
+
+
+class ConsentTest(ServiceCase):
+    def setUp(self):
+        self.cluster = QuickCluster()
+        self.first, self.second, self.third = self.cluster.nodes
+        for node in self.cluster.nodes:
+            self.service(node=node)
+            node.consent = ConsentList(node, JOBS.pw_name)
+            self.serve_commands(node)
+        self.addCleanup(self.cluster.__exit__)
+        self.cluster.__enter__()
+        self.await_nodes()
+
+    def await_nodes(self):
+        def announced():
+            return [node for node in self.first.get("/api/v1/cluster/nodes").json["nodes"] if node["hostname"]]
+        wait_for(lambda: len(announced()) == len(self.cluster.nodes), "each node to take runs")
+
+    def serve_commands(self, node):
+        """As chronos-commands.socket does."""
+        machine, guardians = Machine(node.consent.path.parent), []
+        node.consent.write()
+        listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
+        listener.bind(str(node.consent.socket))
+        os.chown(node.consent.socket, NODE.pw_uid, NODE.pw_gid)
+        listener.listen()
+
+        def accept():
+            with suppress(OSError):
+                while True:
+                    with listener.accept()[0] as connection:
+                        guardians.append(machine.start_guardian(connection))
+
+        def stop():
+            listener.shutdown(socket.SHUT_RDWR)
+            thread.join()
+            for guardian in guardians:
+                guardian.communicate()
+        thread = threading.Thread(target=accept)
+        thread.start()
+        self.addCleanup(stop)
+
+    def place_of(self, one):
+        self.assertEqual(one["status"], "success", one)
+        user, _, is_sandboxed = one["output"].split()
+        return one["node_id"], user, "sandbox" if is_sandboxed == "1" else "outside"
+
+    def obstacles(self, node=""):
+        return {one["name"]: one["summary"] for one in self.first.get(f"/api/v1/cluster/failover?consistent=true{node and '&node=' + node}").json["obstacles"]}
+
+    def drain(self, node, is_drained=True):
+        self.assertEqual(self.first.patch(f"/api/v1/cluster/nodes/{node.name}", {"drained": is_drained}).status, 204)
+
+    def test_runs_go_to_a_node_with_the_consent(self):
+        self.third.consent.write("root")
+        for asked in (self.third, self.first, self.second):
+            asked.get("/api/v1/jobs?consistent=true")
+            create(asked, asked.name, WHERE, user="root", preflight=asked is self.third)
+            self.assertEqual(self.place_of(run(asked, asked.name)), ("chronos-3", "root", "outside"))
+        create(self.first, "plain", WHERE)
+        self.assertEqual(self.place_of(self.first.ended(self.first.trigger("plain", config={"user": "root"})["id"])), ("chronos-3", "root", "outside"))
+        self.assertEqual(self.first.patch("/api/v1/jobs/chronos-3", {"timeout": "1m"}).status, 200)
+
+        pinned = {"name": "pinned", "schedule": "@manually", "command": "true", "user": "root", "placement": {"node": "chronos-2"}}
+        self.problem(self.second.post("/api/v1/jobs", pinned), 422, "INVALID", "allow-user root")
+        self.assertRegex(str(self.first.post("/api/v1/jobs?dry_run=true", pinned).json["warnings"]), "chronos-2 cannot run it: .* allow-user root")
+        checked = self.first.post("/api/v1/jobs:check", pinned | {"placement": "any"}).json["places"]
+        self.assertEqual({one["name"]: one["result"] for one in checked}, {"chronos-1": "cannot_start", "chronos-2": "cannot_start", "chronos-3": "ok"})
+
+        obstacles = self.obstacles("chronos-3")
+        self.assertEqual(obstacles.keys(), {"chronos-1", "chronos-2", "chronos-3"})
+        self.assertIn("needs chronos-3; it cannot start on chronos-1", obstacles["chronos-2"])
+        self.first.consent.follow(obstacles["chronos-2"])
+        wait_for(lambda: not self.obstacles(), "the first node to become fit")
+
+        for i, asked in enumerate((self.first, self.first, self.third, self.third)):
+            create(asked, f"job-{i}", WHERE, user="root")
+            self.assertEqual(run(asked, f"job-{i}")["node_id"], asked.name)
+        self.drain(self.third)
+        for node in self.cluster.nodes:
+            self.assertEqual(self.place_of(run(self.first, node.name)), ("chronos-1", "root", "outside"))
+
+    def test_no_failover_leads_into_the_sandbox(self):
+        self.second.consent.write("nobody inherited")
+        create(self.second, "job", WHERE, user="nobody")
+        self.assertEqual(self.place_of(run(self.second, "job")), ("chronos-2", "nobody", "outside"))
+        self.assertIn("allow-user nobody", self.obstacles()["job"])
+
+        self.drain(self.second)
+        self.assertRegex(run(self.first, "job")["error"], "allow-user nobody; .* allow-sandbox job$")
+        self.assertEqual(self.first.post("/api/v1/jobs/job/allow-sandbox").status, 204)
+        self.assertEqual(self.place_of(run(self.first, "job"))[2], "sandbox")
+
+        self.drain(self.second, False)
+        run(self.first, "job")
+        self.second.consent.write()
+        wait_for(lambda: "cannot start on its home chronos-2" in self.obstacles()["job"], "the revocation")
+
+    def test_each_node_has_its_own_past_under_placement_all(self):
+        def results():
+            self.first.trigger("job")
+            runs = sorted((self.first.ended(one["id"]) for one in self.first.executions("job")[:len(self.cluster.nodes)]), key=lambda one: one["node_id"])
+            return [self.place_of(one)[2] if one["status"] == "success" else one["status"] for one in runs]
+        create(self.first, "job", WHERE, user="nobody", placement="all")
+        self.first.consent.write("nobody")
+        self.assertEqual([results(), results()], [["outside", "sandbox", "sandbox"]] * 2)
+        self.second.consent.write("nobody")
+        self.assertEqual(results(), ["outside", "outside", "sandbox"])
+        self.second.consent.write()
+        self.assertEqual(results(), ["outside", "failed", "sandbox"])
+
+        joined = self.service(node=Member(4, [self.first], clock=self.cluster.clock))
+        ConsentList(joined, JOBS.pw_name)
+        self.cluster.nodes.append(joined.start())
+        self.await_nodes()
+        self.assertEqual(results(), ["outside", "failed", "sandbox", "failed"])
+
+
+if __name__ == "__main__":
+    unittest.main()
