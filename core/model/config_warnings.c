@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
@@ -153,22 +154,37 @@ void config_warn_timeouts(const cJSON *config, int64_t timeout_ms, struct warnin
 
 /* --- the sandbox --- */
 
-void config_warn_sandbox(const struct runner *runner, const cJSON *config, struct job_document *job)
+void config_warn_sandbox(const struct job_defaults *defaults, const cJSON *tags, const cJSON *config,
+                         struct job_document *job)
 {
-    struct obstacles obstacles = {0};
-    struct buffer text;
+    const struct runner *runner = defaults->runner;
     if (runner == NULL || !executor_runs_commands(job->executor))
         return;
-    const struct sandbox *sandbox = runner_questions(runner)->find_obstacles(runner, &job->spec, config, &obstacles);
-    buffer_init(&text, 12 * COMMAND_WORD_SIZE);
-    for (int kind = 0; kind < OBSTACLE_KINDS; kind++) {
+
+    struct obstacles obstacles = {0};
+    const struct sandbox *sandbox =
+        runner_questions(runner)->find_obstacles(runner, &job->spec, tags, config, &obstacles);
+
+    /* `job update` cannot change a draft, and the next apply of a file would undo it. */
+    const bool is_draft = defaults->is_dry_run || defaults->is_trial;
+    if (is_draft || defaults->set != NULL)
+        obstacles.remedy.job = NULL;
+
+    /* The remedy removes all obstacles, so only the last warning has it. */
+    int last = OBSTACLE_KINDS - 1;
+    while (last >= 0 && !obstacles.of[last].is_found)
+        last--;
+
+    auto_buffer struct buffer text = {.limit = (size_t)12 * COMMAND_WORD_SIZE};
+    for (int kind = 0; kind <= last; kind++) {
         if (!obstacles.of[kind].is_found)
             continue;
         buffer_clear(&text);
         obstacle_describe(sandbox, (enum obstacle_kind)kind, &obstacles, &text);
+        if (kind == last)
+            remedy_append(&obstacles.remedy, &text);
         const bool may_work = kind == OBSTACLE_ADMINISTRATION || kind == OBSTACLE_ROOT_FILES;
         if (text.failed == STATUS_OK)
             warnings_add(&job->warnings, may_work ? "sandbox_may_block" : "sandbox_blocks", "", "%s", text.data);
     }
-    buffer_deinit(&text);
 }

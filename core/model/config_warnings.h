@@ -17,8 +17,9 @@ void config_warn_interpreter(const cJSON *config, struct warnings *warnings);
 void config_warn_timeouts(const cJSON *config, int64_t timeout_ms, struct warnings *warnings);
 
 struct job_document;
-struct runner;
-/* Warns of what this node's sandbox would block. `runner` NULL: no warning. */
-void config_warn_sandbox(const struct runner *runner, const cJSON *config, struct job_document *job);
+struct job_defaults;
+/* Warns of what this node's sandbox would block. The tags of the job decide its team. */
+void config_warn_sandbox(const struct job_defaults *defaults, const cJSON *tags, const cJSON *config,
+                         struct job_document *job);
 
 #endif

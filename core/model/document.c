@@ -733,7 +733,8 @@ static void parse(struct parsing *p)
         }
         references_warn_of_required(p->defaults, p->input, p->job);
         conditions_warn(p->defaults, p->input, p->job);
-        config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
+        if (!job_has_hosts(p->input))
+            config_warn_sandbox(p->defaults, json_get(p->input, "tags"), p->config, p->job);
         warn_of_mistakes(p);
     }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)

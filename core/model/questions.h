@@ -23,7 +23,7 @@ static inline bool executor_runs_commands(const struct plugin_component *executo
 struct runner_questions {
     const char *(*health)(const struct runner *runner, const char *executor, char reason[RUN_ERROR_MAX + 1]);
     bool (*detaches)(const struct runner *runner, const char *executor);
-    const struct sandbox *(*find_obstacles)(const struct runner *runner, const struct job_spec *spec,
+    const struct sandbox *(*find_obstacles)(const struct runner *runner, const struct job_spec *spec, const cJSON *tags,
                                             const cJSON *config, struct obstacles *obstacles);
 };
 

@@ -49,7 +49,7 @@ static bool check_variable(void *arg, enum variable_use use, const char *name, s
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sandbox sandbox;
-    struct obstacles obstacles = {.names = {.job = "a", .user = "ann", .host = "db-1"}};
+    struct obstacles obstacles = {0};
     struct buffer out;
     char *text = strndup((const char *)data, size);
     CHECK(text != NULL);
@@ -64,7 +64,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (int kind = 0; kind < OBSTACLE_KINDS; kind++)
         if (obstacles.of[kind].is_found)
             obstacle_describe(&sandbox, (enum obstacle_kind)kind, &obstacles, &out);
-    obstacles_describe_packaged(&obstacles, &out);
+    remedy_append(&(struct remedy){.user = "ann", .machine = "db-1", .job = text}, &out);
+    sandbox_describe(&sandbox, &out);
     CHECK(out.failed == STATUS_OK);
     probe_write(&(struct probe_subject){.command = text, .is_strict = size % 2 == 0}, &out);
     probe_add_to_screening(&(struct probe_subject){.command = text}, 0, &out);

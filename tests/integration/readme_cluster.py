@@ -35,6 +35,7 @@ class ReadmeCluster(NetworkCase):
         advice = self.as_user(first, f"cd chronos; {SECTION['install-service.sh']}", timeout_s=BUILD_LIMIT_S)
         print(f"figure: install-service.sh takes {time.monotonic() - begun_s:.0f} s")
         self.assertIn("hello", self.as_user(first, line_of(advice, "job create") + "\n" + line_of(advice, "job trigger")))
+        self.as_user(first, SECTION["allow-user"] + "sudo chronosctl job trigger etc --wait; sudo tar tf /var/backups/etc.tgz etc/shadow")
 
         packages = list(first.path("/home/tester/chronos").glob(re.search(r"`(\S+\.deb)`", SECTION.text)[1]))
         for package in packages if "KEEP_PACKAGES" in os.environ else ():

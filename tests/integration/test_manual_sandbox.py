@@ -11,7 +11,8 @@ from manual import ManualCase, Page
 RUN_FAILED = 4
 RECIPE, SECURITY = Page("guides/leaving-cron.md")["Switch over"], Page("operation/security.md")
 BACKUP = "tar czf /var/backups/etc.tgz -C /etc passwd"  # with /etc/passwd, two processes of tar mix their messages
-REMEDY = "ReadWritePaths=-/var/backups"
+REMEDY = "sudo chronos-setup allow-user root"
+SUDO = 'sudo() { "$@"; }\n'  # the shell is root's, and the machine may lack sudo
 TOLD = "/var/lib/chronos-jobs/told"
 MACHINE = """
 mkdir -p /home /var/spool/cron/crontabs; useradd -m ann; install -d -o root -m 755 /var/backups
@@ -38,7 +39,7 @@ class Sandbox(ManualCase):
         self.assertIn("sudo needs rights", self.warnings("sudo true"))
         self.assertIn("mail calls sendmail", self.warnings("df | mail root"))
         self.assertIn("a /tmp of their own", self.warnings("date >/tmp/now"))
-        self.assertIn("hides /home/ann from its jobs; install the drop-in run-as.conf", self.warnings("true", user="ann"))
+        self.assertRegex(self.warnings("true", user="ann"), "hides /home/ann from its jobs; .* allow-user ann$")
         self.assertIn("hides /home/ann/app", self.warnings("true", cwd="/home/ann/app"))
         self.assertIn("hides /home/ann/bin", self.warnings("true", env={"PATH": "/bin:/home/ann/bin"}))
         self.assertEqual(self.warnings("true", user="ann", cwd="/"), "")
@@ -48,11 +49,10 @@ class Sandbox(ManualCase):
     def check_errors(self):
         self.assertIn("hides /home/ann/work", self.error("/home/ann/work"))
         self.assertIn("hides /home from", self.error("cat /home/$(echo ann)/work"))
-        self.assertIn("run-as.conf", self.error("true", user="ann"))
-        self.assertEqual(self.error("cat /etc/shadow"), "the process exited with code 1; permission was denied, and the job ran as user chronos-jobs")
+        self.assertIn("allow-user ann", self.error("true", user="ann"))
+        self.assertRegex(self.error("cat /etc/shadow"), f'permission was denied, and the job ran as user chronos-jobs; .*"user: root".*{REMEDY}$')
         self.assertIn("ran as user ann", self.error("cat /etc/shadow", user="ann", cwd="/"))
         self.assertIn(REMEDY, self.error("cd /var/backups && tar czf a.tgz -C /etc passwd"))
-        self.assertNotIn("install -d", self.error(f"touch /srv/{'a' * 100}/x"))  # RUN_ERROR_MAX would cut the commands
         # SANDBOX_OUTPUT_LINES and SANDBOX_OUTPUT_BYTES
         self.assertIn("sandbox", self.error("touch /srv/x; seq 9; false"))
         self.assertNotIn("sandbox", self.error("touch /srv/x; seq 10; false"))
@@ -73,21 +73,20 @@ class Sandbox(ManualCase):
         wait_for(host.path(TOLD).exists, "the notification")
         self.assertIn(run["error"], host.path(TOLD).read_text())
 
-        folder, commands = re.search(r"let the job write to (/[\w/-]+).* run as root: (.*)", said).groups()
-        self.restart(commands)
-        self.assertEqual(self.warnings(BACKUP), "")
-        self.assertIn("ran as user chronos-jobs", host.shell("chronosctl job trigger backup --wait", RUN_FAILED))
+        folder = "/var/backups/chronos-jobs"
+        self.restart(SECURITY["Let jobs write to a directory"]["ReadWritePaths"])
+        self.assertEqual(self.warnings(BACKUP.replace("/var/backups", folder)), "")
         host.shell(f"chronosctl job update backup --command {shlex.quote(BACKUP.replace('/var/backups', folder))}")
         host.shell(f"chronosctl job trigger backup --wait && test -s {folder}/etc.tgz && chronosctl job delete backup")
 
     def check_recipe(self):
         host, change_over = self.host, RECIPE["job check"]
-        host.shell("EDITOR=true\n" + RECIPE["migrate crontab"])
-        self.assertRegex(host.shell(change_over), "(?s)cannot start.*run-as.conf")
+        consent = re.search("each node: (.*)", host.shell("EDITOR=true\n" + RECIPE["migrate crontab"]))[1]
+        self.assertRegex(host.shell(change_over), f"(?s)cannot start.*{consent}")
         self.assertIn("work", host.shell("crontab -u ann -l"))
         self.assertEqual(self.jobs(host), set())
 
-        self.restart(SECURITY["Run jobs as other users"]["share/chronos/systemd/run-as.conf"])
+        host.shell(SUDO + consent)
         self.assertIn("/home/ann/work is not executable", host.shell("chmod -x /home/ann/work\n" + change_over))
         host.shell("chmod +x /home/ann/work")
         self.assertIn("Both cron and Chronos", host.shell("crontab() { false; }\n" + change_over))
@@ -96,6 +95,11 @@ class Sandbox(ManualCase):
         host.shell("test ! -e /home/ann/done; test ! -e /tmp/work.log; chronosctl job trigger work --wait; test -e /tmp/work.log")
         self.assertEqual(host.shell("cat /home/ann/done"), "once\n")
         self.assertNotIn("work", host.shell(RECIPE["run list"]))
+
+    def check_summary_with_a_drop_in(self):
+        self.host.shell("cp /usr/share/chronos/systemd/run-as.conf /etc/systemd/system/chronos.service.d")
+        self.restart()
+        self.assertIn("cannot see other users' processes\n", self.host.shell("chronosctl job create a --schedule @manually --command true"))
 
     def test_from_the_first_job_to_a_moved_crontab(self):
         self.host, = self.hosts.add(1)
@@ -108,17 +112,18 @@ class Sandbox(ManualCase):
         self.check_errors()
         self.check_backup()
         self.check_recipe()
+        self.check_summary_with_a_drop_in()
 
 
-class Root(ManualCase):
-    """Each test follows one message on a machine without an agent, and gets a complete backup of /etc."""
+class Remedy(ManualCase):
+    """Each test runs the commands of a message as they are printed, and the job then does its work."""
     COMMAND = "tar czf /var/backups/etc.tgz /etc"
 
     def setUp(self):
         super().setUp()
         self.host, = self.hosts.add(1)
         self.host.configure()
-        self.host.shell("hostname Web-1.example.org; mkdir /var/backups; systemctl start chronos")
+        self.host.shell("hostname Web-1.example.org; mkdir /home /var/backups; systemctl start chronos")
 
     def create(self, command, flags="", name="backup", code=0):
         return self.host.shell(f"chronosctl job create --name {name} --schedule @manually --command {shlex.quote(command)} {flags}", code)
@@ -127,13 +132,15 @@ class Root(ManualCase):
         return self.host.shell(f"chronosctl job trigger {name} --wait", RUN_FAILED)
 
     def commands_in(self, said):
-        self.assertIn("gives the cluster's administrators root", said)
-        self.assertNotIn("ReadWritePaths", said)
-        commands, = set(re.findall(r": (sudo chronos .*)", said))
+        self.assertNotRegex(said, "ReadWritePaths|run-as.conf|agent|allowed_users")
+        self.assertIn("web-1", said.lower())
+        commands, = set(re.findall(r": (sudo chronos.*)", said))
         return commands
 
-    def follow(self, said):
-        self.host.shell('sudo() { "$@"; }\n' + self.commands_in(said))  # the shell is root's, and the machine may lack sudo
+    def follow(self, said, user="root"):
+        commands = self.commands_in(said)
+        self.assertEqual(commands.split()[-1], user, said)
+        return self.host.shell(SUDO + commands)
 
     def check_backup(self):
         self.host.shell("chronosctl job trigger backup --wait; tar -C / --compare -f /var/backups/etc.tgz etc/shadow")
@@ -146,7 +153,9 @@ class Root(ManualCase):
         self.follow(warning)
         self.check_backup()
 
-        self.follow(self.create("cp -a /etc /root/copy", name="second"))  # the agent has joined already
+        said = self.create("cp -a /etc /root/copy", name="second")
+        self.assertNotIn("allow-user", said)
+        self.assertNotIn("sandbox", self.follow(said) + self.host.shell("chronosctl job get second"))
         self.host.shell("chronosctl job trigger second --wait; test -s /root/copy/shadow")
 
     def test_a_script_that_is_denied(self):
@@ -156,17 +165,66 @@ class Root(ManualCase):
         self.check_backup()
 
         self.create("echo 'ann@db: Permission denied (publickey).'; false", name="login")
-        self.assertNotIn("agent", self.failure("login"))
-        self.create("touch /etc/new-file", name=128 * "a")  # RUN_ERROR_MAX would cut the commands
-        self.assertIn("root on that machine; see docs/", self.failure(128 * "a"))
+        self.assertNotIn("root", self.failure("login"))
+        self.create(f"touch /etc/{200 * 'x'}", name=128 * "a")  # RUN_ERROR_MAX would cut the commands
+        self.assertIn('give it "user: root"', self.failure(128 * "a"))
         for said in (self.create(self.COMMAND, "--placement all", name="each"), self.failure("each")):
-            self.assertIn("root on that machine; see docs/", said)
+            self.assertIn(f"run on each node: {REMEDY} &&", said)
 
     def test_the_user_root(self):
-        said = self.create(self.COMMAND, "--user root", code=1)
-        self.follow(said)
-        self.create(self.COMMAND, "--user root " + re.search(r"add (--hosts \S+)", said)[1])
+        self.follow(self.create(self.COMMAND, "--user root", code=1))
+        self.assertNotIn("sandbox", self.create(self.COMMAND, "--user root"))
         self.check_backup()
+
+        self.host.shell("echo A=1 >/root/env")
+        for name, flags in (("file", "--env-file /root/env"), ("reference", "--env 'A=${file:/root/env}'")):
+            self.create("true", f"--user root {flags}", name=name)
+            said = self.failure(name)
+            self.assertIn("the node reads this file as its own user", said)
+            self.assertNotIn("allow-user", said)
+        self.host.shell("install -D -m 0640 -g chronos /root/env /etc/chronos/secrets/env; chronosctl job update file --env-file /etc/chronos/secrets/env")
+        self.host.shell("chronosctl job trigger file --wait")
+
+    def test_the_least_privileged_user(self):
+        """The home of www-data is missing, so its jobs also need a cwd."""
+        self.host.shell(MACHINE + """install -d -o www-data /srv/app/cache; install -d -o ann -m 700 /srv/ann; echo x >/tmp/input
+            echo 'touch cache/tick' >/srv/app/cron.sh; echo 'touch /srv/app/cache/green; echo done' >/srv/app/green.sh""")
+        for name, command, user, effect in (
+                ("home", "/home/ann/work", "ann", "/home/ann/done"),
+                ("relative", "cd /srv/app && sh cron.sh", "www-data", "/srv/app/cache/tick"),
+                ("green", "sh /srv/app/green.sh", "www-data", "/srv/app/cache/green"),
+                ("owners", "cp -r /srv/ann /srv/app/cache/copy", "root", "/srv/app/cache/copy"),
+                ("tmp", "cp /tmp/input /tmp/output", "chronos-jobs", "/tmp/output")):
+            with self.subTest(name):
+                self.assertIn("cannot see homes, other users' processes or the machine's /tmp", self.create(command, name=name))
+                self.assertNotIn("cannot see", self.host.shell(f"chronosctl job get {name} 2>/dev/null"))
+                self.follow(self.host.shell(f"chronosctl job trigger {name} --wait", 0 if name == "green" else RUN_FAILED), user)
+                self.assertNotIn("sandbox", self.host.shell(f"chronosctl job trigger {name} --wait; test -e {effect}; chronosctl job get {name}"))
+
+    def test_the_summary_names_the_nodes_without_a_consent(self):
+        other, = self.hosts.add(1)
+        other.configure()
+        token = re.search(r"node join (\S+)", self.host.shell("chronosctl node token create"))[1]
+        other.shell(f"systemctl start chronos; chronosctl node join {token}")
+        self.create("true")
+
+        def summary():
+            return self.host.get("jobs/backup?overview=true").get("sandbox_summary", "")
+        wait_for(lambda: "on chronos-1, chronos-2, so by default it cannot see homes" in summary(), "both nodes")
+        other.shell("chronos-setup allow-user chronos-jobs")
+        wait_for(lambda: "on chronos-1, so it cannot see homes" in summary(), "only the first node")
+
+    def test_a_check_and_a_team(self):
+        job = {"name": "log", "schedule": "@manually", "command": "date >/var/log/a.log"}
+        place, = self.host.request("POST", "/api/v1/jobs:check", job).json["places"]
+        self.assertNotIn("writable", place["message"])
+        self.follow(place["message"])
+        place, = self.host.request("POST", "/api/v1/jobs:check", job | {"user": "root"}).json["places"]
+        self.assertEqual(place["result"], "ok", place)
+
+        self.follow(self.host.shell("mkdir /var/www; chronosctl team set web --user www-data"), "www-data")
+        self.assertNotIn("sandbox", self.create("date >/tmp/web", "--tag team=web", name="web"))
+        self.host.shell("chronosctl job trigger web --wait; test $(stat -c %U /tmp/web) = www-data")
 
 
 if __name__ == "__main__":

@@ -144,7 +144,7 @@ static const struct flag team_flags[] = {
     {"max-pauses", 0, FLAG_TEXT, "N", "maximum number of current and future pauses"},
     {"share", 0, FLAG_LIST, "NAME=N", "quota of the team, such as call_bytes=2GiB; repeatable"},
     {"min-interval", 0, FLAG_TEXT, "DURATION", "shortest time between the due times of a job"},
-    {"user", 0, FLAG_TEXT, "USER", "system user of the team's commands; must be in allowed_users of the nodes"},
+    {"user", 0, FLAG_TEXT, "USER", "system user of the team's commands; each node must allow it"},
     {"node-tag", 0, FLAG_LIST, "KEY=VALUE", "runs go only to nodes with this tag; repeatable"},
     {"description", 0, FLAG_TEXT, "TEXT", "free text, such as a contact"},
     DRY_RUN_FLAG,

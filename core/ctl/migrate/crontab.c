@@ -1,6 +1,5 @@
 #include "ctl/migrate/migrate.h"
 
-#include <pwd.h>
 #include <string.h>
 
 #include "ctl/manifest/object_index.h"
@@ -17,7 +16,6 @@
 #include "lib/shell/guard_script.h"
 #include "lib/crontab/lines.h"
 #include "lib/crontab/system.h"
-#include "lib/sandbox/obstacles.h"
 
 enum { TEXT_MAX = MIGRATE_TEXT_MAX, CRON_COMMAND_MAX = 998, USER_MAX = 63 };
 
@@ -34,9 +32,6 @@ struct crontab {
     struct object_index variables; /* those that apply to the current line */
     bool has_zone;                 /* CRON_TZ names a known one */
     struct buffer comments;        /* the user's comments directly above the line */
-    struct object_index homes;     /* the home directory of each user that was looked up */
-    struct buffer users;           /* users of the jobs, separated by ", " */
-    struct object_index noted;     /* the same users */
     unsigned line, lookups;
 };
 
@@ -101,29 +96,6 @@ static bool is_of_mail(const char *name)
            strcmp(name, "CONTENT_TRANSFER_ENCODING") == 0;
 }
 
-/* The home directory of a user on this machine. */
-static const char *home_of(struct crontab *tab, const char *user)
-{
-    const char *home = variable(tab, "HOME");
-    if (home != NULL && *home == '/')
-        return home;
-    if (user != NULL && object_index_get(&tab->homes, user) == NULL && tab->homes.count < CRONTAB_LOOKUPS_MAX) {
-        const struct passwd *known = getpwnam(user);
-        put_text(tab, &tab->homes, user, known != NULL ? known->pw_dir : "");
-    }
-    home = user != NULL ? cJSON_GetStringValue(object_index_get(&tab->homes, user)) : NULL;
-    return home != NULL && *home == '/' ? home : "/home";
-}
-
-static void warn_of_sandbox(struct crontab *tab, struct migrated_job *job, const struct obstacles *obstacles)
-{
-    struct buffer hidden;
-    buffer_init(&hidden, TEXT_MAX);
-    obstacles_describe_packaged(obstacles, &hidden);
-    migration_warn_lines(tab->migration, job, tab->line, &hidden);
-    buffer_deinit(&hidden);
-}
-
 static void warn_of_value(struct crontab *tab, const char *name, const char *value)
 {
     struct migration *to = tab->migration;
@@ -137,9 +109,6 @@ static void warn_of_value(struct crontab *tab, const char *name, const char *val
         migration_warn(
             to, NULL, tab->line,
             "%s looks like a secret, and is in the env of each job: write ${file:/path} or ${env:NAME} there", name);
-    struct obstacles obstacles = {0};
-    obstacles_in_variable(NULL, value, &obstacles);
-    warn_of_sandbox(tab, NULL, &obstacles);
 }
 
 /* The jobs have the tag `mailto`, so that one notifier covers all of them. */
@@ -350,18 +319,11 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
             to, job, tab->line,
             "\"%.*s\" is a user of this machine, not a program: cron cannot run this line in a user's crontab",
             (int)strcspn(command, " \t"), command);
-    if (entry->user != NULL && strcmp(entry->user, "root") == 0)
-        migration_warn(to, job, tab->line,
-                       "in the packaged service, root has no capabilities and cannot write to /etc and /usr: run jobs "
-                       "that administer the machine on a host (--hosts)");
     if (secret != NULL)
         migration_warn(to, job, tab->line,
                        "every user who can read jobs sees the secret after %.*s: write it into env as ${file:/path}, "
                        "and use the variable",
                        (int)size, secret);
-    struct obstacles obstacles = {0};
-    obstacles_in_command(NULL, command, home_of(tab, entry->user), NULL, &obstacles);
-    warn_of_sandbox(tab, job, &obstacles);
 }
 
 static bool is_ascii(const cJSON *value)
@@ -518,14 +480,6 @@ static const char *take_user(const struct crontab *tab, const char *at, struct e
     return at + size + strspn(at + size, " \t");
 }
 
-static void note_user(struct crontab *tab, const char *user)
-{
-    if (object_index_get(&tab->noted, user) != NULL)
-        return;
-    put_text(tab, &tab->noted, user, "");
-    buffer_appendf(&tab->users, "%s%s", tab->users.size > 0 ? ", " : "", user);
-}
-
 static void take_entry(struct crontab *tab, char *line)
 {
     struct entry entry = {.had_no_break_space = crontab_replace_no_break_spaces(line, tab->system)};
@@ -550,8 +504,6 @@ static void take_entry(struct crontab *tab, char *line)
     } else {
         check_reachable(tab, &entry);
         entry.has_input = crontab_split_command(at, false, &entry.command, &entry.input, &entry.backslashes);
-        if (entry.user != NULL)
-            note_user(tab, entry.user);
         add_job(tab, &entry, line, at);
     }
     cron_fields_deinit(&entry.fields);
@@ -609,17 +561,13 @@ static void warn_of_file(struct crontab *tab)
                        "so it ran none of these lines");
     if (tab->system && tab->options->user != NULL)
         migration_warn(to, NULL, 0, "each line names its user, so --user %s has no effect", tab->options->user);
-    if (tab->users.size > 0)
-        migration_note(to,
-                       "nodes need executors.shell.allowed_users: [%s], and the packaged service run-as.conf to open "
-                       "their files",
-                       tab->users.data);
-    else
-        migration_note(to,
-                       "the file does not name its owner: the jobs run as the node's user for jobs; --user NAME sets "
-                       "another one");
+    if (!tab->system && tab->owner == NULL)
+        migration_note(to, "the file does not name its owner, so an installed node runs the jobs in its sandbox; "
+                           "add --user NAME to run them as under cron");
+    migration_note_users(to);
     migration_note(
-        to, "the jobs get USER and LANG=C.UTF-8, and nothing from PAM or /etc/environment%s",
+        to,
+        "unless root has allowed their user, the jobs get USER and LANG=C.UTF-8, and nothing from PAM or /etc/environment%s",
         tab->has_default_path ? "; their PATH is that of Debian's cron, and other crons have more in it" : "");
     if (!tab->mailed)
         migration_note(
@@ -645,16 +593,11 @@ static bool find_format(struct crontab *tab, const char *text, const char *end)
 
 void migrate_crontab(struct migration *migration, struct migrate_text *text, const struct crontab_options *options)
 {
-    struct crontab tab = {.migration = migration,
-                          .options = options,
-                          .text = text,
-                          .variables.object = cJSON_CreateObject(),
-                          .homes.object = cJSON_CreateObject(),
-                          .noted.object = cJSON_CreateObject()};
+    struct crontab tab = {
+        .migration = migration, .options = options, .text = text, .variables.object = cJSON_CreateObject()};
     char nothing[1] = ""; /* the buffer of an empty text has no memory */
     char *at = text->text.size > 0 ? text->text.data : nothing, *end = at + text->text.size;
     buffer_init(&tab.comments, TEXT_MAX);
-    buffer_init(&tab.users, TEXT_MAX);
     if (memchr(at, '\r', text->text.size) != NULL && memchr(at, '\n', text->text.size - 1) == NULL && text->cut) {
         text->carriage_returns = text->cut = false; /* their warnings would mislead */
         migration_warn(migration, NULL, 0,
@@ -673,11 +616,7 @@ void migrate_crontab(struct migration *migration, struct migrate_text *text, con
     }
     if (migration->count > 0)
         warn_of_file(&tab);
-    struct object_index *const objects[] = {&tab.variables, &tab.homes, &tab.noted};
-    for (size_t i = 0; i < sizeof objects / sizeof *objects; i++) {
-        object_index_deinit(objects[i]);
-        cJSON_Delete(objects[i]->object);
-    }
+    object_index_deinit(&tab.variables);
+    cJSON_Delete(tab.variables.object);
     buffer_deinit(&tab.comments);
-    buffer_deinit(&tab.users);
 }

@@ -150,10 +150,8 @@ static void add_user(struct dkron_job *job)
     if (!add_account(job, "user", text) || (colon != NULL && !add_account(job, "group", colon + 1)))
         source_mark(source_peek(job->config, "su"), SOURCE_NOT_ALLOWED);
     else
-        dkron_remark(job,
-                     "the nodes need this user in executors.shell.allowed_users%s; the job gets the user's HOME "
-                     "and all of the user's groups",
-                     colon != NULL ? ", as a member of this group" : "");
+        dkron_remark(job, "the job gets the user's HOME and all of the user's groups%s",
+                     colon != NULL ? "; the user must be a member of this group" : "");
 }
 
 static void add_limits(struct dkron_job *job)

@@ -8,10 +8,13 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/array.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/zoneinfo.h"
+#include "lib/sandbox/remedy.h"
+#include "lib/shell/command_uses.h"
 
 enum { NOTES_MAX = MIGRATED_BYTES_MAX, NAME_KEPT = 60, HASH_DIGITS = 4, SUGGESTIONS_MAX = 100 };
 
@@ -273,6 +276,33 @@ void migration_note(struct migration *migration, const char *format, ...)
     if (text.size > 0 && migration->notes.size > 0 && strstr(migration->notes.data, text.data) != NULL)
         return buffer_deinit(&text);
     say(migration, &migration->notes, NULL, 0, &text);
+}
+
+void migration_note_users(struct migration *migration)
+{
+    struct map seen;
+    auto_buffer struct buffer users = {.limit = NOTES_MAX / 2};
+    map_init(&seen);
+    for (size_t i = 0; i < migration->count; i++) {
+        cJSON *job = migration->jobs[i].json;
+        const char *user = json_get_string(job, "user");
+        if (user == NULL || map_get(&seen, user, strlen(user)) != NULL)
+            continue;
+        if (map_put(&seen, user, strlen(user), job, NULL) != STATUS_OK)
+            migration->failed = STATUS_NO_MEMORY;
+
+        buffer_append_char(&users, ' ');
+        if (remedy_can_name(user))
+            buffer_append_string(&users, user);
+        else if (user[0] != '-') /* chronos-setup would take it for a flag */
+            command_append_quoted(&users, user);
+    }
+    map_deinit(&seen);
+
+    if (users.size > 0)
+        migration_note(migration,
+                       "to allow the \"user\" of the jobs, run on the machine of each node: " REMEDY_COMMAND "%s",
+                       users.failed == STATUS_OK ? users.data : " USER...");
 }
 
 static void disable(struct migration *migration, struct migrated_job *job)

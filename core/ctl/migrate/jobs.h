@@ -90,6 +90,8 @@ void migration_advise(struct migration *migration, struct migrated_job *job, con
 /* Adds a remark about all jobs, unless it is there. It is printed before the warnings, and is at the top of the
  * file too. */
 void migration_note(struct migration *migration, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Notes the command with which root allows the users of all jobs so far. */
+void migration_note_users(struct migration *migration);
 /* Adds a warning for each of `lines`, which follow a newline each. One with MIGRATE_DISABLED disables the job. */
 void migration_warn_lines(struct migration *migration, struct migrated_job *job, unsigned line,
                           const struct buffer *lines);

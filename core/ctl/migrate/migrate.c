@@ -115,6 +115,7 @@ static int convert_dkron(struct invocation *invocation, struct migration *migrat
         strcpy(zone, "UTC");
     migration->nothing = "the file has no job";
     migrate_dkron(migration, text, given != NULL ? given : zone);
+    migration_note_users(migration);
     return migration_finish(invocation, migration, "DKRON");
 }
 
@@ -307,10 +308,12 @@ static int convert_systemd(struct invocation *invocation, struct migration *migr
         status = take_timers(migration, arguments->operands[i], options, &err);
     if (status != STATUS_OK)
         return complain_usage("%s", err.message);
-    if (options.hosts == NULL)
-        migration_note(migration, "the jobs run on any node, in its sandbox; --hosts NAME runs them on that machine");
-    else
+    if (options.hosts == NULL) {
+        migration_note(migration, "the jobs run on any node; --hosts NAME runs them on that machine");
+        migration_note_users(migration);
+    } else {
         migrate_systemd_note_agents(migration);
+    }
     migration->nothing = arguments->operand_count == 0
                              ? "this machine has no enabled timer"
                              : "there is no timer; give a file that ends in .timer, or what `systemctl cat` prints";

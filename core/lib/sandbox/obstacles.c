@@ -5,13 +5,6 @@
 
 #include "lib/shell/command_uses.h"
 
-#define SEE_MANUAL "; see docs/operation/security.md"
-
-static bool has_privileges(const struct sandbox *sandbox)
-{
-    return sandbox != NULL && !sandbox->has_no_new_privileges;
-}
-
 /* Each look-up scans all mounts, on the node's loop. */
 static bool may_look_up(struct obstacles *obstacles)
 {
@@ -39,12 +32,29 @@ static void note(struct obstacles *obstacles, enum obstacle_kind kind, const cha
         *slash = '\0';
 }
 
+static void need_file(struct needs *needs, const char *path, bool is_written)
+{
+    for (int i = 0; i < needs->file_count; i++)
+        if (needs->files[i].is_written == is_written && strcmp(needs->files[i].path, path) == 0)
+            return;
+
+    const bool fits = needs->file_count < NEEDED_FILES_MAX && strlen(path) < COMMAND_WORD_SIZE;
+    if (path[0] != '/' || !fits) {
+        needs->has_unknown = true;
+        return;
+    }
+    struct needed_file *file = &needs->files[needs->file_count++];
+    memcpy(file->path, path, strlen(path) + 1);
+    file->is_written = is_written;
+}
+
 /* --- in a command --- */
 
 struct search {
     const struct sandbox *sandbox;
     struct obstacles *obstacles;
     char scratch[COMMAND_WORD_SIZE]; /* the file in /tmp that this command is reported for */
+    bool awaits_database;            /* the next path is that of sqlite3 */
 };
 
 static bool is_one_of(const char *word, const char *const *list)
@@ -54,13 +64,14 @@ static bool is_one_of(const char *word, const char *const *list)
     return *list != NULL;
 }
 
-static void look_at_program(const struct search *search, const char *path)
+static void look_at_program(struct search *search, const char *path)
 {
     static const char *const privileged[] = {"sudo",   "su",       "doas", "pkexec", "shutdown",
                                              "reboot", "poweroff", "halt", NULL};
     static const char *const mailers[] = {"mail", "mailx", "mutt", "sendmail", NULL};
     const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-    if (has_privileges(search->sandbox))
+    search->awaits_database = strcmp(name, "sqlite3") == 0;
+    if (!search->sandbox->has_no_new_privileges)
         return;
     if (is_one_of(name, privileged))
         note(search->obstacles, OBSTACLE_PRIVILEGES, name, NULL, false);
@@ -82,6 +93,7 @@ static void look_at_own(struct search *search, const struct command_use *use)
     } else if (!own->is_found) {
         (void)snprintf(search->scratch, sizeof search->scratch, "%s", use->path);
         note(search->obstacles, OBSTACLE_OWN, use->text, use->path, true);
+        search->obstacles->needs.has_unknown |= use->kind == USE_REMOVED; /* only its owner may remove it */
     }
 }
 
@@ -90,6 +102,12 @@ static void look_at_use(void *arg, const struct command_use *use)
     struct search *search = arg;
     if (use->kind == USE_PROGRAM)
         look_at_program(search, use->path);
+    if (use->kind == USE_FOLDER)
+        (void)snprintf(search->obstacles->directory, COMMAND_WORD_SIZE, "%s", use->path);
+    if (use->kind == USE_NAMED && search->awaits_database) {
+        (void)snprintf(search->obstacles->database, COMMAND_WORD_SIZE, "%s", use->path);
+        search->awaits_database = false;
+    }
     if (use->path[0] != '/' || !may_look_up(search->obstacles) ||
         (use->is_folder && sandbox_opens_below(search->sandbox, use->path)))
         return;
@@ -103,14 +121,18 @@ static void look_at_use(void *arg, const struct command_use *use)
         note(search->obstacles, OBSTACLE_HIDDEN, use->text[0] == '~' ? use->text : use->path, use->path, true);
     else if (access == SANDBOX_READ_ONLY && writes)
         note(search->obstacles, OBSTACLE_READ_ONLY, use->path, use->path, is_folder);
+
+    /* An argument may be a file of any kind, or none. */
+    const bool is_used = use->kind != USE_NAMED && access == SANDBOX_READ_ONLY;
+    if (access == SANDBOX_HIDDEN || is_used)
+        need_file(&search->obstacles->needs, use->path, writes);
 }
 
 static void look_at_copy(void *arg, const char *path)
 {
     const struct search *search = arg;
-    const char *user = search->obstacles->names.user;
-    const bool is_unprivileged = user != NULL && strcmp(user, "root") != 0;
-    if (is_unprivileged && command_is_among(path, " / /etc /root "))
+    need_file(&search->obstacles->needs, path, false);
+    if (command_is_among(path, " / /etc /root "))
         note(search->obstacles, OBSTACLE_ROOT_FILES, path, NULL, false);
 }
 
@@ -120,13 +142,20 @@ void obstacles_in_command(const struct sandbox *sandbox, const char *command, co
     struct search search = {.sandbox = sandbox, .obstacles = obstacles};
     const struct command_reader reader = {
         .home = home, .cwd = cwd, .found = look_at_use, .copied = look_at_copy, .arg = &search};
+    (void)snprintf(obstacles->directory, sizeof obstacles->directory, "%s", cwd != NULL ? cwd : "");
     command_uses_find(command, &reader);
+
+    const struct obstacle *of = obstacles->of;
+    obstacles->needs.has_root |= of[OBSTACLE_ROOT_FILES].is_found || of[OBSTACLE_ADMINISTRATION].is_found;
+    obstacles->needs.has_unknown |= of[OBSTACLE_PRIVILEGES].is_found;
 }
 
 void obstacles_in_folder(const struct sandbox *sandbox, const char *cwd, struct obstacles *obstacles)
 {
-    if (cwd != NULL && cwd[0] == '/' && may_look_up(obstacles) && sandbox_access(sandbox, cwd) == SANDBOX_HIDDEN)
+    if (cwd != NULL && cwd[0] == '/' && may_look_up(obstacles) && sandbox_access(sandbox, cwd) == SANDBOX_HIDDEN) {
         note(obstacles, OBSTACLE_HIDDEN, cwd, cwd, true);
+        need_file(&obstacles->needs, cwd, false);
+    }
 }
 
 /* The value may be a list, as in PATH. */
@@ -175,20 +204,50 @@ static bool next_path(const char *line, const char **at, char out[COMMAND_WORD_S
     return false;
 }
 
-/* The last path counts: a message begins with the program, and names the source before the target. */
-static void look_at_read_only(const struct sandbox *sandbox, const char *line, struct obstacles *obstacles)
+/* The path before `error`, as in "touch: cannot touch 'log/a': Permission denied". */
+static void find_relative_path(const char *line, const char *error, const char *directory, char ret[COMMAND_WORD_SIZE])
 {
-    char path[COMMAND_WORD_SIZE] = "";
-    const char *at = line + strcspn(line, ": ");
-    if (line[0] == '/' && strncmp(at, ": Read-only", strlen(": Read-only")) == 0)
-        at = line;
-    while (next_path(line, &at, path))
-        continue;
-    if (sandbox_access(sandbox, path[0] != '\0' ? path : "/") == SANDBOX_READ_ONLY)
-        note(obstacles, OBSTACLE_READ_ONLY, path[0] != '\0' ? path : "most folders", path, false);
+    const char *end = strstr(line, error);
+    if (end == NULL || directory[0] != '/')
+        return;
+
+    while (end > line && !is_path_character(end[-1]))
+        end--;
+    const char *begin = end;
+    while (begin > line && is_path_character(begin[-1]))
+        begin--;
+
+    const int size = snprintf(ret, COMMAND_WORD_SIZE, "%s/%.*s", directory, (int)(end - begin), begin);
+    if (size < COMMAND_WORD_SIZE)
+        command_normalise_path(ret);
+    else
+        ret[0] = '\0';
 }
 
-static void look_at_line(const struct sandbox *sandbox, const char *line, struct obstacles *obstacles)
+/* The last path counts: a message begins with the program, and names the source before the target. "": none. */
+static void find_failed_path(const char *line, const char *error, const char *directory, char ret[COMMAND_WORD_SIZE])
+{
+    const char *at = line + strcspn(line, ": ");
+    if (line[0] == '/' && strncmp(at, error, strlen(error)) == 0)
+        at = line;
+
+    ret[0] = '\0';
+    while (next_path(line, &at, ret))
+        continue;
+    if (ret[0] == '\0')
+        find_relative_path(line, error, directory, ret);
+}
+
+static void look_at_read_only(const struct sandbox *sandbox, const char *path, struct obstacles *obstacles)
+{
+    if (sandbox_access(sandbox, path[0] != '\0' ? path : "/") != SANDBOX_READ_ONLY)
+        return;
+    note(obstacles, OBSTACLE_READ_ONLY, path[0] != '\0' ? path : "most folders", path, false);
+    need_file(&obstacles->needs, path, true);
+}
+
+/* True if the line is the error of a program that needs setuid, setgid or a capability. */
+static bool look_at_privileges(const char *line, struct obstacles *obstacles)
 {
     static const char *const sudo[] = {"\"no new privileges\" flag", "sudo: effective uid is not 0", NULL};
     static const char *const mail[] = {"postdrop: warning: mail_queue_enter",
@@ -197,25 +256,51 @@ static void look_at_line(const struct sandbox *sandbox, const char *line, struct
                                        "Cannot open main log file",
                                        "can not chdir(/var/spool/",
                                        NULL};
+    static const char *const ping[] = {"ping: Operation not permitted", "ping: socket: Operation not permitted", NULL};
+    if (has_one_of(line, sudo)) {
+        note(obstacles, OBSTACLE_PRIVILEGES, "sudo", NULL, false);
+        obstacles->needs.has_unknown = true;
+    } else if (has_one_of(line, ping)) {
+        note(obstacles, OBSTACLE_PRIVILEGES, "ping", NULL, false);
+    } else if (has_one_of(line, mail)) {
+        note(obstacles, OBSTACLE_MAIL, "sendmail", NULL, false);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void look_at_line(const struct sandbox *sandbox, const char *line, struct obstacles *obstacles)
+{
     static const char *const missing[] = {"No such file or directory", ": not found", "can't cd to", NULL};
-    static const char *const denied[] = {"Permission denied", ": permission denied" /* Go, as in restic */, NULL};
+    static const char *const denied[] = {"Permission denied", ": permission denied" /* Go, as in restic */,
+                                         ".service: Access denied", "Interactive authentication required", NULL};
     static const char *const login[] = {"denied (publickey", "denied (password", "denied, please try again", NULL};
     char path[COMMAND_WORD_SIZE];
     bool is_missing = has_one_of(line, missing), is_denied = has_one_of(line, denied);
+    if (sandbox->has_no_new_privileges && look_at_privileges(line, obstacles))
+        return;
+
     obstacles->is_denied |= is_denied;
-    obstacles->is_file_denied |= is_denied && !has_one_of(line, login);
-    if (!has_privileges(sandbox) && has_one_of(line, sudo))
-        note(obstacles, OBSTACLE_PRIVILEGES, "sudo", NULL, false);
-    else if (!has_privileges(sandbox) && has_one_of(line, mail))
-        note(obstacles, OBSTACLE_MAIL, "sendmail", NULL, false);
-    else if (strstr(line, "Read-only file system") != NULL)
-        look_at_read_only(sandbox, line, obstacles);
+    if (is_denied && !has_one_of(line, login)) {
+        obstacles->is_file_denied = true;
+        find_failed_path(line, ": Permission denied", obstacles->directory, path);
+        need_file(&obstacles->needs, path, true);
+    } else if (strcasestr(line, "Read-only file system") != NULL) {
+        find_failed_path(line, ": Read-only", obstacles->directory, path);
+        look_at_read_only(sandbox, path, obstacles);
+    } else if (strstr(line, "attempt to write a readonly database") != NULL) {
+        look_at_read_only(sandbox, obstacles->database, obstacles);
+    }
+
     for (const char *at = line; (is_missing || is_denied) && next_path(line, &at, path) && may_look_up(obstacles);) {
         enum sandbox_access access = sandbox_access(sandbox, path);
         bool is_speaker = line[0] == '/' && at == line + strcspn(line, ": ") &&
                           strstr(at, ": line ") == at; /* a script that has started */
         if (!is_speaker && (access == SANDBOX_HIDDEN || (access == SANDBOX_OWN && is_missing)))
             note(obstacles, (enum obstacle_kind)access, path, path, true);
+        if (!is_speaker && access == SANDBOX_HIDDEN)
+            need_file(&obstacles->needs, path, true);
     }
 }
 
@@ -233,19 +318,12 @@ void obstacles_in_output(const struct sandbox *sandbox, struct bytes output, str
     }
 }
 
-static bool is_of_kernel(const char *folder)
-{
-    return strncmp(folder, "/proc/", 6) == 0 || strncmp(folder, "/sys/", 5) == 0;
-}
-
 static void conceal_folder(const struct sandbox *sandbox, enum obstacle_kind kind, char folder[COMMAND_WORD_SIZE])
 {
     if (kind != OBSTACLE_READ_ONLY)
         (void)snprintf(folder, COMMAND_WORD_SIZE, "%s", sandbox_mount_point(sandbox, folder));
-    else if (is_of_kernel(folder))
-        folder[strcspn(folder + 1, "/") + 2] = '\0';
     else
-        folder[0] = '\0'; /* ReadWritePaths= with the mount point would open too much */
+        folder[0] = '\0'; /* its mount point is mostly the root */
 }
 
 void obstacles_conceal(const struct sandbox *sandbox, const char *known, struct obstacles *obstacles)
@@ -270,100 +348,13 @@ static const char *own_folder(const struct obstacle *obstacle)
     return strncmp(obstacle->folder, "/var", 4) == 0 ? "/var/tmp" : "/tmp";
 }
 
-/* The text comes from a job, and root will paste it into a shell and a unit. */
-static bool is_plain(const char *text)
-{
-    if (text == NULL || text[0] == '\0' || text[0] == '-' || strstr(text, "..") != NULL)
-        return false;
-    while (is_path_character(*text))
-        text++;
-    return *text == '\0';
-}
-
-/* The job gets a new subfolder, so no existing folder changes its owner. Of a top-level folder, only that subfolder is
- * opened. The commands come last, for copying. */
-static void append_commands(const char *unit, const char *folder, const char *user, struct buffer *out)
-{
-    char own[2 * COMMAND_WORD_SIZE];
-    bool is_top = strchr(folder + 1, '/') == NULL;
-    (void)snprintf(own, sizeof own, "%s/%s%s", folder, strncmp(user, "chronos", 7) == 0 ? "" : "chronos-", user);
-    buffer_appendf(out, "; let the job write to %s%s, and run as root: ", own,
-                   is_top ? "" : " unless its user owns the folder above");
-    buffer_appendf(out,
-                   "install -d -o %s %s && d=/etc/systemd/system/%s.service.d && mkdir -p $d && "
-                   "printf '[Service]\\nReadWritePaths=-%s\\n' >>$d/write.conf && "
-                   "systemctl daemon-reload && systemctl restart %s",
-                   user, own, unit, is_top ? own : folder, unit);
-}
-
-/* The sandbox stays as it is: only an agent runs jobs with the rights of root. The commands come last, for copying.
- * Notifiers and trials get no commands, because their names have a colon. */
-static void append_agent(const char *lead, const struct remedy_names *names, struct buffer *out)
-{
-    buffer_appendf(
-        out, "; %srun the job through an agent, which gives the cluster's administrators root on that machine", lead);
-    if (!is_plain(names->job) || !is_plain(names->host)) {
-        buffer_append_string(out, SEE_MANUAL);
-        return;
-    }
-
-    buffer_appendf(out,
-                   "; on %s, run: sudo chronos agent join --local --allow-user root && "
-                   "sudo chronosctl job update %s --hosts %s --user root",
-                   names->host, names->job, names->host);
-}
-
-static void append_write_remedy(const char *unit, const char *folder, const struct remedy_names *names,
-                                struct buffer *out)
-{
-    const bool has_commands = is_plain(folder) && is_plain(names->user) && is_plain(unit);
-    if (is_of_kernel(folder))
-        buffer_append_string(out, SEE_MANUAL);
-    else if (!sandbox_is_opened(folder))
-        append_agent("opening it would expose files of the system to all jobs, so write elsewhere, or ", names, out);
-    else if (has_commands)
-        append_commands(unit, folder, names->user, out);
-    else
-        buffer_append_string(out, "; open a folder that the job's user may write to" SEE_MANUAL);
-}
-
-static void append_remedy(const struct sandbox *sandbox, enum obstacle_kind kind, const struct obstacles *obstacles,
-                          struct buffer *out)
-{
-    const struct remedy_names *names = &obstacles->names;
-    const char *folder = obstacles->of[kind].folder;
-
-    /* The job would fail again after any other remedy, and an agent removes the other obstacles, too. */
-    if (obstacles->of[OBSTACLE_ROOT_FILES].is_found) {
-        if (kind == OBSTACLE_ROOT_FILES)
-            append_agent("", names, out);
-        return;
-    }
-
-    if (kind == OBSTACLE_READ_ONLY)
-        append_write_remedy(sandbox->unit, folder, names, out);
-    else if (kind == OBSTACLE_ADMINISTRATION)
-        append_agent("if this use does, ", names, out);
-    else if (kind == OBSTACLE_PRIVILEGES)
-        append_agent("give the job a \"user\" instead, or if it needs root, ", names, out);
-    else if (kind == OBSTACLE_MAIL)
-        buffer_append_string(out, "; use a notifier, or a program that sends by SMTP" SEE_MANUAL);
-    else if (sandbox_is_opened(folder) && sandbox_access(NULL, folder) == (enum sandbox_access)kind)
-        buffer_append_string(out, "; install the drop-in run-as.conf" SEE_MANUAL);
-    else
-        buffer_append_string(out, SEE_MANUAL);
-}
-
 void obstacle_describe(const struct sandbox *sandbox, enum obstacle_kind kind, const struct obstacles *obstacles,
                        struct buffer *out)
 {
     const struct obstacle *obstacle = &obstacles->of[kind];
-    char service[sizeof SANDBOX_WORDS + sizeof sandbox->unit + sizeof ".service"] = "the packaged service";
+    char service[sizeof SANDBOX_WORDS + sizeof sandbox->unit + sizeof ".service"];
     const char *shown = obstacle->shown;
-    if (sandbox != NULL)
-        (void)snprintf(service, sizeof service, SANDBOX_WORDS "%s.service", sandbox->unit);
-    else if (kind <= OBSTACLE_HIDDEN && sandbox_is_opened(obstacle->folder))
-        buffer_append_string(out, "without run-as.conf, ");
+    (void)snprintf(service, sizeof service, SANDBOX_WORDS "%s.service", sandbox->unit);
     if (kind == OBSTACLE_READ_ONLY)
         buffer_appendf(out, "%s does not let its jobs write to %s", service, shown);
     else if (kind == OBSTACLE_OWN)
@@ -372,33 +363,12 @@ void obstacle_describe(const struct sandbox *sandbox, enum obstacle_kind kind, c
     else if (kind == OBSTACLE_HIDDEN)
         buffer_appendf(out, "%s hides %s from its jobs", service, shown);
     else if (kind == OBSTACLE_ADMINISTRATION)
-        buffer_appendf(out, "%s mostly needs the rights of root, which no job of %s has", shown,
-                       sandbox != NULL ? "this service" : service);
+        buffer_appendf(out, "%s mostly needs the rights of root, which no sandboxed job has", shown);
     else if (kind == OBSTACLE_ROOT_FILES)
-        buffer_appendf(out, "only root has access to all files in %s, and this job runs without root", shown);
+        buffer_appendf(out, "only root has access to all files in %s, and this job runs without the rights of root",
+                       shown);
     else if (kind == OBSTACLE_MAIL && strcmp(shown, "sendmail") != 0)
         buffer_appendf(out, "%s calls sendmail, which mostly needs rights that no job in %s has", shown, service);
     else
         buffer_appendf(out, "%s needs rights that no job in %s has", shown, service);
-    if (sandbox != NULL)
-        append_remedy(sandbox, kind, obstacles, out);
-    else if (kind == OBSTACLE_READ_ONLY && sandbox_is_opened(obstacle->folder))
-        buffer_append_string(out, "; the job's user also needs the permission to write there");
-}
-
-void obstacles_describe_denied(const struct obstacles *obstacles, struct buffer *out)
-{
-    buffer_appendf(out, "permission was denied, and the job ran as user %s", obstacles->names.user);
-    if (obstacles->is_file_denied && is_plain(obstacles->names.job))
-        append_agent("if it needs root, ", &obstacles->names, out);
-}
-
-void obstacles_describe_packaged(const struct obstacles *obstacles, struct buffer *out)
-{
-    for (int kind = 0; kind < OBSTACLE_KINDS; kind++) {
-        if (!obstacles->of[kind].is_found)
-            continue;
-        buffer_append_char(out, '\n');
-        obstacle_describe(NULL, (enum obstacle_kind)kind, obstacles, out);
-    }
 }

@@ -1,8 +1,9 @@
-/* Finds what works under cron but not in a sandbox (NULL as in sandbox.h), and describes it. Pure. */
+/* Finds what works under cron but not in a sandbox, and describes it. Pure. */
 #ifndef CHRONOS_LIB_SANDBOX_OBSTACLES_H
 #define CHRONOS_LIB_SANDBOX_OBSTACLES_H
 
 #include "lib/base/limits.h"
+#include "lib/sandbox/remedy.h"
 #include "lib/sandbox/sandbox.h"
 
 /* Each message of a node about its sandbox has these words. */
@@ -22,22 +23,32 @@ enum obstacle_kind {
 struct obstacle {
     bool is_found;
     char shown[COMMAND_WORD_SIZE];  /* the path or program as the user wrote it */
-    char folder[COMMAND_WORD_SIZE]; /* the one to open; "": not known */
+    char folder[COMMAND_WORD_SIZE]; /* the directory of that path; "": not known */
 };
 
-/* The names in the commands of a remedy, borrowed. A remedy that lacks a name (NULL) points to the manual instead. */
-struct remedy_names {
-    const char *job, *user;
-    const char *host; /* the name that an agent on this machine gets */
+enum { NEEDED_FILES_MAX = 16 };
+
+/* What the job's user must be allowed to do, even outside the sandbox. */
+struct needs {
+    struct needed_file {
+        char path[COMMAND_WORD_SIZE];
+        bool is_written;
+    } files[NEEDED_FILES_MAX];
+    int file_count;
+    bool has_unknown; /* there are further needs, which only root is sure to meet */
+    bool has_root;    /* the command administers the machine */
 };
 
 /* The first obstacle of each kind. */
 struct obstacles {
     struct obstacle of[OBSTACLE_KINDS];
-    struct remedy_names names; /* the caller sets them, before it looks for obstacles */
-    bool is_denied;            /* the output has "Permission denied" */
-    bool is_file_denied;       /* and that is not about a login with ssh */
-    int lookups;               /* after SANDBOX_LOOKUPS_MAX, further paths are ignored */
+    struct needs needs;
+    /* From the command, for error messages without an absolute path; "": not known. */
+    char directory[COMMAND_WORD_SIZE], database[COMMAND_WORD_SIZE];
+    struct remedy remedy; /* the node sets it, from `needs` */
+    bool is_denied;       /* the output has "Permission denied" */
+    bool is_file_denied;  /* and that is not about a login with ssh */
+    int lookups;          /* after SANDBOX_LOOKUPS_MAX, further paths are ignored */
 };
 
 /* These add to `obstacles`. `home` and `cwd` may be NULL. */
@@ -51,12 +62,8 @@ void obstacles_in_output(const struct sandbox *sandbox, struct bytes output, str
  */
 void obstacles_conceal(const struct sandbox *sandbox, const char *known, struct obstacles *obstacles);
 
-/* Appends one sentence. For a real sandbox, it ends with the remedy. */
+/* Appends one sentence. */
 void obstacle_describe(const struct sandbox *sandbox, enum obstacle_kind kind, const struct obstacles *obstacles,
                        struct buffer *out);
-/* Appends the sentence for `is_denied`. It needs `names.user`. */
-void obstacles_describe_denied(const struct obstacles *obstacles, struct buffer *out);
-/* Appends the sentences for the packaged service, each after a newline. */
-void obstacles_describe_packaged(const struct obstacles *obstacles, struct buffer *out);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/limits.h"
+#include "lib/shell/command_uses.h"
 
 /* --- the packaged service --- */
 
@@ -45,21 +46,10 @@ static const struct {
     {"/dev/log", SANDBOX_WRITABLE},
 };
 
-static bool is_below(const char *path, const char *folder)
+bool sandbox_is_below(const char *path, const char *folder)
 {
     size_t size = strlen(folder);
     return strncmp(path, folder, size) == 0 && (path[size] == '\0' || path[size] == '/');
-}
-
-bool sandbox_is_opened(const char *path)
-{
-    /* ProtectSystem=full, and directories that the drop-in does not name. */
-    static const char *const closed[] = {"/usr", "/bin", "/sbin", "/lib",  "/lib64", "/boot",
-                                         "/efi", "/etc", "/dev",  "/proc", "/sys",   NULL};
-    for (const char *const *folder = closed; *folder != NULL; folder++)
-        if (is_below(path, *folder))
-            return false;
-    return true;
 }
 
 static enum sandbox_access packaged_access(const char *path)
@@ -68,7 +58,7 @@ static enum sandbox_access packaged_access(const char *path)
     size_t longest = 0;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         size_t size = strlen(rules[i].path);
-        if (size > longest && is_below(path, rules[i].path)) {
+        if (size > longest && sandbox_is_below(path, rules[i].path)) {
             longest = size;
             access = rules[i].access;
         }
@@ -81,6 +71,7 @@ static enum sandbox_access packaged_access(const char *path)
 /* A line of /proc/self/mountinfo, see proc(5). */
 struct mount {
     char root[256], point[256], options[4], type[16], device_options[4];
+    bool has_hidepid;
 };
 
 static void unescape(char *text)
@@ -104,6 +95,7 @@ static bool parse_mount(const char *text, size_t size, struct mount *ret)
         sscanf(rest, " - %15s %*s %2s", ret->type, ret->device_options) != 2)
         return false;
     unescape(ret->point);
+    ret->has_hidepid = strstr(rest, ",hidepid=") != NULL;
     return true;
 }
 
@@ -132,28 +124,39 @@ static void read_unit(const struct mount *mount, struct sandbox *sandbox)
     (void)snprintf(sandbox->unit, sizeof sandbox->unit, "%.*s", (int)(end - name), name);
 }
 
+static void read_type(const struct mount *mount, struct sandbox *sandbox)
+{
+    if (strcmp(mount->point, "/proc") == 0)
+        sandbox->hides_processes = mount->has_hidepid;
+    if (!command_is_among(mount->type, " ext2 ext3 ext4 xfs btrfs zfs f2fs tmpfs overlay "))
+        buffer_append(&sandbox->remote, mount->point, strlen(mount->point) + 1);
+}
+
 void sandbox_init(struct sandbox *sandbox, const char *mountinfo, bool has_no_new_privileges)
 {
     *sandbox = (struct sandbox){.has_no_new_privileges = has_no_new_privileges};
     buffer_init(&sandbox->mounts, SANDBOX_MOUNTS_BYTES_MAX);
+    buffer_init(&sandbox->remote, SANDBOX_MOUNTS_BYTES_MAX);
     for (const char *line = mountinfo; *line != '\0'; line += *line == '\n') {
         struct mount mount;
         size_t size = strcspn(line, "\n");
         if (parse_mount(line, size, &mount)) {
             read_unit(&mount, sandbox);
+            read_type(&mount, sandbox);
             buffer_append_char(&sandbox->mounts, (char)('0' + access_of(&mount)));
             buffer_append(&sandbox->mounts, mount.point, strcmp(mount.point, "/") == 0 ? 0 : strlen(mount.point));
             buffer_append_char(&sandbox->mounts, '\0');
         }
         line += size;
     }
-    if (sandbox->mounts.failed != STATUS_OK)
+    if (sandbox->mounts.failed != STATUS_OK || sandbox->remote.failed != STATUS_OK)
         sandbox->unit[0] = '\0';
 }
 
 void sandbox_deinit(struct sandbox *sandbox)
 {
     buffer_deinit(&sandbox->mounts);
+    buffer_deinit(&sandbox->remote);
 }
 
 /* --- questions --- */
@@ -164,7 +167,7 @@ static enum sandbox_access mounted_access(const struct sandbox *sandbox, const c
     size_t longest = 0;
     for (size_t at = 0; at < sandbox->mounts.size; at += strlen(sandbox->mounts.data + at) + 1) {
         const char *mount = sandbox->mounts.data + at;
-        if (strlen(mount) >= longest && is_below(path, mount + 1)) { /* a later mount covers an earlier one */
+        if (strlen(mount) >= longest && sandbox_is_below(path, mount + 1)) { /* a later mount covers an earlier one */
             longest = strlen(mount);
             *ret_point = mount + 1;
             access = (enum sandbox_access)(mount[0] - '0');
@@ -175,7 +178,7 @@ static enum sandbox_access mounted_access(const struct sandbox *sandbox, const c
 
 static const char *without_link(const char *path)
 {
-    return is_below(path, "/var/run") ? path + strlen("/var") : path;
+    return sandbox_is_below(path, "/var/run") ? path + strlen("/var") : path;
 }
 
 const char *sandbox_mount_point(const struct sandbox *sandbox, const char *path)
@@ -188,13 +191,13 @@ const char *sandbox_mount_point(const struct sandbox *sandbox, const char *path)
 enum sandbox_access sandbox_access(const struct sandbox *sandbox, const char *path)
 {
     const char *ignored;
-    if (is_below(path, "/dev/tcp") || is_below(path, "/dev/udp")) /* bash connects, and opens no file */
+    if (sandbox_is_below(path, "/dev/tcp") || sandbox_is_below(path, "/dev/udp")) /* bash connects, and opens no file */
         return SANDBOX_WRITABLE;
     enum sandbox_access packaged = packaged_access(path);
     if (sandbox == NULL)
         return packaged;
     /* No mount shows the usual devices, and the links to /run. */
-    if (packaged == SANDBOX_WRITABLE && (is_below(path, "/dev") || is_below(path, "/var/lock")))
+    if (packaged == SANDBOX_WRITABLE && (sandbox_is_below(path, "/dev") || sandbox_is_below(path, "/var/lock")))
         return SANDBOX_WRITABLE;
     return mounted_access(sandbox, without_link(path), &ignored);
 }
@@ -203,8 +206,37 @@ bool sandbox_opens_below(const struct sandbox *sandbox, const char *folder)
 {
     if (strcmp(folder, "/") == 0 || strcmp(folder, "/dev") == 0)
         return true;
-    for (size_t at = 0; sandbox != NULL && at < sandbox->mounts.size; at += strlen(sandbox->mounts.data + at) + 1)
-        if (sandbox->mounts.data[at] == '0' + SANDBOX_WRITABLE && is_below(sandbox->mounts.data + at + 1, folder))
+    for (size_t at = 0; at < sandbox->mounts.size; at += strlen(sandbox->mounts.data + at) + 1)
+        if (sandbox->mounts.data[at] == '0' + SANDBOX_WRITABLE &&
+            sandbox_is_below(sandbox->mounts.data + at + 1, folder))
             return true;
     return false;
+}
+
+bool sandbox_is_local(const struct sandbox *sandbox, const char *path)
+{
+    for (size_t at = 0; at < sandbox->remote.size; at += strlen(sandbox->remote.data + at) + 1)
+        if (sandbox_is_below(path, sandbox->remote.data + at))
+            return false;
+    return true;
+}
+
+void sandbox_describe(const struct sandbox *sandbox, struct buffer *out)
+{
+    const char *unseen[3];
+    int count = 0;
+    if (sandbox_access(sandbox, "/home") == SANDBOX_HIDDEN)
+        unseen[count++] = "homes";
+    if (sandbox == NULL || sandbox->hides_processes)
+        unseen[count++] = "other users' processes";
+    if (sandbox_access(sandbox, "/tmp") == SANDBOX_OWN)
+        unseen[count++] = "the machine's /tmp";
+
+    if (count == 0) {
+        buffer_append_string(out, "has the restrictions of that service");
+        return;
+    }
+    buffer_appendf(out, "cannot see %s", unseen[0]);
+    for (int i = 1; i < count; i++)
+        buffer_appendf(out, "%s%s", i == count - 1 ? " or " : ", ", unseen[i]);
 }

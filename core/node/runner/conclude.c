@@ -91,13 +91,24 @@ static bool may_store(struct runner *runner, const struct attempt *attempt, cons
 /* A timeout counts, because the sendmail of Postfix tries again without end. */
 static void name_sandbox(struct runner *runner, struct attempt *attempt, const struct capture *capture)
 {
-    bool has_failed = attempt->report.outcome == RUN_FAILED || attempt->report.outcome == RUN_TIMEOUT;
-    /* The test of an executor has no job, and the advised commands would move a job for all nodes to one machine. */
-    const char *job = attempt->tried == NULL && !attempt->pinned ? attempt->job_name : NULL;
-    if (has_failed && runner->sandbox != NULL && attempt->dispatcher != NULL &&
-        executor_runs_commands(dispatcher_component(attempt->dispatcher)))
-        node_sandbox_explain(runner->sandbox, job, attempt->command,
-                             capture != NULL ? capture_kept(capture) : (struct bytes){NULL, 0}, attempt->message);
+    if (runner->sandbox == NULL || attempt->dispatcher == NULL)
+        return;
+    if (!executor_runs_commands(dispatcher_component(attempt->dispatcher)))
+        return;
+
+    struct run_report *report = &attempt->report;
+    const struct bytes output = capture != NULL ? capture_kept(capture) : (struct bytes){NULL, 0};
+    if (report->outcome == RUN_FAILED || report->outcome == RUN_TIMEOUT)
+        node_sandbox_explain(runner->sandbox, attempt, output);
+
+    const bool is_plain_success =
+        report->outcome == RUN_SUCCESS && report->reason == REASON_NONE && attempt->check == 0;
+    if (!is_plain_success || cluster_feature_level(runner->cluster) < LEVEL_POLICY)
+        return;
+    if (node_sandbox_hint(runner->sandbox, attempt, output)) {
+        memcpy(attempt->cause, WARNING_CAUSE, sizeof WARNING_CAUSE);
+        report->cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
+    }
 }
 
 static void keep_output(struct runner *runner, struct attempt *attempt)

@@ -1,6 +1,5 @@
 #include "node/runner/node_sandbox.h"
 
-#include <ctype.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -8,16 +7,20 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/command_uses.h"
+#include "node/runner/consent/consent.h"
+#include "node/runner/fitting_user.h"
 #include "node/runner/runner_internal.h"
 #include "state/nodes/match.h"
 
 enum { FRESH_MS = 1000 }; /* mounts of the machine may come and go in the sandbox, too */
 
 struct node_sandbox {
+    struct runner *runner;
     const struct clock *clock;
     struct sandbox sandbox;
     uint64_t read_ns;
@@ -27,14 +30,11 @@ struct node_sandbox {
     char host[HOST_NAME_MAX + 1]; /* "": not known */
 };
 
-/* As `chronos agent join` chooses it (agent/join.c). */
 static void read_host_name(struct node_sandbox *node)
 {
     if (gethostname(node->host, sizeof node->host) != 0)
         node->host[0] = '\0';
     node->host[strcspn(node->host, ".")] = '\0';
-    for (char *at = node->host; *at != '\0'; at++)
-        *at = (char)tolower((unsigned char)*at);
 }
 
 static void read_mounts(struct node_sandbox *node)
@@ -86,7 +86,7 @@ static char *read_jobs_user(void)
                                                                                               : NULL;
 }
 
-struct node_sandbox *node_sandbox_new(const struct runner_config *config)
+struct node_sandbox *node_sandbox_new(struct runner *runner, const struct runner_config *config)
 {
     uint32_t at = 0;
     while (at < config->executor_count && !executor_runs_commands(config->executors[at]))
@@ -94,6 +94,7 @@ struct node_sandbox *node_sandbox_new(const struct runner_config *config)
     struct node_sandbox *node = at < config->executor_count ? calloc(1, sizeof *node) : NULL;
     if (node == NULL)
         return NULL;
+    node->runner = runner;
     node->clock = config->clock;
     read_mounts(node);
     if (node->sandbox.unit[0] == '\0') {
@@ -119,6 +120,79 @@ void node_sandbox_free(struct node_sandbox *node)
     free(node);
 }
 
+const struct sandbox *runner_sandbox(const struct runner *runner)
+{
+    return present(runner->sandbox);
+}
+
+/* --- the remedy --- */
+
+/* The job that a message is about. */
+struct subject {
+    const char *job; /* NULL: it is not stored */
+    struct job_user user;
+    bool is_on_all_nodes, has_cwd;
+    bool is_denied; /* file permissions block its user, and the sandbox does not */
+};
+
+/* The runner knows the default only in a service that can let commands out. */
+static const char *default_user(const struct node_sandbox *node)
+{
+    const char *user = json_get_string(node->defaults, "user");
+    if (user == NULL)
+        user = node->jobs_user;
+    return user != NULL ? user : "";
+}
+
+static bool is_jobs_user(const struct node_sandbox *node, const char *user)
+{
+    return node->jobs_user != NULL && strcmp(user, node->jobs_user) == 0;
+}
+
+/* `owner` is from fitting_user_find. */
+static const char *propose_user(const struct node_sandbox *node, const struct subject *subject,
+                                const struct needs *needs, const char *owner)
+{
+    const char *user = subject->user.name;
+    const bool has_other_owner = owner[0] != '\0' && strcmp(owner, user) != 0;
+    if (needs->has_root)
+        return "root";
+    if (subject->is_denied)
+        return has_other_owner ? owner : "root";
+
+    /* Somebody chose this user, perhaps for rights that no file shows, such as a role in a database. */
+    if (!is_jobs_user(node, user))
+        return user;
+    if (has_other_owner)
+        return owner;
+
+    /* The daemon's own user never leaves the sandbox. chronos-setup says how to get a separate one. */
+    const char *separate = getenv("JOBS_USER");
+    return separate != NULL && separate[0] != '\0' ? separate : "chronos-jobs";
+}
+
+static void find_remedy(const struct node_sandbox *node, const struct subject *subject, struct obstacles *obstacles)
+{
+    char owner[REMEDY_USER_SIZE];
+    fitting_user_find(&node->sandbox, &obstacles->needs, owner);
+    const char *user = propose_user(node, subject, &obstacles->needs, owner);
+    const bool is_kept = strcmp(user, subject->user.name) == 0;
+    const bool is_owner_known = owner[0] != '\0' && !obstacles->needs.has_unknown;
+
+    struct remedy *remedy = &obstacles->remedy;
+    *remedy = (struct remedy){.job = subject->job};
+    (void)snprintf(remedy->user, sizeof remedy->user, "%s", user);
+    if (runner_takes_consent(node->runner))
+        remedy->machine = subject->is_on_all_nodes ? "each node" : node->host;
+    remedy->is_named = is_kept && !subject->user.is_inherited;
+    remedy->is_jobs_user = is_kept && is_jobs_user(node, user);
+    remedy->needs_cwd = !subject->has_cwd && fitting_user_lacks_home(&node->sandbox, user);
+    remedy->lacks_permission = is_owner_known && strcmp(user, owner) != 0 && strcmp(user, "root") != 0;
+
+    const bool may_skip_consent = !subject->is_on_all_nodes && !remedy->is_jobs_user;
+    remedy->is_allowed = may_skip_consent && runner_job_user(node->runner, user, NULL).is_outside;
+}
+
 /* --- before a run --- */
 
 static bool has_tags(const struct runner *runner, const struct job_spec *spec)
@@ -140,13 +214,26 @@ static const char *option_of(const struct node_sandbox *node, const cJSON *confi
                                                  : json_get_string(node->defaults, name);
 }
 
-static const char *user_of(const struct node_sandbox *node, const cJSON *config)
+/* NULL: none. If the teams cannot be read, the warnings are those of a job without a team. */
+static const struct team *team_of(struct runner *runner, const char *job, const cJSON *tags)
 {
-    const char *user = option_of(node, config, "user");
-    return user != NULL ? user : node->jobs_user;
+    struct error ignored;
+    if (runner->cluster == NULL)
+        return NULL;
+    if (runner_load_teams(runner, &ignored) != STATUS_OK)
+        return NULL;
+    return teams_find(&runner->teams, job, tags);
 }
 
-const struct sandbox *runner_find_obstacles(const struct runner *runner, const struct job_spec *spec,
+static bool has_any(const struct obstacles *obstacles)
+{
+    for (int kind = 0; kind < OBSTACLE_KINDS; kind++)
+        if (obstacles->of[kind].is_found)
+            return true;
+    return false;
+}
+
+const struct sandbox *runner_find_obstacles(const struct runner *runner, const struct job_spec *spec, const cJSON *tags,
                                             const cJSON *config, struct obstacles *obstacles)
 {
     struct node_sandbox *node = runner->sandbox;
@@ -154,16 +241,24 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     struct buffer command;
     if (sandbox == NULL || !has_tags(runner, spec))
         return NULL;
-    const char *user = option_of(node, config, "user"), *cwd = option_of(node, config, "cwd");
-    const char *home = user != NULL ? json_get_string(node->homes, user) : NULL;
+
+    struct subject subject = {.job = spec->name, .is_on_all_nodes = spec->placement == PLACEMENT_ALL};
+    subject.user = runner_job_user(runner, json_get_string(config, "user"), team_of(node->runner, spec->name, tags));
+    if (subject.user.name[0] == '\0')
+        subject.user.name = default_user(node);
+
+    /* A job whose user this node refuses runs elsewhere, or gets the remedy with that refusal. */
+    const char *user = subject.user.name, *cwd = option_of(node, config, "cwd");
+    if (subject.user.is_outside || !sandbox_has_user(runner, user))
+        return NULL;
+
+    const char *home = json_get_string(node->homes, user);
     const cJSON *env = json_get(config, "env"), *variable;
+    subject.has_cwd = cwd != NULL;
     if (cwd == NULL)
         cwd = home;
     else if (strstr(cwd, "${") != NULL) /* a reference, which only the run resolves */
         cwd = NULL;
-    /* The advised commands would move a job for all nodes to one machine. */
-    const char *job = spec->placement != PLACEMENT_ALL ? spec->name : NULL;
-    obstacles->names = (struct remedy_names){.job = job, .user = user_of(node, config), .host = node->host};
     obstacles_in_folder(sandbox, cwd, obstacles);
     buffer_init(&command, JOB_DOCUMENT_MAX);
     command_of_config(config, &command);
@@ -175,6 +270,10 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     cJSON_ArrayForEach(variable, env)
         if (cJSON_IsString(variable))
             obstacles_in_variable(sandbox, variable->valuestring, obstacles);
+
+    obstacles->of[OBSTACLE_ROOT_FILES].is_found &= strcmp(user, "root") != 0;
+    if (has_any(obstacles))
+        find_remedy(node, &subject, obstacles);
     return sandbox;
 }
 
@@ -220,73 +319,211 @@ static void conceal(const struct sandbox *sandbox, const char *command, const ch
     buffer_deinit(&known);
 }
 
-/* Adds what only the command shows. */
-static void look_at_command(const struct sandbox *sandbox, const cJSON *command, struct obstacles *obstacles)
+static void look_at_command(const struct sandbox *sandbox, const cJSON *command, struct obstacles *written)
 {
-    struct obstacles written = {.names = obstacles->names};
     const char *text = json_get_string(command, "command"), *cwd = json_get_string(command, "cwd");
-    if (text == NULL)
+    if (text != NULL)
+        obstacles_in_command(sandbox, text, NULL, cwd != NULL && strstr(cwd, "${") == NULL ? cwd : NULL, written);
+}
+
+/* A probe advises to change permissions (lib/sandbox/probe/functions.c), which does not open the sandbox. So this
+ * removes that advice from `finding`. A doubt in parentheses stays. */
+static void look_at_finding(const struct obstacles *written, char *finding, struct obstacles *found)
+{
+    const enum obstacle_kind kind = strstr(finding, " enter /") != NULL ? OBSTACLE_HIDDEN : OBSTACLE_READ_ONLY;
+    char *advice = strstr(finding, kind == OBSTACLE_HIDDEN ? "; change its permissions" : "; make /");
+    if (advice == NULL || !written->of[kind].is_found)
         return;
-    obstacles_in_command(sandbox, text, NULL, cwd != NULL && strstr(cwd, "${") == NULL ? cwd : NULL, &written);
+
+    const char *doubt = strstr(advice, " (");
+    if (doubt == NULL)
+        doubt = "";
+    memmove(advice, doubt, strlen(doubt) + 1);
+    found->of[kind] = written->of[kind];
+}
+
+static void look_at_attempt(const struct sandbox *sandbox, struct attempt *attempt, struct bytes lines,
+                            struct obstacles *found)
+{
+    struct obstacles written = {0};
+    look_at_command(sandbox, attempt->command, &written);
+
+    /* The proposed user must also fit the parts of the command that the run has not reached. */
+    *found = written;
+    found->lookups = 0;
+    memset(found->of, 0, sizeof found->of);
+    obstacles_in_output(sandbox, (struct bytes){attempt->message, strlen(attempt->message)}, found);
+    obstacles_in_output(sandbox, lines, found);
+    if (attempt->outside_user[0] != '\0') {
+        memset(found->of, 0, sizeof found->of);
+        return;
+    }
+
+    conceal(sandbox, json_get_string(attempt->command, "command"), attempt->message, found);
+    if (attempt->check != 0)
+        look_at_finding(&written, attempt->message, found);
 
     /* A backup may fail at its target before it reads a file, and tar -v buries its errors in other output. */
-    obstacles->of[OBSTACLE_ROOT_FILES] = written.of[OBSTACLE_ROOT_FILES];
+    if (!json_has_string(attempt->command, "user", "root"))
+        found->of[OBSTACLE_ROOT_FILES] = written.of[OBSTACLE_ROOT_FILES];
 
     /* The output may name a relative path. */
-    struct obstacle *read_only = &obstacles->of[OBSTACLE_READ_ONLY];
+    struct obstacle *read_only = &found->of[OBSTACLE_READ_ONLY];
     const bool lacks_folder = read_only->is_found && read_only->folder[0] == '\0';
     if (lacks_folder && written.of[OBSTACLE_READ_ONLY].is_found)
         *read_only = written.of[OBSTACLE_READ_ONLY];
 }
 
-static void describe(const struct sandbox *sandbox, const struct obstacles *obstacles, const char *error,
-                     struct buffer *text)
+/* The user of a team is among the overrides. The result borrows from them. */
+static struct subject subject_of(const struct node_sandbox *node, const struct attempt *attempt, const cJSON *overrides)
+{
+    const char *own = json_get_string(attempt->command, "user");
+    struct subject subject = {.user = {.name = json_get_string(overrides, "user"), .is_inherited = own == NULL},
+                              .is_on_all_nodes = attempt->pinned};
+    if (subject.user.name == NULL)
+        subject.user.name = own != NULL ? own : default_user(node);
+    subject.has_cwd = option_of(node, attempt->command, "cwd") != NULL;
+    if (attempt->tried == NULL)
+        subject.job = attempt->job_name;
+    return subject;
+}
+
+/* Appends the most likely cause after "; ". True: the remedy applies. */
+static bool describe_cause(const struct sandbox *sandbox, const struct obstacles *obstacles, const char *user,
+                           struct buffer *text)
 {
     /* A file that is missing in /tmp may as well have another cause. */
     static const enum obstacle_kind order[] = {OBSTACLE_ROOT_FILES, OBSTACLE_PRIVILEGES, OBSTACLE_MAIL,
                                                OBSTACLE_HIDDEN,     OBSTACLE_READ_ONLY,  OBSTACLE_OWN};
-    buffer_clear(text);
-    for (size_t i = 0; i < sizeof order / sizeof *order && text->size == 0; i++) {
+    for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
         if (!obstacles->of[order[i]].is_found)
             continue;
-        buffer_appendf(text, "%s%s", error, error[0] != '\0' ? "; " : "");
+        buffer_append_string(text, text->size > 0 ? "; " : "");
         obstacle_describe(sandbox, order[i], obstacles, text);
+        return true;
     }
 
-    const bool can_name_user = obstacles->is_denied && obstacles->names.user != NULL;
-    if (text->size == 0 && can_name_user) {
-        buffer_appendf(text, "%s; ", error);
-        obstacles_describe_denied(obstacles, text);
-    }
+    if (obstacles->is_denied)
+        buffer_appendf(text, "; permission was denied, and the job ran as user %s", user);
+    return obstacles->is_file_denied;
 }
 
-void node_sandbox_explain(struct node_sandbox *node, const char *job, const cJSON *command, struct bytes output,
-                          char error[ERROR_TEXT_SIZE])
+/* A command that is cut could do harm, so a long message gets a shorter form. */
+static void append_fitting_remedy(struct remedy *remedy, struct buffer *text)
+{
+    const size_t before = text->size;
+    remedy_append(remedy, text);
+    if (text->size < ERROR_TEXT_SIZE)
+        return;
+
+    text->size = before;
+    remedy->job = NULL;
+    remedy_append(remedy, text);
+    if (text->size < ERROR_TEXT_SIZE)
+        return;
+
+    text->size = before;
+    remedy->machine = NULL;
+    remedy_append(remedy, text);
+}
+
+/* `lead` takes the place of an empty message. */
+static void explain(const struct node_sandbox *node, struct attempt *attempt, const char *lead, struct bytes lines)
+{
+    struct obstacles obstacles;
+    look_at_attempt(&node->sandbox, attempt, lines, &obstacles);
+
+    auto_json cJSON *overrides = cJSON_ParseWithLength(attempt->overrides, attempt->overrides_size);
+    struct subject subject = subject_of(node, attempt, overrides);
+    subject.is_denied = !has_any(&obstacles);
+    const bool knows_user = attempt->command != NULL; /* it is lost in a restart */
+    obstacles.is_denied &= knows_user;
+    obstacles.is_file_denied &= knows_user;
+
+    auto_buffer struct buffer text = {.limit = (size_t)8 * ERROR_TEXT_SIZE};
+    buffer_append_string(&text, attempt->message[0] != '\0' ? attempt->message : lead);
+    const bool has_remedy = describe_cause(&node->sandbox, &obstacles, subject.user.name, &text);
+    if (has_remedy && strcmp(attempt->outside_user, "root") != 0) {
+        if (knows_user)
+            find_remedy(node, &subject, &obstacles);
+        append_fitting_remedy(&obstacles.remedy, &text);
+    }
+    if (text.size > 0 && text.failed == STATUS_OK)
+        verdict_set_error(attempt, text.data);
+}
+
+/* The daemon reads env_file and ${file:...} before the command starts, so no other user for the job would help. True:
+ * the error is about such a file. */
+static bool explain_file_of_config(const struct sandbox *sandbox, struct attempt *attempt)
+{
+    const char *named = strstr(attempt->message, "secret file /");
+    if (named == NULL)
+        return false;
+
+    char path[ERROR_TEXT_SIZE];
+    named = strchr(named, '/');
+    (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(named, ":"), named);
+    const enum sandbox_access access = sandbox_access(sandbox, path);
+    const bool is_unseen = access == SANDBOX_HIDDEN || access == SANDBOX_OWN;
+    if (!is_unseen && strstr(named, "Permission denied") == NULL)
+        return true;
+
+    const size_t size = strlen(attempt->message);
+    (void)snprintf(attempt->message + size, sizeof attempt->message - size,
+                   "; the node reads this file as its own user in its sandbox, whichever user the job has; "
+                   "let the command read it, or use a copy in /etc/chronos/secrets that the group chronos can read");
+    return true;
+}
+
+/* A command that the node finds after a restart may have left the sandbox, if root has allowed anybody. */
+static bool knows_place(const struct node_sandbox *node, const struct attempt *attempt)
+{
+    const struct consent *consent = node->runner->consent;
+    const bool has_list = consent != NULL && consent->list != NULL;
+    return !attempt->is_found || !has_list;
+}
+
+void node_sandbox_explain(struct node_sandbox *node, struct attempt *attempt, struct bytes output)
 {
     const struct sandbox *sandbox = present(node);
-    struct obstacles obstacles = {0};
-    struct buffer text;
-    if (sandbox == NULL)
+    if (sandbox == NULL || !knows_place(node, attempt))
         return;
-    const char *user = command != NULL ? user_of(node, command) : NULL;
-    obstacles.names = (struct remedy_names){.job = job, .user = user, .host = node->host};
-    obstacles_in_output(sandbox, (struct bytes){error, strlen(error)}, &obstacles);
-    if (output.size > 0)
-        obstacles_in_output(sandbox, last_lines(output), &obstacles);
-    conceal(sandbox, json_get_string(command, "command"), error, &obstacles);
-    look_at_command(sandbox, command, &obstacles);
-    buffer_init(&text, 8 * ERROR_TEXT_SIZE);
-    describe(sandbox, &obstacles, error, &text);
-    if (text.size >= ERROR_TEXT_SIZE) { /* a command that is cut could do harm */
-        obstacles.names.job = NULL;
-        if (obstacles.of[OBSTACLE_READ_ONLY].is_found)
-            obstacles.names.user = NULL;
-        describe(sandbox, &obstacles, error, &text);
+    if (!explain_file_of_config(sandbox, attempt))
+        explain(node, attempt, "", output.size > 0 ? last_lines(output) : output);
+}
+
+/* The first line with these words, and some output after it. Empty: there is none. */
+static struct bytes lines_from(struct bytes output, const char *words)
+{
+    const char *text = output.data;
+    const char *found = memmem(text, output.size, words, strlen(words));
+    if (found == NULL)
+        return (struct bytes){NULL, 0};
+
+    const char *newline = memrchr(text, '\n', (size_t)(found - text));
+    const char *begin = newline != NULL ? newline + 1 : text;
+    const size_t rest = output.size - (size_t)(begin - text);
+    return (struct bytes){begin, rest < SANDBOX_OUTPUT_BYTES ? rest : SANDBOX_OUTPUT_BYTES};
+}
+
+bool node_sandbox_hint(struct node_sandbox *node, struct attempt *attempt, struct bytes output)
+{
+    static const char *const errors[] = {"Read-only file system", "Permission denied"};
+    if (output.size == 0 || attempt->outside_user[0] != '\0')
+        return false;
+
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        const struct bytes lines = lines_from(output, errors[i]);
+        if (lines.size == 0)
+            continue;
+
+        char lead[ERROR_TEXT_SIZE];
+        (void)snprintf(lead, sizeof lead, "the command printed \"%s\", but continued", errors[i]);
+        if (present(node) != NULL && knows_place(node, attempt))
+            explain(node, attempt, lead, lines);
+        else if (attempt->message[0] == '\0')
+            verdict_set_error(attempt, lead);
+        return true;
     }
-    if (text.size > 0) {
-        size_t size = utf8_cut(text.data, text.size, ERROR_TEXT_SIZE - 1);
-        memcpy(error, text.data, size);
-        error[size] = '\0';
-    }
-    buffer_deinit(&text);
+    return false;
 }

@@ -298,7 +298,7 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
     host_outputs_init(&runner->host_outputs);
     map_init(&runner->output_uses);
     job_cache_init(&runner->jobs);
-    runner->sandbox = node_sandbox_new(config);
+    runner->sandbox = node_sandbox_new(runner, config);
     heap_init(&runner->deadlines);
     start_reports_init(&runner->start_reports);
     status = reports_init(&runner->reports, err);

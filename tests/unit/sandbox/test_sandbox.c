@@ -22,16 +22,6 @@ static void test_access(void **state)
     assert_int_equal(sandbox_access(NULL, "/run/user/1000"), SANDBOX_HIDDEN);
 }
 
-static void test_run_as(void **state)
-{
-    (void)state;
-    assert_true(sandbox_is_opened("/home/anna/x"));
-    assert_true(sandbox_is_opened("/tmp"));
-    assert_true(sandbox_is_opened("/etcetera"));
-    assert_false(sandbox_is_opened("/etc/x"));
-    assert_false(sandbox_is_opened("/dev/sda"));
-}
-
 /* From the service under systemd 252, with ReadWritePaths=/srv/b "/srv/my files". */
 static const char mounts[] =
     "1 0 8:1 / / ro,nosuid shared:29 master:4 - ext4 /dev/sda1 rw\n"
@@ -44,6 +34,8 @@ static const char mounts[] =
     "8 1 8:1 /srv/my\\040files /srv/my\\040files rw,nosuid shared:74 - ext4 /dev/sda1 rw\n"
     "9 2 0:2 /systemd-private-92-chronos.service-Zw/tmp /tmp rw,nosuid shared:33 - tmpfs tmpfs rw\n"
     "10 1 11:0 / /media/cd ro - iso9660 /dev/sr0 ro\n"
+    "11 1 0:5 / /proc rw - proc proc rw,hidepid=invisible\n"
+    "12 1 0:6 / /srv/nfs ro - nfs4 db:/ rw\n"
     "no mount\n";
 
 static void test_mounts(void **state)
@@ -59,6 +51,9 @@ static void test_mounts(void **state)
     assert_int_equal(sandbox_access(&sandbox, "/var/run/x"), SANDBOX_WRITABLE);
     assert_int_equal(sandbox_access(&sandbox, "/tmp/x"), SANDBOX_OWN);
     assert_int_equal(sandbox_access(&sandbox, "/dev/sda"), SANDBOX_HIDDEN);
+    assert_true(sandbox.hides_processes);
+    assert_true(sandbox_is_local(&sandbox, "/srv/b/x"));
+    assert_false(sandbox_is_local(&sandbox, "/srv/nfs"));
     sandbox_deinit(&sandbox);
     sandbox_init(&sandbox, "1 0 0:1 / / ro - overlay overlay rw\n", true); /* a container */
     assert_string_equal(sandbox.unit, "");
@@ -87,7 +82,7 @@ struct example {
 static void assert_said(struct example example, bool is_output, bool has_no_new_privileges)
 {
     struct sandbox sandbox;
-    struct obstacles obstacles = {.names = {.job = "backup", .user = "ann", .host = "db-1"}};
+    struct obstacles obstacles = {0};
     struct buffer out;
     buffer_init(&out, 4096);
     sandbox_init(&sandbox, mounts, has_no_new_privileges);
@@ -98,6 +93,10 @@ static void assert_said(struct example example, bool is_output, bool has_no_new_
     for (int kind = 0; kind < OBSTACLE_KINDS; kind++)
         if (obstacles.of[kind].is_found)
             obstacle_describe(&sandbox, (enum obstacle_kind)kind, &obstacles, &out);
+    for (int i = 0; i < obstacles.needs.file_count && out.size > 0; i++)
+        buffer_appendf(&out, " [%s]", obstacles.needs.files[i].path);
+    if (out.size > 0 && (obstacles.needs.has_root || obstacles.needs.has_unknown))
+        buffer_append_string(&out, " [root]");
     if (example.said == NULL ? out.size > 0 : out.size == 0 || strstr(out.data, example.said) == NULL)
         fail_msg("%s: \"%s\"", example.text, out.size > 0 ? out.data : "");
     sandbox_deinit(&sandbox);
@@ -118,14 +117,14 @@ static void test_jobs_that_need_root(void **state)
         "cp -a /root /srv/b",
         "sudo tar cz /etc",
         "certbot renew",
-        "echo x >/etc/motd",
+        "find /tmp -name 'sess_*' -delete",
     };
     static const char *const others[] = {
         "tar cz -C /etc passwd", "cd / && tar cz -C $DIR etc", "tar cz --exclude /etc /opt",
         "cp /etc/*.conf .",      "rsync -a web:/etc .",        "ls /etc; df /",
     };
     for (size_t i = 0; i < sizeof need_root / sizeof *need_root; i++)
-        assert_said((struct example){need_root[i], "job update backup --hosts db-1 --user root"}, false, true);
+        assert_said((struct example){need_root[i], "[root]"}, false, true);
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         assert_said((struct example){others[i], NULL}, false, true);
 }
@@ -134,27 +133,27 @@ static void test_obstacles(void **state)
 {
     (void)state;
     static const struct example examples[] = {
-        {"tar czf /var/backups/www.tgz /var/www", "ReadWritePaths=-/var/backups\\n"},
-        {"cd /var/backups && tar czf a.tgz /var/www", "install -d -o ann /var/backups/chronos-ann &&"},
+        {"tar czf /var/backups/www.tgz /var/www", "[/var/backups"},
+        {"cd /var/backups && tar czf a.tgz /var/www", "[/var/backups/a.tgz]"},
         {"cd /srv/app && curl -o page https://example.org", "write to /srv/app/page"},
-        {"touch /srv/x", "ReadWritePaths=-/srv/chronos-ann\\n"},
-        {"echo x >/etc/motd", "/etc/motd; opening it would expose files of the system"},
-        {"x >'/srv/a;b/log'", "; open a folder that"},
+        {"touch /srv/x", "[/srv/x]"},
+        {"echo x >/etc/motd", "/etc/motd"},
+        {"x >'/srv/a;b/log'", "[/srv/a;b/log]"},
         {"logrotate /etc/logrotate.conf", "logrotate mostly needs the rights of root"},
         {"certbot renew", "certbot mostly"},
         {"docker exec db touch /tmp/x", "docker mostly"},
         {"/bin/systemctl reload nginx", "systemctl mostly"},
-        {"nice -n 19 tar -C /opt -c -f \"/var/backups/e-$(date +%F).tar\" .", "ReadWritePaths=-/var/backups\\n"},
+        {"nice -n 19 tar -C /opt -c -f \"/var/backups/e-$(date +%F).tar\" .", "[/var/backups"},
         {"tar --create --file=/var/backups/e.tar /etc", "write to /var/backups/e.tar"},
         {"cd /srv/app && ./run >log/../out 2>&1", "write to /srv/app/out"},
-        {"rsync -a /opt/ /srv/copy/", "ReadWritePaths=-/srv/copy\\n"},
-        {"find /var/log/app -name '*.gz' -mtime +7 -delete", "ReadWritePaths=-/var/log/app\\n"},
+        {"rsync -a /opt/ /srv/copy/", "[/srv/copy"},
+        {"find /var/log/app -name '*.gz' -mtime +7 -delete", "[/var/log/app"},
         {"dd if=/dev/zero of=/srv/x", "write to /srv/x"},
-        {"x &>'/srv/a b/log'", "; open a folder that"},
+        {"x &>'/srv/a b/log'", "[/srv/a b/log]"},
         {"#!/usr/bin/env bash\ntrue\nif x; then sudo -u pg y; fi", "sudo needs rights"},
         {"flock -n /tmp/lock -c 'sudo x'", "sudo needs rights"},
         {"'sh' '-c' 'df | mail -s disk root'", "mail calls sendmail"},
-        {"\"$HOME/bin/x\"", "hides ~/bin/x from its jobs; install the drop-in run-as.conf"},
+        {"\"$HOME/bin/x\"", "hides ~/bin/x from its jobs"},
         {"#!/home/ann/venv/bin/python\nprint(1)", "hides /home/ann/venv/bin/python"},
         {"PATH=/bin:/home/ann/bin x", "hides /home/ann/bin"},
         {"ssh -i /home/ann/key web ls", "hides /home/ann/key"},
@@ -206,7 +205,7 @@ static void test_long_commands(void **state)
     struct buffer text;
     buffer_init(&text, 1 << 20);
     buffer_appendf(&text, "x >/srv/long/%0*d", COMMAND_WORD_SIZE, 0);
-    assert_said((struct example){text.data, "ReadWritePaths=-/srv/long\\n"}, false, true);
+    assert_said((struct example){text.data, "[/srv/long"}, false, true);
     buffer_clear(&text);
     for (int i = 0; i < COMMAND_WORDS_MAX; i++)
         buffer_append_string(&text, "x ");
@@ -219,18 +218,21 @@ static void test_output(void **state)
 {
     (void)state;
     static const struct example examples[] = {
-        {"tar (child): /var/backups/e.tgz: Cannot open: Read-only file system\n", "ReadWritePaths=-/var/backups\\n"},
-        {"/bin/sh: 1: cannot create /srv/x/log: Read-only file system", "ReadWritePaths=-/srv/x\\n"},
-        {"x: //etc/cron.d/x: Read-only file system", "to /etc/cron.d/x; opening it would expose"},
-        {"x: /./etc/cron.d/x: Read-only file system", "to /etc/cron.d/x; opening it would expose"},
-        {"x: /srv//x/./: Read-only file system", "ReadWritePaths=-/srv/x\\n"},
-        {"OSError: [Errno 30] Read-only file system: '/srv/x/log'", "ReadWritePaths=-/srv/x\\n"},
-        {"/bin/sh: 1: cannot create log: Read-only file system", "most folders; open a folder that"},
+        {"tar (child): /var/backups/e.tgz: Cannot open: Read-only file system\n", "[/var/backups"},
+        {"/bin/sh: 1: cannot create /srv/x/log: Read-only file system", "[/srv/x"},
+        {"x: //etc/cron.d/x: Read-only file system", "to /etc/cron.d/x"},
+        {"x: /./etc/cron.d/x: Read-only file system", "to /etc/cron.d/x"},
+        {"x: /srv//x/./: Read-only file system", "[/srv/x"},
+        {"OSError: [Errno 30] Read-only file system: '/srv/x/log'", "[/srv/x"},
+        {"/bin/sh: 1: cannot create log: Read-only file system", "most folders [root]"},
         {"sudo: The \"no new privileges\" flag is set, which prevents sudo from running as root.", "sudo needs rights"},
         {"postdrop: warning: mail_queue_enter: create file maildrop/1.2: Read-only file system", "sendmail needs"},
         {"1x-1z Failed to create directory \"/var/spool/exim4/input\": Read-only file system", "sendmail needs"},
         {"/bin/sh: 1: /home/ann/x: Permission denied", "hides /home/ann/x"},
         {"cat: /tmp/x: No such file or directory", "a /tmp of their own"},
+        {"/bin/sh: 1: ping: Operation not permitted", "ping needs rights"},
+        {"Error: stepping, attempt to write a readonly database (8)", "write to most folders"},
+        {"Fatal: open /srv/restic/locks/1: read-only file system", "[/srv/restic/locks/1]"},
         {"touch: cannot touch '/media/cd/x': Read-only file system", NULL},
         {"cat: /etc/shadow: Permission denied\n/bin/sh: 1: sudo: not found", NULL},
         {"/tmp/script: line 3: x: No such file or directory", NULL},
@@ -243,16 +245,47 @@ static void test_output(void **state)
 static void test_lookups_of_one_job(void **state)
 {
     (void)state;
+    struct sandbox sandbox;
+    sandbox_init(&sandbox, mounts, true);
     for (int before = SANDBOX_LOOKUPS_MAX - 1; before <= SANDBOX_LOOKUPS_MAX; before++) {
         struct obstacles obstacles = {0};
-        obstacles_in_command(NULL, "x /a:/b", NULL, NULL, &obstacles);
+        obstacles_in_command(&sandbox, "x /a:/b", NULL, NULL, &obstacles);
         for (int i = 2; i < before; i++)
-            obstacles_in_variable(NULL, "/a", &obstacles);
+            obstacles_in_variable(&sandbox, "/a", &obstacles);
         struct obstacles of_command = obstacles;
-        obstacles_in_variable(NULL, "/home/ann", &obstacles);
-        obstacles_in_command(NULL, "x /home/ann", NULL, NULL, &of_command);
+        obstacles_in_variable(&sandbox, "/home/ann", &obstacles);
+        obstacles_in_command(&sandbox, "x /home/ann", NULL, NULL, &of_command);
         assert_int_equal(obstacles.of[OBSTACLE_HIDDEN].is_found, before < SANDBOX_LOOKUPS_MAX);
         assert_int_equal(of_command.of[OBSTACLE_HIDDEN].is_found, before < SANDBOX_LOOKUPS_MAX);
+    }
+    sandbox_deinit(&sandbox);
+}
+
+static void test_remedy(void **state)
+{
+    (void)state;
+    static const struct {
+        struct remedy remedy;
+        const char *end;
+    } examples[] = {
+        {{"ann", "db", .job = "a"},
+         "run on db: sudo chronos-setup allow-user ann && sudo chronosctl job update a --user ann"},
+        {{"ann", "db", "a", .is_allowed = true}, "run on db: sudo chronosctl job update a --user ann"},
+        {{"ann", "db", "a", .is_named = true}, "run on db: sudo chronos-setup allow-user ann"},
+        {{"ann", "db", "a", .is_jobs_user = true},
+         "without a user as ann outside the sandbox, run on db: sudo chronos-setup allow-user ann"},
+        {{"ann", "db", .job = "notifier:a"}, "\"user: ann\", and run on db: sudo chronos-setup allow-user ann"},
+        {{"ann", "db", .is_allowed = true}, "\"user: ann\", which db allows"},
+        {{"a;id", "db", .job = "a"}, "security.md"},
+        {{"--inherited", "db", .job = "a"}, "security.md"},
+        {{"ann", .job = "a"}, "security.md"},
+    };
+    for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
+        struct buffer out = {.limit = 4096};
+        remedy_append(&examples[i].remedy, &out);
+        assert_true(out.size >= strlen(examples[i].end));
+        assert_string_equal(out.data + out.size - strlen(examples[i].end), examples[i].end);
+        buffer_deinit(&out);
     }
 }
 
@@ -260,11 +293,11 @@ static void test_paths_of_the_output_are_concealed(void **state)
 {
     (void)state;
     static const struct example examples[] = {
-        {"cat: /home/ann/secret: Permission denied", "hides /home from its jobs; install the drop-in"},
+        {"cat: /home/ann/secret: Permission denied", "hides /home from its jobs"},
         {"cat: /tmp/secret: No such file or directory", "a /tmp of their own"},
-        {"x: /srv/secret/log: Read-only file system", "a folder that the output names; open a folder that"},
-        {"x: /sys/secret/a: Read-only file system", "write to /sys/; see"},
-        {"x: /var/backups/secret.tgz: Read-only file system", "to /var/backups; open a folder that"},
+        {"x: /srv/secret/log: Read-only file system", "a folder that the output names"},
+        {"x: /sys/secret/a: Read-only file system", "a folder that the output names"},
+        {"x: /var/backups/secret.tgz: Read-only file system", "to /var/backups"},
         {"sh: /home/ann/work: Permission denied", "hides /home/ann/work from"},
     };
     struct sandbox sandbox;
@@ -319,7 +352,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_access),
-        cmocka_unit_test(test_run_as),
+        cmocka_unit_test(test_remedy),
         cmocka_unit_test(test_mounts),
         cmocka_unit_test(test_too_many_mounts),
         cmocka_unit_test(test_obstacles),

@@ -68,6 +68,8 @@ void show_job_summary(struct invocation *invocation, const cJSON *job)
     cJSON_ArrayForEach(sentence, json_get(overview, "summary"))
         if (cJSON_IsString(sentence))
             complain(NULL, "summary: %s", sentence->valuestring);
+    if (json_get_string(overview, "sandbox_summary") != NULL)
+        complain(NULL, "summary: %s", json_get_string(overview, "sandbox_summary"));
 }
 
 int create_job(struct invocation *invocation, const char *prefix, const cJSON *job)

@@ -194,6 +194,17 @@ static void append_wording(struct invocation *invocation, char *name, const cJSO
         append_member_line(invocation, name, true, text->valuestring);
 }
 
+/* The last line of the summary. Scripts may read the lines of a pipe, so there it goes to standard error. */
+static void append_sandbox(struct invocation *invocation, char *sentence)
+{
+    if (sentence == NULL)
+        return;
+    if (invocation->out_is_terminal)
+        append_member_line(invocation, (char[]){"summary"}, false, sentence);
+    else
+        complain(NULL, "summary: %s", sentence);
+}
+
 static void append_field(struct invocation *invocation, const cJSON *member, const cJSON *non_default)
 {
     const char *name = member->string;
@@ -249,6 +260,7 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
         append_wording(invocation, (char[]){"runs_on"}, json_get(overview, "placement_description"));
     if (json_get(overview, "summary") != NULL)
         append_items(invocation, json_get(overview, "summary"), NULL);
+    append_sandbox(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
     append_wording(invocation, (char[]){"skipped"}, json_get(json_get(overview, "recent_skips"), "text"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));

@@ -8,9 +8,13 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
+#include "node/runner/consent/job_user.h"
+#include "node/runner/node_sandbox.h"
 #include "node/views/delivery.h"
+#include "state/consent/consent.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
+#include "state/nodes/match.h"
 #include "state/tables.h"
 #include "state/words/placement.h"
 
@@ -81,6 +85,59 @@ static void describe_limits(const struct job_spec *spec, struct buffer *out)
         buffer_append_string(out, " if a parent starts it, and is skipped otherwise");
 }
 
+/* This node knows its own sandbox and list, even below the level at which nodes announce their users. */
+static bool is_sandboxed_here(const struct runner *runner, const char *own_user, const struct team *team)
+{
+    if (runner_sandbox(runner) == NULL)
+        return false;
+
+    const struct job_user user = runner_job_user(runner, own_user[0] != '\0' ? own_user : NULL, team);
+    return !user.is_outside && sandbox_has_user(runner, user.name);
+}
+
+/* Only an installed service announces users. Nothing is known about other nodes. */
+static bool is_sandboxed_there(const struct node_row *node, const char *own_user, const struct team *team)
+{
+    const struct job_account account = {.own = own_user, .of_team = team != NULL ? team->user : ""};
+    if (node->users[0] == '\0')
+        return false;
+    return !node_lets_out(node->users, &account) && !node_lacks_consent(node->users, &account);
+}
+
+/* Writes nothing if no node is known to run the job in a sandbox. */
+static enum status describe_sandbox(const struct api *api, struct state_view *view, const struct job_spec *spec,
+                                    struct buffer *out, struct error *err)
+{
+    char user[JOB_USER_SIZE];
+    struct job_row row;
+    TRY(state_get_job(view, &spec->id, &row, err));
+    config_read_user(document_member(row.document, "config"), user);
+    const struct team *team = teams_of_job(&api->indexes.teams, view, spec->serial);
+
+    bool has_other_node = false;
+    struct node_row node;
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
+    while (rows_next(&rows, &node)) {
+        if (!node_is_selected(&node, spec, team) || job_must_leave_sandbox(spec, node.name))
+            continue;
+        const bool is_here = strcmp(node.name, cluster_node_id(api->config.cluster)) == 0;
+        const bool is_sandboxed =
+            is_here ? is_sandboxed_here(api->config.runner, user, team) : is_sandboxed_there(&node, user, team);
+        if (!is_sandboxed)
+            continue;
+        buffer_appendf(out, "%s%s", out->size > 0 ? ", " : "runs in a sandbox on ", node.name);
+        has_other_node |= !is_here;
+    }
+    TRY(rows_end(&rows, STATUS_OK));
+    if (out->size == 0)
+        return STATUS_OK;
+
+    /* The drop-ins of other nodes are not known. */
+    buffer_append_string(out, has_other_node ? ", so by default it " : ", so it ");
+    sandbox_describe(has_other_node ? NULL : runner_sandbox(api->config.runner), out);
+    return STATUS_OK;
+}
+
 static void end_sentence(struct json_writer *w, struct buffer *sentence)
 {
     json_string_bytes(w, sentence->data, sentence->size);
@@ -110,5 +167,13 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
     TRY(delivery_describe_of_job(view, serial, &api->caller.scope, &sentence, err));
     end_sentence(&w, &sentence);
     json_array_end(&w);
+
+    if (job_is_command_on_nodes(&spec))
+        TRY(describe_sandbox(api, view, &spec, &sentence, err));
+    if (sentence.size > 0) {
+        w = json_writer_on(out);
+        buffer_append_string(out, ",\"sandbox_summary\":");
+        end_sentence(&w, &sentence);
+    }
     return STATUS_OK;
 }

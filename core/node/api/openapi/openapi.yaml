@@ -1527,6 +1527,7 @@ types:
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
+    sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
     typical_ms?: integer or null - the usual duration of the job
     placement_description?: text - where it runs, for people, such as "each host except vault-1"

@@ -1,9 +1,11 @@
 /* /teams: the documents of teams (state/resources/team.h), and their requests. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "lib/sandbox/remedy.h"
 #include "node/api/request/context.h"
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
@@ -12,6 +14,7 @@
 #include "lib/base/messages/field_errors.h"
 #include "model/resource_document.h"
 #include "model/teams/document.h"
+#include "node/runner/consent/job_user.h"
 #include "state/level.h"
 
 /* --- warnings --- */
@@ -81,17 +84,38 @@ static void warn_of_autonomous(struct resource_edit *edit, struct state_view *vi
                      name);
 }
 
+static void warn_of_user(struct resource_edit *edit, const struct team *team)
+{
+    const struct api *api = edit->change.api;
+    if (is_allowed_user(api->config.config, team->user) || runner_job_user(api->config.runner, NULL, team).is_outside)
+        return;
+
+    const bool can_be_allowed =
+        runner_takes_consent(api->config.runner) && remedy_can_name(team->user) && strcmp(team->user, "root") != 0;
+    if (!can_be_allowed) {
+        warnings_add(&edit->warnings, "user_not_allowed", "/user",
+                     "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
+                     "here; add it on each node of the team, and restart the node",
+                     team->user);
+        return;
+    }
+
+    char machine[NODE_HOST_NAME_SIZE] = "";
+    (void)gethostname(machine, sizeof machine - 1); /* the name is only shown */
+    warnings_add(&edit->warnings, "user_not_allowed", "/user",
+                 "\"%s\" is not allowed on %s, so the team's commands fail there; to give its editors that account, "
+                 "run on each node of the team: " REMEDY_COMMAND " --inherited %s",
+                 team->user, machine, team->user);
+}
+
 static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
 {
     struct team team;
     cJSON *document = cJSON_ParseWithLength(edit->written.data, edit->written.size);
     const bool is_read = document != NULL && team_read(document, &team);
     cJSON_Delete(document);
-    if (is_read && team.user[0] != '\0' && !is_allowed_user(edit->change.api->config.config, team.user))
-        warnings_add(&edit->warnings, "user_not_allowed", "/user",
-                     "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
-                     "here; add it on each node of the team, and restart the node",
-                     team.user);
+    if (is_read && team.user[0] != '\0')
+        warn_of_user(edit, &team);
     if (is_read && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY)
         withheld_warn_of_team(view, change_teams(&edit->change), &team, &edit->warnings);
     if (is_read && team.max_running > 0)

@@ -12,7 +12,7 @@ static bool is_command(const struct attempt *attempt)
 }
 
 /* Only the executor knows the other names and the numbers of its allowed_users. */
-static bool sandbox_has_user(const struct runner *runner, const char *user)
+bool sandbox_has_user(const struct runner *runner, const char *user)
 {
     const struct consent *consent = runner->consent;
     if (consent == NULL || strcmp(user, consent->default_user) == 0)

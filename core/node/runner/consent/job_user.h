@@ -19,6 +19,7 @@ struct job_user runner_job_user(const struct runner *runner, const char *own, co
 /* INVALID: the list is unusable, or it has the user and the feature level is too low. `allow-user` would not help. */
 must_use enum status runner_check_consent_works(const struct runner *runner, const struct job_user *user,
                                                 struct error *err);
+bool sandbox_has_user(const struct runner *runner, const char *user); /* its jobs can run here without a consent */
 bool runner_takes_consent(const struct runner *runner); /* the node is an installed service; accepts NULL */
 
 #endif

@@ -48,7 +48,6 @@ static void test_manners_of_cron(void **state)
     assert_line(line, "timeout", "\"365d\"");
     assert_line(line, "command", "\"shutdown now\"");
     assert_line(line, "name", "\"shutdown-now\"");
-    assert_line_warned(line, "shutdown needs rights");
 }
 
 /* Text that Chronos would read as a reference to a secret. */
@@ -82,7 +81,7 @@ static void test_users(void **state)
     assert_member(&migration, 0, "command", "\"/usr/bin/log\"");
     assert_member(&migration, 1, "user", "\"root\"");
     assert_member(&migration, 1, "command", "\"make all\"");
-    assert_noted(&migration, "executors.shell.allowed_users: [filter, root]");
+    assert_noted(&migration, "each node: sudo chronos-setup allow-user filter root");
     migration_deinit(&migration);
 
     migration =
@@ -152,7 +151,7 @@ static void test_root(void **state)
     struct migration migration =
         migrated_crontab("0 0 * * * root /x\n0 0 * * * daemon /y\n", (struct crontab_options){.path = "/etc/crontab"});
     (void)state;
-    assert_warned(&migration, 0, "root has no capabilities and cannot write to /etc and /usr");
+    assert_noted(&migration, "allow-user root");
     assert_null(strstr(migration.jobs[1].comments.data, "capabilities"));
     migration_deinit(&migration);
 }
@@ -514,24 +513,13 @@ static void test_mail(void **state)
 static void test_sandbox(void **state)
 {
     (void)state;
-    assert_line_warned("0 0 * * * cat /home/pi/x /root/y\n", "the packaged service hides /home/pi/x");
-    assert_line_warned("0 0 * * * x >>/var/log/x.log\n", "does not let its jobs write to /var/log/x.log");
-    assert_line_warned("0 0 * * * x | tee -a /srv/x.log\n", "does not let its jobs write to /srv/x.log");
-    assert_line_warned("0 0 * * * rm -r /tmp/cache\n", "have a /tmp of their own");
-    assert_line_warned("0 0 * * * echo 3 > /proc/sys/vm/drop_caches\n", "write to /proc/sys/vm/drop_caches");
-    assert_line_warned("0 0 * * * ~/bin/x\n", "the packaged service hides ~/bin/x from");
-    assert_line_warned("0 0 * * * cd ~ && x\n", "the packaged service hides ~ from");
-    assert_line_warned("0 0 * * * cat /home/pi/x\n", "warning: without run-as.conf, the packaged service hides");
-    assert_line_warned("0 0 * * * date > /var/backups/x\n", "user also needs the permission to write there");
-    assert_line_warned("0 0 * * * date > /etc/x\n", "warning: the packaged service does not let");
-    assert_line_warned("0 0 * * * x | mail -s a b\n", "mail calls sendmail");
-    assert_line_warned("0 0 * * * /usr/bin/mailx b </x\n", "mailx calls sendmail");
-    assert_file_warned("D=/home/pi\n0 0 * * * $D/x\n", "the packaged service hides /home/pi");
-    struct migration migration =
-        migrated_crontab("0 0 * * * /usr/bin/x /srv/homepage web:/home/x https://example.org/home >/dev/null 2>&1\n"
-                         "HOME=/srv/app\n0 0 * * * x ~/y /var/mail mail.example.org\n",
-                         plain);
-    assert_not_warned(&migration, "packaged service");
+    assert_file_noted("0 0 * * * cat /home/pi/x\n", "in its sandbox; add --user NAME");
+
+    struct crontab_options options = plain;
+    options.user = "pi;id";
+    struct migration migration = migrated_crontab("0 0 * * * ~/x >/var/log/x\n0 1 * * * df | mail pi\n", options);
+    assert_noted(&migration, "sudo chronos-setup allow-user 'pi;id'\n");
+    assert_not_warned(&migration, "service");
     migration_deinit(&migration);
 }
 

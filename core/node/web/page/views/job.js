@@ -177,7 +177,7 @@ function DidItRun({name, first, now}) {
 }
 
 /** Place, limits and alerts. They are shown even if they are defaults. */
-const Summary = ({job: {summary = []}}) => h("p", {className: "quiet job-summary"}, summary.map((sentence) => h("span", {key: sentence}, `${capital(sentence)}.`)));
+const Summary = ({job: {summary = [], sandbox_summary: sandbox = []}}) => h("p", {className: "quiet job-summary"}, summary.concat(sandbox).map((sentence) => h("span", {key: sentence}, `${capital(sentence)}.`)));
 
 /** The command, request or image, and the other options of the executor. */
 function Work({job}) {
