@@ -12,30 +12,31 @@
 #define ANYBODY ((uid_t)-1)
 enum { ROOT = 0, PASSWD_LINE_SIZE = 4096 };
 
-struct accounts {
-    FILE *file;
+struct account {
     struct passwd entry;
     char line[PASSWD_LINE_SIZE];
 };
 
-static bool next_account(struct accounts *accounts)
+static bool next_account(FILE *accounts, struct account *ret)
 {
     struct passwd *found = NULL;
-    return fgetpwent_r(accounts->file, &accounts->entry, accounts->line, sizeof accounts->line, &found) == 0;
+    return fgetpwent_r(accounts, &ret->entry, ret->line, sizeof ret->line, &found) == 0;
 }
 
 /* The node cannot see a hidden path, but it knows whose home that path is in. */
-static uid_t owner_of_hidden(struct accounts *accounts, const char *path)
+static uid_t owner_of_hidden(FILE *accounts, const char *path)
 {
     if (!sandbox_is_below(path, "/home"))
         return ROOT;
 
-    rewind(accounts->file);
-    while (next_account(accounts)) {
-        const char *home = accounts->entry.pw_dir;
+    struct account account;
+    if (fseek(accounts, 0, SEEK_SET) != 0)
+        return ROOT;
+    while (next_account(accounts, &account)) {
+        const char *home = account.entry.pw_dir;
         const bool is_personal = home != NULL && strlen(home) > strlen("/home/");
         if (is_personal && sandbox_is_below(path, home))
-            return accounts->entry.pw_uid;
+            return account.entry.pw_uid;
     }
     return ROOT;
 }
@@ -78,7 +79,7 @@ static uid_t owner_of_visible(const struct sandbox *sandbox, const struct needed
     return (last.st_mode & for_others) != 0 ? ANYBODY : last.st_uid;
 }
 
-static uid_t owner_of_all(const struct sandbox *sandbox, const struct needs *needs, struct accounts *accounts)
+static uid_t owner_of_all(const struct sandbox *sandbox, const struct needs *needs, FILE *accounts)
 {
     uid_t common = ANYBODY;
     for (int i = 0; i < needs->file_count && common != ROOT; i++) {
@@ -93,15 +94,17 @@ static uid_t owner_of_all(const struct sandbox *sandbox, const struct needs *nee
     return common == geteuid() ? ROOT : common;
 }
 
-static const char *name_of(struct accounts *accounts, uid_t user)
+/* The result may borrow from `account`. */
+static const char *name_of(FILE *accounts, uid_t user, struct account *account)
 {
     if (user == ANYBODY)
         return "";
 
-    rewind(accounts->file);
-    while (user != ROOT && next_account(accounts))
-        if (accounts->entry.pw_uid == user && strlen(accounts->entry.pw_name) < REMEDY_USER_SIZE)
-            return accounts->entry.pw_name;
+    if (fseek(accounts, 0, SEEK_SET) != 0)
+        return "root";
+    while (user != ROOT && next_account(accounts, account))
+        if (account->entry.pw_uid == user && strlen(account->entry.pw_name) < REMEDY_USER_SIZE)
+            return account->entry.pw_name;
     return "root";
 }
 
@@ -111,26 +114,28 @@ void fitting_user_find(const struct sandbox *sandbox, const struct needs *needs,
     if (needs->has_unknown)
         return;
 
-    struct accounts accounts = {.file = fopen("/etc/passwd", "re")};
-    if (accounts.file == NULL)
+    FILE *accounts = fopen("/etc/passwd", "re");
+    if (accounts == NULL)
         return;
 
-    const uid_t owner = owner_of_all(sandbox, needs, &accounts);
-    (void)snprintf(ret, REMEDY_USER_SIZE, "%s", name_of(&accounts, owner));
-    (void)fclose(accounts.file); /* it was only read */
+    struct account account;
+    const uid_t owner = owner_of_all(sandbox, needs, accounts);
+    (void)snprintf(ret, REMEDY_USER_SIZE, "%s", name_of(accounts, owner, &account));
+    (void)fclose(accounts); /* it was only read */
 }
 
 bool fitting_user_lacks_home(const struct sandbox *sandbox, const char *user)
 {
-    struct accounts accounts = {.file = fopen("/etc/passwd", "re")};
-    if (accounts.file == NULL)
+    FILE *accounts = fopen("/etc/passwd", "re");
+    if (accounts == NULL)
         return false;
 
+    struct account account;
     const char *home = NULL;
-    while (home == NULL && next_account(&accounts))
-        if (strcmp(accounts.entry.pw_name, user) == 0)
-            home = accounts.entry.pw_dir;
-    (void)fclose(accounts.file); /* it was only read */
+    while (home == NULL && next_account(accounts, &account))
+        if (strcmp(account.entry.pw_name, user) == 0)
+            home = account.entry.pw_dir;
+    (void)fclose(accounts); /* it was only read */
     if (home == NULL || sandbox_access(sandbox, home) == SANDBOX_HIDDEN)
         return false;
 
