@@ -88,8 +88,11 @@ configure() { # PRESET ARGUMENT...
     [ "$1" != release ] || set -- "$@" -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=-O2 -g1 -pipe"
     # The directory keeps this setting, so that a change between the modes compiles nothing again.
     ! is_strict || set -- "$@" -DCHRONOS_WERROR=ON
+    launcher=$(command -v ccache)
+    mkdir -p "$CCACHE_DIR" 2>/dev/null
+    [ -w "$CCACHE_DIR" ] || launcher="" # a user without a home directory
     # Unlike -G, the variable accepts a directory that the user has configured for make.
-    CMAKE_GENERATOR=Ninja CMAKE_C_COMPILER_LAUNCHER=$(command -v ccache) cmake -C packaging/unpacked.cmake --preset "$@"
+    CMAKE_GENERATOR=Ninja CMAKE_C_COMPILER_LAUNCHER=$launcher cmake -C packaging/unpacked.cmake --preset "$@"
 }
 
 compile() { # PRESET TARGET
@@ -180,8 +183,6 @@ start() {
         finish
     fi
     export TMPDIR
-    mkdir -p "$CCACHE_DIR" 2>/dev/null
-    [ -w "$CCACHE_DIR" ] || export CCACHE_DISABLE=1 # a user without a home directory
     (show_progress &)
 }
 
