@@ -146,8 +146,9 @@ class Jobs(CtlCase):
 
     def test_list_pages(self):
         names = [f"job-{i:04}" for i in range(1203)]
-        document = "".join(f"- {{name: {name}, schedule: '@manually', command: 'true'}}\n" for name in names)
-        self.out("job", "create", "-f", "-", stdin=document)
+        lines = [f"- {{name: {name}, schedule: '@manually', command: 'true'}}\n" for name in names]
+        for first in range(0, len(lines), 50):  # each job is a synced write, so one deadline for all would assert a rate
+            self.out("job", "create", "-f", "-", stdin="".join(lines[first:first + 50]))
         self.assertEqual(self.out("job", "list", "-o", "name").split(), names)
         self.assertEqual(self.out("job", "list", "-o", "name", "--limit", "1100").split(), names[:1100])
         limited = json.loads(self.out("job", "list", "-o", "json", "--limit", "3"))
