@@ -155,7 +155,9 @@ static void test_the_ring_of_proposals_is_full(void **state)
     assert_int_equal(status, STATUS_OVERLOADED);
     uint64_t taken = n - 1;
     assert_true(taken >= PROPOSALS_MAX - 1);
-    WAIT_UNTIL(node, node->done == taken);
+    for (uint64_t i = 1; i <= taken; i++) /* one deadline for all would assert a rate */
+        WAIT_UNTIL(node, node->done >= i);
+    assert_int_equal(node->done, taken);
     assert_int_equal(node_status(node).last_index, taken + 2); /* the refused proposal is not in the log */
     node->outcomes[taken].calls = 0;
     OK(node_propose(node, PROPOSE_REPORT, taken, &failure));

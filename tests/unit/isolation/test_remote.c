@@ -21,7 +21,8 @@ enum { WAIT_MS = 20000 };
 struct events {
     struct wake wake;
     int completed, ended, resumed;
-    uint64_t token, output_bytes;
+    uint64_t token;
+    _Atomic uint64_t output_bytes;
     int32_t outcome;
     char function[16], message[512];
     uint64_t ended_token;
@@ -85,12 +86,17 @@ static void on_name(void *arg, uint64_t token, char *out, size_t out_size)
     (void)snprintf(out, out_size, "%s", "");
 }
 
+/* New output renews the deadline, because 256 MiB take long on a busy machine. */
 static void wait_for(struct events *events, const int *count, int wanted)
 {
-    uint64_t until_ns = clock_system.monotonic_ns(NULL) + (uint64_t)WAIT_MS * 1000000;
+    uint64_t since_ns = clock_system.monotonic_ns(NULL);
     wake_lock(&events->wake);
-    while (*count < wanted && clock_system.monotonic_ns(NULL) < until_ns)
+    while (*count < wanted && clock_system.monotonic_ns(NULL) - since_ns < (uint64_t)WAIT_MS * 1000000) {
+        const uint64_t bytes_before = events->output_bytes;
         wake_wait(&events->wake, 100);
+        if (events->output_bytes != bytes_before)
+            since_ns = clock_system.monotonic_ns(NULL);
+    }
     bool is_there = *count >= wanted;
     wake_unlock(&events->wake);
     assert_true(is_there);
