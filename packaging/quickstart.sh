@@ -68,7 +68,10 @@ rm "$log"
 # All further requests stay on this machine. Docker passes the proxy of its host to each container.
 export no_proxy='*'
 
-work=$(mktemp -d "${TMPDIR:-/tmp}/chronos-quickstart.XXXXXX")
+# A node accepts no jobs with less than 256 MiB of free space, and a container's /tmp may be smaller.
+temporary=${TMPDIR:-/tmp}
+[ "$(df -Pm "$temporary" | awk 'NR == 2 {print $4}')" -ge 512 ] || temporary=/var/tmp
+work=$(mktemp -d "$temporary/chronos-quickstart.XXXXXX")
 node=""
 receiver=""
 watcher=""
