@@ -57,6 +57,8 @@ make_roots() {
     cat >>"$work/inventory" <<END
 [chronos_nodes]
 node-[1:3]
+[chronos_nodes:vars]
+chronos_node_users=['root', 'backup inherited', 'chronos-jobs']
 [chronos_agents]
 node-1
 web-1 chronos_agent_tags="{'role': 'web'}" chronos_agent_users="['chronos-jobs', 'root']"
@@ -88,10 +90,12 @@ plays() {
     }
 }
 
+allows() { [ "$(inside chronos-setup allow-user | xargs)" = "$1" ]; }
+
 one_cluster() {
     enter node-2 && [ "$(ctl cluster status | grep -cE '^node-[123] .*(Leader|Follower)')" = 3 ] &&
         [ "$(ctl host list -o name | xargs)" = "node-1 web-1" ] && [ "$(ctl host list --tag role=web -o name)" = web-1 ] &&
-        [ -z "$(ctl host token list -o name)" ] &&
+        [ -z "$(ctl host token list -o name)" ] && allows "root backup inherited chronos-jobs inherited" &&
         ctl job create --name mark --schedule @manually --hosts web-1 --user root --command 'touch /etc/marked' >/dev/null &&
         ctl job trigger mark --wait >/dev/null 2>&1 && enter web-1 && inside test -e /etc/marked && ! inside test -e /var/lib/chronos
 }
@@ -119,6 +123,7 @@ write_settings() {
     cat >"$work/settings.yml" <<END
 format: $(vaulted json)
 allowed: [www-data]
+chronos_node_users: [backup]
 chronos_config:
   logging: {format: "{{ format }}"}
   executors: {max_concurrent: "{{ 4 * 16 }}", http: "{{ 1 > 2 }}", shell: {allowed_users: "{{ allowed }}"}}
@@ -126,13 +131,13 @@ chronos_config:
     timezone: $(vaulted Asia/Tokyo)
 END
 }
-has_settings() { enter node-2 && says '{"' journal && says "timezone: Asia/Tokyo" inside cat /etc/chronos/chronos.yaml; }
+has_settings() { enter node-2 && allows backup && says '{"' journal && says "timezone: Asia/Tokyo" inside cat /etc/chronos/chronos.yaml; }
 
 # An inventory without nodes, for a cluster that was set up by hand. The host has lost its key in refusal_is_shown.
 joins_with_own_token() (
     enter node-1 && token=$(ctl host token create own -o name) || return 1
     inventory=agents
-    sed '/^node-/d' "$work/inventory" | sed '/^\[chronos_nodes\]$/d; /^chronos_nodes$/d' >"$work/agents"
+    sed '/^node-/d' "$work/inventory" | sed '/^\[chronos_nodes\]$/d; /^chronos_nodes$/d; /^\[chronos_nodes:vars\]$/,+1d' >"$work/agents"
     printf 'chronos_name: 101\nchronos_agent_token: %s\n' "$(vaulted "$token")" >"$work/token.yml"
     plays -e "@$work/token.yml" && says 101 ctl host list -o name
 )

@@ -21,6 +21,9 @@ chronos_raft_port: 7000
 chronos_agents_port: 7100
 # More keys of chronos.yaml. They override those of the role.
 chronos_config: {}
+# The users whose commands run outside the sandbox, such as [root, postgres, reports inherited]; see `allow-user` in chronos-setup(8).
+# The role revokes all others. null: the node stays as it is.
+chronos_node_users: null
 # The role runs chronosctl on the nodes with this environment. With HTTPS, set CHRONOSCTL_SERVER and CHRONOSCTL_CA_FILE.
 chronos_ctl_environment: {}
 

@@ -71,3 +71,7 @@
 
 - name: Apply the changes
   ansible.builtin.meta: flush_handlers
+
+- name: Set the users whose commands run outside the sandbox
+  ansible.builtin.include_tasks: users.yml
+  when: chronos_node_users is not none

@@ -9,6 +9,8 @@ chronos_peers_: >-
   {% set _ = peers.append(hostvars[node].chronos_address | default(hostvars[node].ansible_host | default(node)) ~ ':' ~ chronos_raft_port) -%}
   {% endfor -%}
   {{ peers }}
+# As `chronos-setup allow-user` lists them.
+chronos_node_users_: "{{ chronos_node_users | map('string') | map('regex_replace', '^chronos-jobs$', 'chronos-jobs inherited') | list }}"
 
 chronos_node_yaml_:
   cluster:
