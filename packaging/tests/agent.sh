@@ -46,7 +46,7 @@ agent_alone() {
     apt_get install chronos-agent $tools_for_jobs &&
         ! inside systemctl cat chronos >/dev/null 2>&1 && ! inside test -e /var/lib/chronos && ! inside test -e /etc/chronos/chronos.yaml &&
         [ "$(inside systemctl is-enabled chronos-agent)" = enabled ] && [ "$(inside systemctl is-active chronos-agent)" = inactive ] &&
-        says /etc/pam.d/chronos inside dpkg-query -W -f '${Conffiles}' chronos-agent && inside test -s /usr/share/man/man8/chronos-agent.8.gz
+        says /etc/pam.d/chronos inside dpkg-query -W -f '${Conffiles}' chronos-common && inside test -s /usr/share/man/man8/chronos-agent.8.gz
 }
 
 # Runs the line that `host token create` prints.
@@ -156,7 +156,7 @@ agent_removed() {
 
 agent_purged() {
     dpkg_ --purge chronos-agent && agent_is_gone && ! inside test -e /var/lib/chronos-agent && ! inside test -e /etc/chronos/agent.yaml &&
-        ! inside test -e /etc/pam.d/chronos && inside test -d /var/lib/chronos-jobs && ctl host delete web-1 >/dev/null
+        inside test -e /etc/pam.d/chronos && inside test -d /var/lib/chronos-jobs && ctl host delete web-1 >/dev/null
 }
 
 # The node has no port for agents, and keeps its sandbox.
@@ -170,5 +170,6 @@ join_locally() {
 # The last package deletes the home of the jobs.
 both_purged() {
     dpkg_ --purge chronos && inside test -d /var/lib/chronos-jobs && inside test -e /etc/chronos/agent.yaml && inside systemctl is-active -q chronos-agent &&
-        dpkg_ --purge chronos-agent chronos-common && agent_is_gone && ! inside test -e /var/lib/chronos-jobs && ! inside test -e /usr/bin/chronos
+        dpkg_ --purge chronos-agent chronos-common && agent_is_gone && ! inside test -e /var/lib/chronos-jobs && ! inside test -e /usr/bin/chronos &&
+        ! inside test -e /etc/pam.d/chronos
 }

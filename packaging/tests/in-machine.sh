@@ -82,7 +82,7 @@ says_not hers /tmp/closed
 run homeless pwd '  user: berta'
 says 'cannot enter "/home/berta", the home of the user' /tmp/homeless
 if chronosctl job create --name no --schedule @manually --executor shell --config '{"command": "true", "user": "daemon"}' 2>/tmp/no; then exit 1; fi
-says "allowed_users" /tmp/no
+says "chronos-setup allow-user daemon" /tmp/no
 install -D -m 0644 "$shipped/run-as.conf" /etc/systemd/system/chronos.service.d/run-as.conf
 systemctl daemon-reload
 systemctl restart chronos
@@ -110,6 +110,21 @@ says "went on in attempt 1" /tmp/survivor
 says "limits.memory: 32MiB" /tmp/survivor
 run again 'echo "back $((6 * 7))"' '  limits: {memory: 32MiB}'
 says "back 42" /tmp/again
+
+# Outside the sandbox, a run has a cgroup with limits too, and the guardian outlives a run that takes too much memory.
+chronos-setup allow-user root >/dev/null
+run root-memory 'cat /proc/self/cgroup; tail /dev/zero | cat' '  user: root
+  limits: {memory: 32MiB}'
+says "/chronos-commands@" /tmp/root-memory
+says "limits.memory: 32MiB" /tmp/root-memory
+guardian=$(systemctl show -P MainPID 'chronos-commands@*')
+# systemd must be able to run ExecStopPost= in a cgroup whose children have controllers.
+run orphan 'exec 9>/tmp/alive; flock 9; echo >/tmp/started; sleep 1000' '  user: root
+on_node_loss: fail' &
+read -r _ </tmp/started
+kill -9 "$guardian"
+wait
+flock -n /tmp/alive true
 
 # The agent: a run has a cgroup with limits outside the service's, so it outlives all processes of the service.
 chronos agent join --local --name here >/dev/null

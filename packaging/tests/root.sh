@@ -24,6 +24,24 @@ make_clean() {
     make_minimal "$1" "$(this_release)" --include=systemd,systemd-sysv
 }
 
+# make_server FOLDER RELEASE: a small server with what our packages and tests/integration/everyday_jobs.py need. Keeps an existing one.
+make_server() {
+    [ ! -d "$1" ] || return 0
+    rm -rf --one-file-system "$1.new"
+    make_minimal "$1.new" "$2" || return 1
+    printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$1.new/usr/sbin/policy-rc.d"
+    # shellcheck disable=SC2046 # a list
+    DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 unshare --mount --pid --fork sh -c 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"' "$1.new" \
+        apt-get install -q -y --no-install-recommends -o Dpkg::Options::=--force-unsafe-io \
+        systemd systemd-sysv dbus libpam-systemd cron curl iproute2 procps needrestart sudo \
+        postgresql nginx exim4-daemon-light bsd-mailx restic rsync sqlite3 logrotate $(dependencies) >"$work/fetch.log" 2>&1 || {
+        tail -5 "$work/fetch.log" >&2
+        return 1
+    }
+    rm "$1.new/usr/sbin/policy-rc.d"
+    mv "$1.new" "$1"
+}
+
 # fetch FOLDER PACKAGES: downloads these and the dependencies of our packages into apt's archive of the root, for installation without a network.
 fetch() {
     rm -f "$1/usr/sbin/policy-rc.d"

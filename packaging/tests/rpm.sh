@@ -52,12 +52,19 @@ an_agent() {
         mark_line && outlives here upgrade_agent && mistaken_settings here chronos-jobs upgrade_agent &&
         is_marked && inside rpm -e chronos-agent >/dev/null 2>&1 && agent_is_gone && is_restored
 }
+a_root_job() {
+    ! inside systemctl is-enabled -q chronos-commands.socket && inside chronos-setup allow-user root >/dev/null &&
+        ctl job create --name mark --schedule @manually --user root --command 'touch /etc/marked' >/dev/null && ctl job trigger mark --wait >/dev/null
+}
 replace_and_remove() {
     inside systemctl stop chronos-2 chronos-3
     before=$(main_pid)
     inside sh -c 'echo "# edited by hand" >>/etc/chronos/chronos.yaml && rpm -U --force --excludedocs /packages/chronos-[0-9]*.rpm' &&
         another_pid "$before" && says "# edited by hand" inside cat /etc/chronos/chronos.yaml && until_true 10 says all ctl job list -o name &&
-        inside rpm -e chronos chronos-common && ! inside test -e /usr/bin/chronos && inside test -d /var/lib/chronos/log &&
+        says root inside chronos-setup allow-user && inside systemctl is-active -q chronos-commands.socket &&
+        inside rpm -e chronos chronos-common && ! inside test -e /etc/chronos/users && ! inside test -e /run/chronos-commands/socket &&
+        ! inside test -L /etc/systemd/system/sockets.target.wants/chronos-commands.socket &&
+        ! inside test -e /usr/bin/chronos && inside test -d /var/lib/chronos/log &&
         says "# edited by hand" inside sh -c 'cat /etc/chronos/chronos.yaml*'
 }
 
@@ -85,6 +92,7 @@ install_and_run || failed "install, start, first run"
 sqlite || failed "sqlite"
 a_plugin || failed "a plugin built with chronos-devel"
 an_agent || failed "an agent"
+a_root_job || failed "a job of root"
 three_nodes || failed "three nodes"
 replace_and_remove || failed "replace, remove"
 echo "rpm: $([ "${PACKAGES:-}" ] || echo built twice the same,) rpmlint content, installed, run, both backends, a plugin, an agent, three nodes, replaced, removed"

@@ -1,10 +1,11 @@
 #!/bin/sh
-# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|ansible]`, as root. The last line is "N passed, N failed".
+# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|everyday|ansible]`, as root. The last line is "N passed, N failed".
 #
 #   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
 #   upgrade only the upgrade from the packages of the newest release, in an overlay
 #   survival only commands that outlive restarts and upgrades, in clean roots of Debian 12 and 13; $ROOTS keeps these roots
+#   everyday only everyday cron jobs and the service for commands outside the sandbox, in the same roots
 #   ansible only the Ansible role, with each of $ansible_versions
 #   (none)  all of these, and: the same build twice, rpms, the Ansible role, an upgrade from an earlier commit with its data
 #
@@ -90,7 +91,8 @@ older_of_the_same() {
     for name in chronos chronosctl; do
         dpkg-deb -R "$packages"/${name}_*.deb "$work/older/$name" || return 1
     done
-    dpkg-deb -x "$packages"/chronos-common_*.deb "$work/older/chronos" && rm -r "$work/older/chronos/usr/share/doc/chronos-common" || return 1
+    dpkg-deb -x "$packages"/chronos-common_*.deb "$work/older/chronos" &&
+        rm -r "$work/older/chronos/usr/share/doc/chronos-common" "$work/older/chronos/etc/pam.d" || return 1
     libraries=$(dpkg-deb -f "$packages"/chronos-common_*.deb Depends)
     for name in chronos chronosctl; do
         sed -i "s/^Version: .*/Version: 0older/; s/(= [^)]*)/(= 0older)/; s/chronos-common (= 0older)/$libraries/" "$work/older/$name/DEBIAN/control" &&
@@ -124,16 +126,10 @@ try_ansible() {
     done
 }
 
-# survival_on RELEASE
-survival_on() {
-    system=${ROOTS:-$work}/survival-$1
-    if [ ! -d "$system" ]; then
-        # shellcheck disable=SC2046 # a list
-        make_minimal "$system.new" "$1" --include=systemd,systemd-sysv,dbus,cron,curl,iproute2,procps &&
-            chroot "$system.new" apt-get install -q -y --no-install-recommends needrestart $(dependencies) >"$work/fetch.log" 2>&1 &&
-            mv "$system.new" "$system" || return 1
-    fi
-    SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 python3 -B tests/integration/survival_guests.py
+# on_server RELEASE TEST
+on_server() {
+    system=${ROOTS:-$work}/server-$1
+    make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 python3 -B "tests/integration/$2"
 }
 
 # The other packages leave again, because later checks install an older version.
@@ -209,7 +205,14 @@ if [ "$mode" = upgrade ]; then
 fi
 if [ "$mode" = survival ]; then
     for release in bookworm trixie; do
-        check "commands survive on $release" survival_on $release
+        check "commands survive on $release" on_server $release survival_guests.py
+    done
+    finish
+fi
+if [ "$mode" = everyday ]; then
+    for release in bookworm trixie; do
+        check "everyday jobs on $release" on_server $release everyday.py
+        check "commands outside the sandbox on $release" on_server $release as_cron_guests.py
     done
     finish
 fi

@@ -60,7 +60,8 @@ class Installer(ReleaseCase):
         self.archive.write_bytes(whole)
 
         self.shell("for name in selinuxenabled chcon; do echo 'echo $* >/root/called' | install /dev/stdin /usr/local/bin/$name; done")
-        self.shell(f"{INSTALL} node; grep 'bin_t /usr/local/libexec/chronos$' /root/called")
+        self.assertNotIn("systemd 244", self.shell(f"{INSTALL} node"))
+        self.shell("chronos-setup allow-user root; grep 'bin_t /usr/local/libexec/chronos$' /root/called")
         self.assertIn("I am chronos-jobs", self.run_job("who", "echo I am $(id -un)"))
         self.assertEqual({path.name for path in self.guest.path("/usr/local/share/chronos/agents").iterdir()},
                          {"install.sh", *(path.name for path in release().glob("chronos-agent-*.tar.gz"))})
@@ -74,7 +75,8 @@ class Installer(ReleaseCase):
         crontab.write_text(MARKED)
 
         before = self.pid("chronos"), self.pid("chronos-agent")
-        self.shell(f"{INSTALL} node")
+        self.shell("""echo '[ $1 = --version ] || exec /usr/bin/systemctl "$@"; echo "systemd 239 (239-82.el8)"' | install /dev/stdin /usr/local/bin/systemctl""")
+        self.assertIn("only with systemd 244 or later, and this is 239", self.shell(f"{INSTALL} node"))
         self.assertFalse({0, *before} & {self.pid("chronos"), self.pid("chronos-agent")})
         self.shell("echo went on >/srv/gate")
         run = wait_for(lambda: self.shell("chronosctl run list --job waits --status success -o name"), "the run to succeed")
@@ -87,7 +89,7 @@ class Installer(ReleaseCase):
         self.shell("systemctl is-active chronos-agent; umount /etc/cron.d; sh /usr/local/libexec/chronos/install.sh uninstall")
         self.assertEqual(crontab.read_text(), LINE)
         self.assertEqual(self.shell("find /usr/local/bin /usr/local/libexec /usr/local/etc /usr/local/lib /usr/local/share /etc/systemd -maxdepth 3 -name '*chronos*' ! -path '*/chronos-web'"), "")
-        self.assertEqual(self.shell("systemctl is-active chronos chronos-agent chronos-agent-runs || :").split(), ["inactive"] * 3)
+        self.assertEqual(self.shell("systemctl is-active chronos chronos-agent chronos-agent-runs chronos-commands.socket || :").split(), ["inactive"] * 4)
         self.shell("test -d /var/lib/chronos/log; test -e /etc/chronos/admin.token; test -e /var/lib/chronos-agent/identity")
         self.assertEqual(self.shell(f"{INSTALL} uninstall --purge >/dev/null; ls -d /etc/chronos /var/lib/chronos* 2>/dev/null || :"), "")
 

@@ -120,6 +120,7 @@ class Consent(ServiceCase):
         self.follow(self.refused("allow-user root", "asks for no token"))
         self.shell("chronos-setup allow-user root")
         self.node.await_ready()
+        self.assertEqual(self.node.output_of("who", "touch /etc/written && id -un", "--user root"), "root\n")
 
 
 if __name__ == "__main__":

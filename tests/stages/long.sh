@@ -165,6 +165,10 @@ part_survival() { # a command lives through a crash, a restart, needrestart and 
     counted sh packaging/tests/run.sh survival
 }
 
+part_everyday() { # 23 everyday cron jobs on one installed node and on three, and the service that runs them as root, on Debian 12 and 13
+    counted sh packaging/tests/run.sh everyday
+}
+
 part_upgrade_older() { # one node from the packages of 0.3.0, of 0.4.0, and of 0.5.0
     counted env CHRONOS_TEST_RELEASED=5e015ff sh packaging/tests/run.sh upgrade
     counted env CHRONOS_TEST_RELEASED=9f311b7 sh packaging/tests/run.sh upgrade
