@@ -6,7 +6,8 @@ import pwd
 import socket
 import struct
 import subprocess
-from contextlib import contextmanager
+import threading
+from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
 from harness import BUILD
@@ -76,6 +77,32 @@ class Machine:
         script = 'mount --bind "$0" /etc/pam.d; exec "$@" 3<&0 </dev/null'
         return subprocess.Popen(["unshare", "--mount", "sh", "-ec", script, self.pam, PROGRAM, "--as-cron", self.users, self.files, "daemon", jobs_user],
                                 stdin=connection, stderr=subprocess.PIPE, text=True, start_new_session=True)
+
+
+@contextmanager
+def listening(path, start):
+    """As chronos-commands.socket, calls `start` with each connection. Yields the list of the processes that it has returned."""
+    def accept():
+        with suppress(OSError):
+            while True:
+                with listener.accept()[0] as connection:
+                    processes.append(start(connection))
+
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener:
+        listener.bind(str(path))
+        os.chown(path, pwd.getpwnam("daemon").pw_uid, -1)
+        listener.listen()
+        processes, thread = [], threading.Thread(target=accept)
+        thread.start()
+        try:
+            yield processes
+        finally:
+            listener.shutdown(socket.SHUT_RDWR)
+            thread.join()
+            path.unlink()
+            for process in processes:
+                process.kill()
+                process.communicate()
 
 
 class Client:

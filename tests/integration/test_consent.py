@@ -1,17 +1,13 @@
 # ctest: once
 """Root's consent belongs to one machine of a cluster. world/test_consent.py has the rules of a single node."""
-import os
-import socket
-import threading
 import unittest
-from contextlib import suppress
 
 from consent_list import ConsentList
 from harness import wait_for
 from members import Member, QuickCluster
-from root_guardian import Machine
+from root_guardian import Machine, listening
 from test_homes import create, run
-from test_jobs_user import JOBS, NODE, ServiceCase
+from test_jobs_user import JOBS, ServiceCase
 
 WHERE = "id -un; grep NoNewPrivs /proc/self/status"  # only the sandbox has that flag
 
@@ -23,7 +19,8 @@ class ConsentTest(ServiceCase):
         for node in self.cluster.nodes:
             self.service(node=node)
             node.consent = ConsentList(node, JOBS.pw_name)
-            self.serve_commands(node)
+            self.enterContext(listening(node.consent.socket, Machine(node.consent.path.parent).start_guardian))
+            node.consent.write()
         self.addCleanup(self.cluster.__exit__)
         self.cluster.__enter__()
         self.await_nodes()
@@ -32,30 +29,6 @@ class ConsentTest(ServiceCase):
         def announced():
             return [node for node in self.first.get("/api/v1/cluster/nodes").json["nodes"] if node["hostname"]]
         wait_for(lambda: len(announced()) == len(self.cluster.nodes), "each node to take runs")
-
-    def serve_commands(self, node):
-        """As chronos-commands.socket does."""
-        machine, guardians = Machine(node.consent.path.parent), []
-        node.consent.write()
-        listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
-        listener.bind(str(node.consent.socket))
-        os.chown(node.consent.socket, NODE.pw_uid, NODE.pw_gid)
-        listener.listen()
-
-        def accept():
-            with suppress(OSError):
-                while True:
-                    with listener.accept()[0] as connection:
-                        guardians.append(machine.start_guardian(connection))
-
-        def stop():
-            listener.shutdown(socket.SHUT_RDWR)
-            thread.join()
-            for guardian in guardians:
-                guardian.communicate()
-        thread = threading.Thread(target=accept)
-        thread.start()
-        self.addCleanup(stop)
 
     def place_of(self, one):
         self.assertEqual(one["status"], "success", one)

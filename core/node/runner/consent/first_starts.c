@@ -4,7 +4,9 @@
  * A held attempt has `in_dispatcher`, like an attempt that the dispatcher prepares, so nothing frees it. */
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
+#include "lib/base/invariant.h"
 #include "node/runner/consent/consent.h"
+#include "state/level.h"
 
 static void go_on(struct runner *runner, struct attempt *attempt, bool is_committed)
 {
@@ -61,6 +63,9 @@ static void on_committed(void *arg, uint64_t token, const struct outcome *outcom
 
 static enum status propose(struct runner *runner, struct error *err)
 {
+    if (cluster_feature_level(runner->cluster) < LEVEL_MACHINES)
+        return error_set(err, STATUS_NO_LEADER, "the feature level is about to rise");
+
     auto_buffer struct buffer jobs = {.limit = ENTRY_SIZE_MAX};
     struct reader tokens = reader_of(runner->consent->proposed.data, runner->consent->proposed.size);
     for (const struct attempt *attempt; (attempt = take_attempt(runner, &tokens)) != NULL;)
@@ -91,6 +96,8 @@ static void propose_waiting(struct runner *runner)
 
 void first_start_hold(struct runner *runner, struct attempt *attempt)
 {
+    invariant(attempt->outside_user[0] != '\0');
+
     struct buffer *waiting = &runner->consent->waiting;
     if (waiting->size == 0)
         buffer_clear(waiting); /* forgets an earlier lack of memory */

@@ -96,10 +96,11 @@ bool runner_takes_consent(const struct runner *runner)
     return runner != NULL && runner->consent != NULL;
 }
 
-/* Below that level, the cluster could not remember that a job has left the sandbox. */
+/* Below that level, the cluster could not remember that a job has left the sandbox. A new cluster reaches it just
+ * after its start, and a first start waits for that (first_starts.c). */
 static bool has_level(const struct runner *runner)
 {
-    return runner->cluster != NULL && cluster_feature_level(runner->cluster) >= LEVEL_MACHINES;
+    return runner->cluster != NULL && cluster_feature_level_agreed(runner->cluster) >= LEVEL_MACHINES;
 }
 
 struct job_user runner_job_user(const struct runner *runner, const char *own, const struct team *team)
