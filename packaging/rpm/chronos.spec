@@ -217,7 +217,7 @@ fi
 %doc %{_docdir}/chronos
 %config(noreplace) /etc/chronos/chronos.yaml
 # rpm has no purge, so a removal deletes the list of allowed users.
-%ghost %config(noreplace) %attr(0644,root,root) /etc/chronos/users
+%ghost %attr(0644,root,root) /etc/chronos/users
 %dir /etc/chronos
 %{_bindir}/chronos-setup
 /usr/lib/chronos/setup
