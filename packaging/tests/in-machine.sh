@@ -106,6 +106,9 @@ done
 systemctl restart chronos
 echo on >/tmp/proceed
 wait
+# The client that waited may have given up while the node was away.
+until [ "$(chronosctl run list --job survivor --status failed -o name)" ]; do sleep 0.2; done
+{ chronosctl job logs survivor && chronosctl job runs survivor -o json; } >/tmp/survivor 2>&1
 says "went on in attempt 1" /tmp/survivor
 says "limits.memory: 32MiB" /tmp/survivor
 run again 'echo "back $((6 * 7))"' '  limits: {memory: 32MiB}'
