@@ -29,6 +29,9 @@ LINES = {
     "test -d @/absent": FAILED,
     "cd @ && test -d absent && false": FAILED,
     "echo a | grep b": NOTHING,
+    "yes | head -1 | grep c | grep b": NOTHING,
+    "(echo a; echo c) | grep b": NOTHING,
+    "test -d @ && echo a|grep b": NOTHING,
     "echo a | grep -q b": FAILED,
     "false && echo a | grep b": FAILED,
     "false || grep b /dev/null": FAILED,
@@ -68,6 +71,16 @@ class Guards(TestCase):
     def create(self, name, command, **fields):
         return self.node.create(name=name, schedule=RARE, command=command.replace("@", str(self.node.work)), **fields)
 
+    def test_a_failure_before_grep_stays_a_failure(self):
+        self.start({"true": DONE})
+        feeders = ("false", "false 2>&1 | cat", "exec false", "set -e; false", "(set -e; false; true)", "test -d @ && false", "flock -n @/free false")
+        for row, feeder in enumerate(feeders):
+            for shell in ("sh", "bash"):
+                argv = [shell, "-c", feeder.replace("@", str(self.node.work)) + " | grep -v noise"]
+                self.node.create(name=f"{shell}-{row}", schedule=RARE, executor="shell", config={"argv": argv}, observe_guards=True)
+                run = self.node.ended(self.node.trigger(f"{shell}-{row}")["id"])
+                self.assertEqual((run["status"], run["output"]), ("failed", "chronos: a command before grep exited with code 1\n"), argv)
+
     def test_with_sh_and_bash(self):
         self.start(LINES)
         self.assert_results(LINES)
@@ -94,7 +107,7 @@ class Guards(TestCase):
     def test_with_options_of_the_executor(self):
         self.start(["true"])
         self.assertEqual(self.result(self.create("a", "flock -n @/taken false", observe_guards=True, strict=True, streams="separate")), NOTHING)
-        self.assertEqual(self.result(self.create("b", "false | grep b", observe_guards=True, strict=True)), FAILED)
+        self.assertEqual(self.node.ended(self.node.trigger(self.create("b", "false | grep b", observe_guards=True, strict=True)["name"])["id"])["status"], "failed")
 
     def test_a_line_keeps_its_job_when_the_level_rises(self):
         self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "6"

@@ -304,14 +304,45 @@ static void notice_lock(struct writer *w, const struct script_token *first, cons
                    (int)(lock.file->end - lock.file->begin), lock.file->begin);
 }
 
-/* With pipefail, exit code 1 may also come from a program before grep. */
-static void notice_grep(struct writer *w, const struct script_command *grep)
+static bool is_grep(const struct script_command *command)
 {
-    if (!w->is_posix || grep->first->begin < w->copied)
+    if (command == NULL)
+        return false;
+    const struct script_token *program = main_call_of(command).program;
+    return program != NULL && is_program(program, " grep egrep fgrep zgrep ");
+}
+
+/* The first element of the pipeline that ends with this command. */
+static const struct script_token *pipeline_begin(const struct script *script, const struct script_command *last)
+{
+    const struct script_token *token = script->tokens;
+    while (token < last->first && (token->after == NULL || pipeline_end(token) != last->end))
+        token++;
+    return token;
+}
+
+/* grep also finds nothing if a command before it has failed. The line about that failure is output, so exit code 1
+ * stays a failure. A trap leaves `set -e` as it is, unlike "||". Exit code 141 means that a reader had enough. */
+static void report_failure_in_pipe(struct writer *w, const struct script_token *element)
+{
+    buffer_appendf(insert_at(w, element->begin),
+                   " ( trap 's=$?; case $s in 0|141%s) ;; *) echo \"chronos: a command before grep exited with code "
+                   "$s\" >&2; esac' EXIT; ( ",
+                   is_grep(element->command) ? "|1" : "");
+    buffer_append_string(insert_at(w, element->after[-1].end), " ); exit )");
+}
+
+/* With pipefail, exit code 1 may also come from a program before grep. */
+static void notice_grep(struct writer *w, const struct script *script, const struct script_command *grep)
+{
+    const struct script_token *element = pipeline_begin(script, grep);
+    if (!w->is_posix || element->begin < w->copied)
         return;
     if (grep->is_fallback) /* In `backup || grep ERROR log`, the work has failed. */
         return;
 
+    for (; element < grep->first; element = element->after + 1)
+        report_failure_in_pipe(w, element);
     buffer_append_string(insert_at(w, grep->first->begin), " { ");
     buffer_append_string(insert_at(w, grep->end[-1].end), NOTICE_IF("(false | true) && "));
 }
@@ -361,9 +392,8 @@ static bool is_quiet_grep(const struct script_command *grep)
 static void mark_grep(struct writer *w, const struct script *script)
 {
     const struct script_command *last = &script->commands[script->command_count - 1];
-    const struct script_token *end = last->end, *program = main_call_of(last).program;
-    const bool is_grep = program != NULL && is_program(program, " grep egrep fgrep zgrep ");
-    if (!is_grep || last->is_negated)
+    const struct script_token *end = last->end;
+    if (!is_grep(last) || last->is_negated)
         return;
     if (is_quiet_grep(last))
         return;
@@ -372,7 +402,7 @@ static void mark_grep(struct writer *w, const struct script *script)
             return;
 
     if (w->directory == NULL) {
-        notice_grep(w, last);
+        notice_grep(w, script, last);
         return;
     }
 
