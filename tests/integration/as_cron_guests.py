@@ -112,6 +112,18 @@ class Packages(NodeCase):
         self.assertRegex(output, r"/chronos-commands@.*\n/run/user/4201\n")
         self.node.wait_until("journalctl | grep 'chronos:session): session closed for user anna'")
 
+    def test_work_behind_su_ends_with_its_run(self):
+        """logind moves it out of the run's cgroup."""
+        self.shell("""systemctl start dbus systemd-logind; useradd -m -u 4202 bob; chronos-setup allow-user root
+            chronosctl job create --name su --schedule @manually --user root --on-node-loss fail --command 'su - bob -c "sleep 1000 | cat"'""")
+        for end in ("chronosctl run cancel $(chronosctl run list --status running | grep -o 'exec_[0-9a-z]*')",
+                    f"kill -s KILL $(systemctl show -P MainPID $({INSTANCES}))"):
+            self.shell("chronosctl job trigger su")
+            self.node.wait_until("pid=$(pgrep -u bob -x sleep) && grep session- /proc/$pid/cgroup")
+            self.shell(end)
+            self.assertNotEqual(self.node.ended("su")["status"], "success")
+            self.node.wait_until("! pgrep -u bob -x sleep")
+
     def test_the_runs_of_a_killed_guardian_end_before_they_are_repeated(self):
         # The delay would let a repetition overlap, if the connection closed with the guardian.
         end_runs = self.shell("systemctl cat chronos-commands@.service | grep ^ExecStopPost=")

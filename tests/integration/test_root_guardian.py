@@ -205,8 +205,7 @@ class SessionTest(Case):
     def test_no_descriptor_is_inherited(self):
         self.assertEqual(self.output("ls /proc/$$/fd; true").split(), ["0", "1", "2"])
         holder, _ = self.begin()
-        inherited = {os.readlink(f"/proc/{self.client.process.pid}/fd/{fd}") for fd in (3, 4)} - {"/dev/null"}
-        self.assertFalse(inherited & {os.readlink(path) for path in Path(f"/proc/{holder}/fd").iterdir()})
+        self.assertNotIn(os.readlink(f"/proc/{self.client.process.pid}/fd/3"), map(os.readlink, Path(f"/proc/{holder}/fd").iterdir()))
 
     def test_a_cancellation_reaches_the_command_before_the_session_closes(self):
         _, program = self.begin("trap 'exit 9' TERM; ")

@@ -14,7 +14,7 @@
 #include "cgroup.h"
 #include "cgroup_own.h"
 
-enum { OPEN_TRIES = 10, CLOSE_WAIT_MS = 1000, CLOSE_PAUSE_MS = 5, END_WAIT_MS = 30000 };
+enum { OPEN_TRIES = 10, CLOSE_WAIT_MS = 1000, CLOSE_PAUSE_MS = 5, LOCK_WAIT_MS = 3000, END_WAIT_MS = 30000 };
 
 /* ---- Remains of dead instances ---- */
 
@@ -41,10 +41,14 @@ static size_t clean_home(int home)
     return dying;
 }
 
-/* `arg` counts the directories that still have open runs, or may have. */
+struct cleaning {
+    bool ignores_locks;
+    size_t busy; /* directories that still have open runs, or may have */
+};
+
 static void clean_if_dead(int own, const char *name, void *arg)
 {
-    size_t *busy = arg;
+    struct cleaning *cleaning = arg;
 
     if (strncmp(name, CGROUP_HOME_PREFIX, strlen(CGROUP_HOME_PREFIX)) != 0) {
         return;
@@ -53,11 +57,11 @@ static void clean_if_dead(int own, const char *name, void *arg)
     if (home < 0) {
         return;
     }
-    if (flock(home, LOCK_EX | LOCK_NB) == 0) {
-        *busy += clean_home(home) > 0;
+    if (cleaning->ignores_locks || flock(home, LOCK_EX | LOCK_NB) == 0) {
+        cleaning->busy += clean_home(home) > 0;
         (void)unlinkat(own, name, AT_REMOVEDIR);
     } else {
-        (*busy)++;
+        cleaning->busy++;
     }
     (void)close(home);
 }
@@ -71,16 +75,20 @@ bool cgroup_homes_end_runs(void)
         return true;
     }
 
-    size_t busy = 0;
-    cgroup_visit(own, clean_if_dead, &busy);
-    for (int waited_ms = 0; busy > 0 && waited_ms < END_WAIT_MS; waited_ms += CLOSE_PAUSE_MS) {
+    /* A call by hand must spare the guardians that live in its cgroup. */
+    const bool is_stop_post = getenv("SERVICE_RESULT") != NULL;
+
+    /* The holders of sessions keep the lock until they have killed their commands, but PAM may hang. */
+    struct cleaning cleaning = {0};
+    cgroup_visit(own, clean_if_dead, &cleaning);
+    for (int waited_ms = 0; cleaning.busy > 0 && waited_ms < END_WAIT_MS; waited_ms += CLOSE_PAUSE_MS) {
         (void)nanosleep(&pause, NULL);
-        busy = 0;
-        cgroup_visit(own, clean_if_dead, &busy);
+        cleaning = (struct cleaning){.ignores_locks = is_stop_post && waited_ms >= LOCK_WAIT_MS};
+        cgroup_visit(own, clean_if_dead, &cleaning);
     }
 
     (void)close(own);
-    return busy == 0;
+    return cleaning.busy == 0;
 }
 
 /* ---- Opening and closing ---- */
@@ -134,7 +142,7 @@ void cgroup_home_open(struct cgroup_home *home, char *reason, size_t reason_size
         (void)snprintf(reason, reason_size, "no cgroup2 file system shows the daemon's cgroup");
         return;
     }
-    cgroup_visit(own, clean_if_dead, &(size_t){0});
+    cgroup_visit(own, clean_if_dead, &(struct cleaning){0});
     enable_controllers(home, own);
     (void)close(own);
     for (int i = 0; i < OPEN_TRIES && failed == EAGAIN; i++) {

@@ -62,7 +62,7 @@ struct child {
     bool refused;
     bool signalled;
     bool is_killed;                 /* its grace period is over */
-    struct run_processes processes; /* used without a cgroup */
+    struct run_processes processes; /* used for those outside a cgroup */
     int kill_rounds;
 };
 
@@ -341,17 +341,28 @@ static bool has_cgroup(const struct child *child)
 
 static void signal_run(struct child *child, int number)
 {
-    if (has_cgroup(child)) {
-        run_cgroup_signal(&child->cgroup, child->pid, number);
-    } else {
+    if (!has_cgroup(child)) {
         run_processes_signal(&child->processes, child->pid, number);
+        return;
     }
+
+    /* With `su` and `sudo -i`, logind moves a part of the run out of its cgroup. Only root may signal that part. */
+    if (geteuid() == 0) {
+        run_processes_signal_strays(&child->processes, child->pid, number, child->cgroup.name);
+    }
+    run_cgroup_signal(&child->cgroup, child->pid, number);
+}
+
+/* Whether the run may have processes that no cgroup shows. */
+static bool has_loose_processes(const struct child *child)
+{
+    return !has_cgroup(child) || child->processes.has_strays;
 }
 
 /* Call it after SIGKILL. False: nothing is left, or only processes that the signal does not end. */
 static bool kill_again(struct child *child)
 {
-    if (has_cgroup(child) || child->kill_rounds == KILL_ROUNDS) {
+    if (!has_loose_processes(child) || child->kill_rounds == KILL_ROUNDS) {
         return false;
     }
 
@@ -528,10 +539,10 @@ static bool is_in_grace_period(struct child *child)
     if (!child->signalled || child->is_killed) {
         return false;
     }
-    if (has_cgroup(child)) {
-        return run_cgroup_is_populated(&child->cgroup);
+    if (has_cgroup(child) && run_cgroup_is_populated(&child->cgroup)) {
+        return true;
     }
-    return run_processes_remain(&child->processes, child->pid);
+    return has_loose_processes(child) && run_processes_remain(&child->processes, child->pid);
 }
 
 /* Call it for a child that has ended. False: it stays a zombie, because its run has other processes. */

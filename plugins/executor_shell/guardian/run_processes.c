@@ -179,6 +179,43 @@ void run_processes_signal(struct run_processes *run, pid_t leader, int number)
     }
 }
 
+static bool has_left_cgroup(pid_t pid, const char *cgroup)
+{
+    char path[32];
+    (void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+
+    bool has_left = false;
+    char *line = NULL;
+    size_t capacity = 0;
+    while (getline(&line, &capacity, file) > 0) {
+        has_left |= strncmp(line, "0::", 3) == 0 && strstr(line, cgroup) == NULL;
+    }
+    free(line);
+    (void)fclose(file);
+    return has_left;
+}
+
+void run_processes_signal_strays(struct run_processes *run, pid_t leader, int number, const char *cgroup)
+{
+    search(run, leader);
+
+    for (size_t i = 0; i < run->count; i++) {
+        const struct process *process = &run->known[i];
+        if (!has_left_cgroup(process->pid, cgroup)) {
+            continue;
+        }
+
+        run->has_strays = true;
+        if (getpgid(process->pid) != leader && process_is_alive(process)) {
+            send_signal(process->pid, number);
+        }
+    }
+}
+
 bool run_processes_remain(struct run_processes *run, pid_t leader)
 {
     for (size_t i = 0; i < run->count; i++) {

@@ -14,7 +14,7 @@
 #include "../command_file.h"
 #include "root.h"
 
-enum { FIRST_KEPT_FD = 3, KEPT_MAX = 4 }; /* the exec pipe, stdout, stderr and stdin */
+enum { FIRST_KEPT_FD = GUARDIAN_CGROUPS_FD + 1, KEPT_MAX = 4 }; /* the exec pipe, stdout, stderr and stdin */
 
 /* ---- As root ---- */
 
@@ -36,6 +36,7 @@ static void close_inherited(struct run_start *start, int kept[KEPT_MAX])
         kept[i] = dup3(kept[i], FIRST_KEPT_FD + i, O_CLOEXEC); /* both numbers are valid, so it cannot fail */
     }
 
+    (void)close(GUARDIAN_FD);
     descriptors_close_from(FIRST_KEPT_FD + count);
     start->exec_fd = kept[0];
     start->fds = kept + 1;

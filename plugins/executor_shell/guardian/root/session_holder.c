@@ -8,6 +8,7 @@
 
 #include <pam_session.h>
 
+#include "../run_processes.h"
 #include "root.h"
 
 /* A signal that came while PAM was working would never reach the command. */
@@ -24,6 +25,18 @@ static int find_cancellation(void)
     return 0;
 }
 
+/* It finds processes that have left the run's cgroup by their parents, so it must come before ExecStopPost= kills
+ * those. That program waits for the lock of GUARDIAN_CGROUPS_FD. */
+static void kill_command(pid_t command)
+{
+    struct run_processes processes = {0};
+
+    process_table_expire();
+    run_processes_signal(&processes, command, SIGKILL);
+    run_processes_deinit(&processes);
+    (void)kill(command, SIGKILL); /* even if the search has failed */
+}
+
 /* Returns the status of waitpid. */
 static int await_command(pid_t command, pid_t guardian)
 {
@@ -33,8 +46,7 @@ static int await_command(pid_t command, pid_t guardian)
 
     for (;;) {
         if (getppid() != guardian) {
-            (void)kill(command, SIGKILL);
-            (void)kill(-command, SIGKILL);
+            kill_command(command);
         }
 
         int status = 0;
@@ -90,6 +102,7 @@ void session_holder_fork(struct run_start *start)
     (void)close(start->exec_fd);
 
     const int status = await_command(command, start->guardian);
+    (void)close(GUARDIAN_CGROUPS_FD);
     pam_session_close();
     if (WIFSIGNALED(status)) {
         end_by_signal(WTERMSIG(status));
