@@ -99,7 +99,10 @@ static void paths_outside_are_missing(void **state)
         path_of(route->pattern, "other", &other_run, path);
         world.token = tokens[i % 2];
         ask(route->method, path, NULL, route->method == METHOD_PUT || route->method == METHOD_PATCH ? body : NULL);
-        expect(404, has_job ? "there is no job \\\"other\\\"" : "retention may have deleted it");
+        if ((route->flags & ROUTE_ROLE) > ROLE_EDITOR) /* the same for each job, so it reveals none */
+            expect(403, "needs the role administrator");
+        else
+            expect(404, has_job ? "there is no job \\\"other\\\"" : "retention may have deleted it");
         count++;
     }
     assert_true(count > 40);
