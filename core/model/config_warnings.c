@@ -1,7 +1,10 @@
 #include "model/config_warnings.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
@@ -11,9 +14,11 @@
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema.h"
 #include "lib/options/secret_text.h"
+#include "model/dependencies.h"
 #include "model/document.h"
 #include "model/read_member.h"
 #include "model/questions.h"
+#include "state/state.h"
 
 /* --- references to secrets --- */
 
@@ -58,26 +63,10 @@ static void warn_of_references(const cJSON *value, const char *pointer, bool is_
     }
 }
 
-static void warn_of_unlisted_env_file(const cJSON *config, struct warnings *warnings)
-{
-    const struct reference_guard *guard = plugin_secret_resolver_jobs.arg;
-    const char *path = json_get_text(config, "env_file");
-    const bool is_known = path[0] == '/' && !secret_text_has_reference(path);
-    if (guard == NULL || !is_known)
-        return;
-
-    if (!reference_guard_lists(guard, path))
-        warnings_add(warnings, "reference_not_allowed", "/config/env_file",
-                     "secrets.references of this node does not list %.100s; add it there, or use a file that it lists",
-                     path);
-}
-
 void config_warn_references(const cJSON *config, bool is_on_hosts, struct warnings *warnings)
 {
     const char *statement = json_get_string(config, "statement");
     warn_of_references(config, "/config", is_on_hosts, warnings);
-    if (!is_on_hosts)
-        warn_of_unlisted_env_file(config, warnings);
     if (statement != NULL && secret_text_has_variable(statement))
         warnings_add(warnings, "unsafe_reference", "/config/statement",
                      "a variable is inserted as text, so its value can change the statement; for a value, write $1 "
@@ -152,23 +141,139 @@ void config_warn_timeouts(const cJSON *config, int64_t timeout_ms, struct warnin
     }
 }
 
+/* --- env_file --- */
+
+#define SECRETS_DIRECTORY "/etc/chronos/secrets"
+
+/* False in doubt. The loop must not wait for a server, so this stops at remote mounts and symbolic links. */
+static bool is_closed_to_node(const struct sandbox *sandbox, const char *path)
+{
+    if (sandbox_access(sandbox, path) == SANDBOX_HIDDEN)
+        return true;
+
+    char part[COMMAND_WORD_SIZE];
+    for (size_t size = 0; path[size] != '\0';) {
+        size += 1 + strcspn(path + size + 1, "/");
+        (void)snprintf(part, sizeof part, "%.*s", (int)size, path);
+        if (size >= sizeof part || !sandbox_is_local(sandbox, part))
+            return false;
+
+        struct stat facts;
+        if (lstat(part, &facts) != 0)
+            return errno == EACCES || sandbox_access(sandbox, path) == SANDBOX_OWN;
+        if (S_ISLNK(facts.st_mode))
+            return false;
+    }
+    return access(path, R_OK) != 0;
+}
+
+/* Root pastes the commands. The copy has the whole path in its name, so that it replaces no other secret.
+ * `job` NULL: `job update` does not apply. */
+static void append_env_file_remedy(const char *path, const char *job, struct buffer *out)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-/";
+    const bool can_paste = path[strspn(path, plain)] == '\0' && strlen(path) <= 100;
+    if (sandbox_is_below(path, SECRETS_DIRECTORY)) {
+        buffer_append_string(out, "let the group chronos read it");
+        return;
+    }
+    if (!can_paste) {
+        buffer_append_string(out, "use a copy in " SECRETS_DIRECTORY " that the group chronos can read");
+        return;
+    }
+
+    buffer_append_string(out, "to use a copy, which other jobs can also name, ");
+    if (job == NULL)
+        buffer_appendf(out, "set env_file to " SECRETS_DIRECTORY "%s, and ", path);
+    buffer_appendf(out, "run on each node: sudo install -D -m 0640 -g chronos %s " SECRETS_DIRECTORY "%s", path, path);
+    if (job != NULL)
+        buffer_appendf(out, " && sudo chronosctl job update %s --env-file " SECRETS_DIRECTORY "%s", job, path);
+}
+
+/* `sandbox` and `job` may be NULL. This examines only listed files, because editors may learn nothing about others. */
+static void warn_of_env_file(const struct sandbox *sandbox, const char *job, const char *path,
+                             struct warnings *warnings)
+{
+    const struct reference_guard *guard = plugin_secret_resolver_jobs.arg;
+    const bool is_known = path[0] == '/' && !secret_text_has_reference(path);
+    if (guard == NULL || !is_known)
+        return;
+
+    const bool is_listed = reference_guard_lists(guard, path);
+    if (sandbox == NULL || strstr(path, "/..") != NULL) {
+        if (!is_listed)
+            warnings_add(
+                warnings, "reference_not_allowed", "/config/env_file",
+                "secrets.references of this node does not list %.100s; add it there, or use a file that it lists",
+                path);
+        return;
+    }
+    if (is_listed && !is_closed_to_node(sandbox, path))
+        return;
+
+    auto_buffer struct buffer text = {.limit = (size_t)12 * COMMAND_WORD_SIZE};
+    buffer_appendf(&text, "the node reads this file as its own user in its sandbox, and %s; ",
+                   is_listed ? "has no access to it" : "only if secrets.references lists it");
+    if (!reference_guard_lists(guard, SECRETS_DIRECTORY "/"))
+        buffer_append_string(&text, "add " SECRETS_DIRECTORY " to secrets.references and restart the node; ");
+    append_env_file_remedy(path, job, &text);
+    if (text.failed == STATUS_OK)
+        warnings_add(warnings, is_listed ? "sandbox_blocks" : "reference_not_allowed", "/config/env_file", "%s",
+                     text.data);
+}
+
 /* --- the sandbox --- */
+
+/* Writes the first user that a parent names. */
+static enum status find_user_of_parents(const struct state *state, const struct buffer *depends,
+                                        char ret[REMEDY_USER_SIZE], struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(state, &view, err));
+
+    const size_t count = depends->size / DEPENDS_ITEM_SIZE;
+    for (size_t i = 0; i < count && i < DEPENDS_INLINE_MAX && ret[0] == '\0'; i++) {
+        struct id id;
+        struct job_row row;
+        struct job_spec parent;
+        memcpy(&id, depends->data + i * DEPENDS_ITEM_SIZE, sizeof id);
+        TRY(state_get_job(&view, &id, &row, err));
+        TRY(state_get_spec(&view, row.serial, &parent, err));
+        (void)snprintf(ret, REMEDY_USER_SIZE, "%s", parent.rules.user);
+    }
+    return STATUS_OK;
+}
+
+static const struct sandbox *find_obstacles(const struct job_defaults *defaults, const cJSON *tags, const cJSON *config,
+                                            const struct job_document *job, struct obstacles *ret)
+{
+    const struct runner *runner = defaults->runner;
+    if (runner == NULL || !executor_runs_commands(job->executor))
+        return NULL;
+
+    /* The links of this version are not stored yet, so the node gets the parents' user as a proposal. */
+    struct error ignored; /* the remedy then has another user */
+    const bool has_parents = defaults->state != NULL && job->depends.size > 0;
+    if (has_parents && find_user_of_parents(defaults->state, &job->depends, ret->remedy.user, &ignored) != STATUS_OK)
+        ret->remedy.user[0] = '\0';
+    return runner_questions(runner)->find_obstacles(runner, &job->spec, tags, config, ret);
+}
 
 void config_warn_sandbox(const struct job_defaults *defaults, const cJSON *tags, const cJSON *config,
                          struct job_document *job)
 {
-    const struct runner *runner = defaults->runner;
-    if (runner == NULL || !executor_runs_commands(job->executor))
-        return;
-
     struct obstacles obstacles = {0};
-    const struct sandbox *sandbox =
-        runner_questions(runner)->find_obstacles(runner, &job->spec, tags, config, &obstacles);
+    const struct sandbox *sandbox = find_obstacles(defaults, tags, config, job, &obstacles);
+
+    /* The job of a notifier gets its prefix only after the parsing. */
+    char name[sizeof NOTIFIER_PREFIX + JOB_NAME_TEXT_SIZE];
+    (void)snprintf(name, sizeof name, "%s%s", defaults->is_notifier ? NOTIFIER_PREFIX : "", job->spec.name);
 
     /* `job update` cannot change a draft, and the next apply of a file would undo it. */
-    const bool is_draft = defaults->is_dry_run || defaults->is_trial;
-    if (is_draft || defaults->set != NULL)
-        obstacles.remedy.job = NULL;
+    const bool is_draft = defaults->is_dry_run || defaults->is_trial || defaults->set != NULL;
+    obstacles.remedy.job = is_draft ? NULL : name;
+    warn_of_env_file(sandbox, remedy_can_name(obstacles.remedy.job) ? name : NULL, json_get_text(config, "env_file"),
+                     &job->warnings);
 
     /* The remedy removes all obstacles, so only the last warning has it. */
     int last = OBSTACLE_KINDS - 1;

@@ -194,12 +194,87 @@ class Remedy(ManualCase):
                 ("relative", "cd /srv/app && sh cron.sh", "www-data", "/srv/app/cache/tick"),
                 ("green", "sh /srv/app/green.sh", "www-data", "/srv/app/cache/green"),
                 ("owners", "cp -r /srv/ann /srv/app/cache/copy", "root", "/srv/app/cache/copy"),
-                ("tmp", "cp /tmp/input /tmp/output", "chronos-jobs", "/tmp/output")):
+                ("tmp", "cp /tmp/input /tmp/output", "nobody", "/tmp/output"),
+                ("own", "cat /tmp/input >kept", "chronos-jobs", "/var/lib/chronos-jobs/kept")):
             with self.subTest(name):
                 self.assertIn("cannot see homes, other users' processes or the machine's /tmp", self.create(command, name=name))
                 self.assertNotIn("cannot see", self.host.shell(f"chronosctl job get {name} 2>/dev/null"))
                 self.follow(self.host.shell(f"chronosctl job trigger {name} --wait", 0 if name == "green" else RUN_FAILED), user)
                 self.assertNotIn("sandbox", self.host.shell(f"chronosctl job trigger {name} --wait; test -e {effect}; chronosctl job get {name}"))
+
+    def test_a_notifier_a_trial_and_a_call(self):
+        host, command = self.host, "echo x >>/var/log/alerts"
+        self.create(command, name="n2")
+        warning = host.shell(f"chronosctl notifier set n2 --on missed --command '{command}'")
+        failure = host.shell("chronosctl notifier test n2 --wait", RUN_FAILED)
+        self.assertEqual(self.commands_in(failure), self.commands_in(warning))
+        host.shell(SUDO + self.commands_in(warning))
+        host.shell("chronosctl notifier test n2 --wait; test -s /var/log/alerts")
+        self.assertNotIn("user", host.get("jobs/n2")["config"])
+
+        draft = f"name: n2\nschedule: '@manually'\ncommand: {command}\n"
+        said = host.shell(f"echo {shlex.quote(draft)} | chronosctl job try -f -", RUN_FAILED)
+        self.assertNotIn("job update", said)
+        draft += re.search('give it "(.*?)"', said)[1]
+        host.shell(f"echo {shlex.quote(draft)} | chronosctl job try -f -")
+
+        def call(key):
+            self.assertLess(host.request("POST", "/api/v1/jobs/n2/calls", {"key": key}).status, 300)
+            return wait_for(lambda: host.get(f"jobs/n2/executions?call={key}&status=failed,success")["executions"], "the call")[0]
+        self.follow(call("a")["error"])
+        self.assertEqual(call("b")["status"], "success")
+
+    def test_an_env_file_that_the_node_cannot_read(self):
+        host, config = self.host, self.host.path("/etc/chronos/chronos.yaml")
+        host.shell(MACHINE + "chronos-setup allow-user ann")
+        others = config.read_text()
+        for name, path, listed in (("unlisted", "/home/ann/.env", ""), ("hidden", "/home/ann/b.env", ", /home/ann"), ("closed", "/srv/.env", ", /srv")):
+            config.write_text(others + f"secrets: {{references: [/etc/chronos/secrets{listed}]}}\n")
+            host.shell(f"echo A=1 | install -o ann -m 600 /dev/stdin {path}; systemctl restart chronos")
+            wait_for(host.is_ready, "the node to be ready")
+            said = self.create('test "$A" = 1', f"--user ann --env-file {path}", name=name)
+            self.assertNotIn("the node reads", host.shell(SUDO + re.search(": (sudo .*)", said)[1]))
+            host.shell(f"chronosctl job trigger {name} --wait")
+
+    def test_advice_changes_only_one_job(self):
+        """Like a real one, this `mail` needs a setgid program."""
+        host = self.host
+        host.shell(MACHINE + """chronos-setup allow-user ann; install -d -g mail -m 770 /srv/spool; install -g mail -m 2755 /usr/bin/tee /srv/drop
+            printf '#!/bin/sh\\n/srv/drop /srv/spool/sent\\n' | install -D /dev/stdin /srv/bin/mail""")
+        self.follow(self.create("echo hi | mail -s x root", "--env PATH=/srv/bin:/bin", name="mail"), "nobody")
+        host.shell("chronosctl job trigger mail --wait; grep hi /srv/spool/sent")
+
+        self.create("umask 077; date >/tmp/dump", "--user ann", name="dump")
+        host.shell("chronosctl job trigger dump --wait")
+        warning = self.create("cat /tmp/dump", "--depends-on dump", name="step")
+        self.assertEqual(self.commands_in(self.failure("step")), self.commands_in(warning))
+        self.follow(warning, "ann")
+        host.shell("chronosctl job trigger step --wait")
+
+        for name, command, flags in (("inside", "date >/tmp/a; date >~/a", ""), ("relative", "cat a | mail root", ""),
+                                     ("below", "cat /tmp/a", "--depends-on inside")):
+            self.assertRegex(self.create(command, flags, name), "all jobs without a user .* each editor .* allow-user chronos-jobs")
+
+        search = re.search("(?s)will fail.*: (sudo .*)", host.shell("chronos-setup deny-user ann"))[1]
+        wait_for(lambda: set(re.findall(r"allow-sandbox (\w+)", host.shell(SUDO + search, 1))) == {"dump", "step"}, "the jobs of ann")
+
+    def test_hints_outside_the_sandbox(self):
+        host = self.host
+        host.shell(MACHINE + "chronos-setup allow-user ann")
+        self.create("cat /etc/shadow; true", "--user ann", name="green")
+        self.assertIn('printed "Permission denied", but continued\n', host.shell("chronosctl job trigger green --wait"))
+
+        self.create("true", """--user ann --config '{"nice": -5}'""", name="nice")
+        said = self.failure("nice")
+        self.assertNotRegex(said, "sandbox|root")
+        config = json.dumps({"nice": int(re.search(r'"nice: (\d+)"', said)[1])})
+        host.shell(f"chronosctl job update nice --config '{config}'; chronosctl job trigger nice --wait")
+
+        self.create("wc /etc/shadow", "--user ann")
+        said = self.failure()
+        self.assertNotIn("sandbox", said)
+        self.follow(said)
+        host.shell("chronosctl job trigger backup --wait")
 
     def test_the_summary_names_the_nodes_without_a_consent(self):
         other, = self.hosts.add(1)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {after, arePaused, chooseZone, dayStart, distance, duration, elsewhere, exactly, field, furtherError, healthMark, healthWords, plain, result, sentence, setAway, when} from "../../core/node/web/page/words.js";
+import {after, arePaused, asSentence, chooseZone, dayStart, distance, duration, elsewhere, exactly, field, furtherError, healthMark, healthWords, plain, result, sentence, setAway, when} from "../../core/node/web/page/words.js";
 
 const NOW = Date.parse("2026-12-24T10:30:00Z");
 const at = (text) => Date.parse(text);
@@ -9,6 +9,11 @@ chooseZone("UTC");
 test("durations have two units at most", () => {
   const table = {50: "50 ms", 1500: "1.5 s", 41000: "41 s", 60000: "1 min", 97000: "1 min 37 s", 720000: "12 min", 14520000: "4 h 2 min", 259200000: "3 days"};
   for (const [ms, text] of Object.entries(table)) assert.equal(duration(Number(ms)), text);
+});
+
+test("no full stop follows a command", () => {
+  assert.equal(asSentence("run on db: sudo chronosctl job update a --user ann"), "Run on db: sudo chronosctl job update a --user ann");
+  assert.equal(asSentence("failing: exit code 1"), "Failing: exit code 1.");
 });
 
 test("times name the day", () => {

@@ -349,11 +349,10 @@ int follow_first_attempt(struct invocation *invocation, cJSON *run)
         if (invocation->format == FORMAT_TABLE)
             buffer_append_string(&invocation->out, "the test notification was sent\n");
     } else if (code == EXIT_CODE_OK) {
-        complain(NULL, "the test notification was not sent: %s; see chronosctl run get %s",
-                 error != NULL     ? error
-                 : outcome != NULL ? outcome
-                                   : "?",
-                 id);
+        /* The error may end in a command to copy, so nothing follows it on its line. */
+        const char *cause = error != NULL ? error : outcome;
+        complain(NULL, "the test notification was not sent: %s", cause != NULL ? cause : "?");
+        complain(NULL, "see chronosctl run get %s", id);
         code = EXIT_CODE_RUN_FAILED;
     }
     cJSON_Delete(run);

@@ -13,6 +13,38 @@ bool remedy_can_name(const char *name)
     return name[strspn(name, plain)] == '\0';
 }
 
+/* NULL: the job stands for no notifier. */
+static const char *notifier_of(const char *job)
+{
+    static const char prefix[] = "notifier:";
+    if (job == NULL || strncmp(job, prefix, strlen(prefix)) != 0)
+        return NULL;
+    return job + strlen(prefix);
+}
+
+static void append_purpose(const struct remedy *remedy, struct buffer *out)
+{
+    const char *subject = notifier_of(remedy->job) != NULL ? "the notifier" : "the job";
+    const bool covers_all = remedy->is_jobs_user || (!remedy->is_allowed && strcmp(remedy->user, "chronos-jobs") == 0);
+    if (covers_all)
+        buffer_appendf(
+            out, "; to run %s and all jobs without a user outside the sandbox, which gives each editor the account %s",
+            subject, remedy->user);
+    else
+        buffer_appendf(out, "; to run %s as %s outside the sandbox", subject, remedy->user);
+}
+
+static void append_update(const struct remedy *remedy, struct buffer *out)
+{
+    const char *notifier = notifier_of(remedy->job);
+    if (notifier != NULL)
+        buffer_appendf(out, "sudo chronosctl notifier set %s --config '{%s\"user\":\"%s\"}'", notifier,
+                       remedy->needs_cwd ? "\"cwd\":\"/\"," : "", remedy->user);
+    else
+        buffer_appendf(out, "sudo chronosctl job update %s%s --user %s", remedy->job,
+                       remedy->needs_cwd ? " --cwd /" : "", remedy->user);
+}
+
 void remedy_append(const struct remedy *remedy, struct buffer *out)
 {
     const char *user = remedy->user;
@@ -23,12 +55,12 @@ void remedy_append(const struct remedy *remedy, struct buffer *out)
 
     if (remedy->lacks_permission)
         buffer_appendf(out, "; %s may also lack the file permissions", user);
-    buffer_appendf(out, "; to run %s as %s outside the sandbox",
-                   remedy->is_jobs_user ? "all jobs without a user" : "the job", user);
+    append_purpose(remedy, out);
 
-    /* Notifiers and trials have a colon in their names, so they get no `job update`. */
+    /* A trial has a colon in its name, so it gets no update. */
+    const bool is_stored = remedy_can_name(remedy->job) || remedy_can_name(notifier_of(remedy->job));
     const bool needs_user = !remedy->is_named && !remedy->is_jobs_user;
-    const bool has_update = needs_user && remedy_can_name(remedy->job);
+    const bool has_update = needs_user && is_stored;
     const bool needs_edit = needs_user && !has_update;
     if (needs_edit)
         buffer_appendf(out, ", give it \"user: %s\"%s", user, remedy->needs_cwd ? " and \"cwd: /\"" : "");
@@ -41,6 +73,5 @@ void remedy_append(const struct remedy *remedy, struct buffer *out)
     if (!remedy->is_allowed)
         buffer_appendf(out, REMEDY_COMMAND " %s%s", user, has_update ? " && " : "");
     if (has_update)
-        buffer_appendf(out, "sudo chronosctl job update %s%s --user %s", remedy->job,
-                       remedy->needs_cwd ? " --cwd /" : "", user);
+        append_update(remedy, out);
 }

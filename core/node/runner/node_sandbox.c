@@ -16,6 +16,7 @@
 #include "node/runner/fitting_user.h"
 #include "node/runner/runner_internal.h"
 #include "state/nodes/match.h"
+#include "state/tables.h"
 
 enum { FRESH_MS = 1000 }; /* mounts of the machine may come and go in the sandbox, too */
 
@@ -132,7 +133,10 @@ struct subject {
     const char *job; /* NULL: it is not stored */
     struct job_user user;
     bool is_on_all_nodes, has_cwd;
-    bool is_denied; /* file permissions block its user, and the sandbox does not */
+    bool is_denied;      /* file permissions block its user, and the sandbox does not */
+    const cJSON *config; /* has its command */
+    bool is_step;
+    char parent_user[REMEDY_USER_SIZE]; /* the first one that a parent names; "": none */
 };
 
 /* The runner knows the default only in a service that can let commands out. */
@@ -149,13 +153,48 @@ static bool is_jobs_user(const struct node_sandbox *node, const char *user)
     return node->jobs_user != NULL && strcmp(user, node->jobs_user) == 0;
 }
 
+struct file_search {
+    bool takes_words; /* the arguments of the current program are mostly no files */
+    bool is_found;
+};
+
+static void note_lasting_file(void *arg, const struct command_use *use)
+{
+    static const char *const common[] = {"/tmp", "/var/tmp", "/dev/null", "/bin", "/usr/bin", "/usr/sbin"};
+    struct file_search *search = arg;
+    if (use->kind == USE_PROGRAM)
+        search->takes_words =
+            command_is_among(command_base_name(use->path), " echo printf date mail mailx sendmail ping ");
+
+    const bool may_be_word = use->kind == USE_PROGRAM || (use->kind == USE_NAMED && search->takes_words);
+    bool is_common = may_be_word && strchr(use->text, '/') == NULL;
+    for (size_t i = 0; i < sizeof common / sizeof *common; i++)
+        is_common |= sandbox_is_below(use->path, common[i]);
+    search->is_found |= !is_common;
+}
+
+/* Another account lacks the home and the files of the jobs' user, which any script may need. */
+static bool fits_any_user(const struct subject *subject)
+{
+    auto_buffer struct buffer command = {.limit = JOB_DOCUMENT_MAX};
+    command_of_config(subject->config, &command);
+    if (command.size == 0 || subject->has_cwd)
+        return false;
+
+    struct file_search search = {0};
+    const struct command_reader reader = {
+        .home = "/home", .cwd = "/home", .found = note_lasting_file, .arg = &search, .wants_relative = true};
+    command_uses_find(command.data, &reader);
+    return !search.is_found;
+}
+
 /* `owner` is from fitting_user_find. */
 static const char *propose_user(const struct node_sandbox *node, const struct subject *subject,
-                                const struct needs *needs, const char *owner)
+                                const struct obstacles *obstacles, const char *owner)
 {
     const char *user = subject->user.name;
     const bool has_other_owner = owner[0] != '\0' && strcmp(owner, user) != 0;
-    if (needs->has_root)
+    if (obstacles->needs.has_root)
         return "root";
     if (subject->is_denied)
         return has_other_owner ? owner : "root";
@@ -166,6 +205,16 @@ static const char *propose_user(const struct node_sandbox *node, const struct su
     if (has_other_owner)
         return owner;
 
+    /* A step needs the same /tmp as its parent, so it cannot leave the sandbox alone. */
+    const bool shares_tmp = subject->is_step && obstacles->of[OBSTACLE_OWN].is_found;
+    if (shares_tmp && subject->parent_user[0] != '\0')
+        return subject->parent_user;
+
+    /* A consent for the jobs' user covers all jobs without a user, so it is the last choice. */
+    const bool may_leave_alone = !shares_tmp && owner[0] == '\0';
+    if (may_leave_alone && fits_any_user(subject))
+        return "nobody";
+
     /* The daemon's own user never leaves the sandbox. chronos-setup says how to get a separate one. */
     const char *separate = getenv("JOBS_USER");
     return separate != NULL && separate[0] != '\0' ? separate : "chronos-jobs";
@@ -175,7 +224,7 @@ static void find_remedy(const struct node_sandbox *node, const struct subject *s
 {
     char owner[REMEDY_USER_SIZE];
     fitting_user_find(&node->sandbox, &obstacles->needs, owner);
-    const char *user = propose_user(node, subject, &obstacles->needs, owner);
+    const char *user = propose_user(node, subject, obstacles, owner);
     const bool is_kept = strcmp(user, subject->user.name) == 0;
     const bool is_owner_known = owner[0] != '\0' && !obstacles->needs.has_unknown;
 
@@ -242,14 +291,19 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     if (sandbox == NULL || !has_tags(runner, spec))
         return NULL;
 
-    struct subject subject = {.job = spec->name, .is_on_all_nodes = spec->placement == PLACEMENT_ALL};
+    struct subject subject = {.job = spec->name, .is_on_all_nodes = spec->placement == PLACEMENT_ALL, .config = config};
+    subject.is_step = spec->rules.depends_count > 0;
+    memcpy(subject.parent_user, obstacles->remedy.user, sizeof subject.parent_user); /* the caller's proposal */
     subject.user = runner_job_user(runner, json_get_string(config, "user"), team_of(node->runner, spec->name, tags));
     if (subject.user.name[0] == '\0')
         subject.user.name = default_user(node);
 
+    if (subject.user.is_outside)
+        return sandbox; /* The command has no obstacles, but the node reads its env_file in the sandbox. */
+
     /* A job whose user this node refuses runs elsewhere, or gets the remedy with that refusal. */
     const char *user = subject.user.name, *cwd = option_of(node, config, "cwd");
-    if (subject.user.is_outside || !sandbox_has_user(runner, user))
+    if (!sandbox_has_user(runner, user))
         return NULL;
 
     const char *home = json_get_string(node->homes, user);
@@ -374,12 +428,36 @@ static void look_at_attempt(const struct sandbox *sandbox, struct attempt *attem
         *read_only = written.of[OBSTACLE_READ_ONLY];
 }
 
+static enum status find_parents(const struct runner *runner, const struct id *job, struct subject *subject,
+                                struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct job_row row;
+    TRY(state_view_begin(cluster_state(runner->cluster), &view, err));
+    TRY(state_get_job(&view, job, &row, err));
+
+    uint64_t serial = 0;
+    for (int i = 0; i < DEPENDS_INLINE_MAX && subject->parent_user[0] == '\0'; i++) {
+        struct rows rows =
+            rows_after(&view, KEY(&parents_table, row.serial), KEY(&parents_table, row.serial, serial), err);
+        TRY(rows_first_key(&rows));
+        serial = key_number(&rows.key, 1);
+
+        struct job_spec parent;
+        TRY(state_get_spec(&view, serial, &parent, err));
+        subject->is_step = true;
+        (void)snprintf(subject->parent_user, sizeof subject->parent_user, "%s", parent.rules.user);
+    }
+    return STATUS_OK;
+}
+
 /* The user of a team is among the overrides. The result borrows from them. */
 static struct subject subject_of(const struct node_sandbox *node, const struct attempt *attempt, const cJSON *overrides)
 {
     const char *own = json_get_string(attempt->command, "user");
     struct subject subject = {.user = {.name = json_get_string(overrides, "user"), .is_inherited = own == NULL},
-                              .is_on_all_nodes = attempt->pinned};
+                              .is_on_all_nodes = attempt->pinned,
+                              .config = attempt->command};
     if (subject.user.name == NULL)
         subject.user.name = own != NULL ? own : default_user(node);
     subject.has_cwd = option_of(node, attempt->command, "cwd") != NULL;
@@ -427,6 +505,15 @@ static void append_fitting_remedy(struct remedy *remedy, struct buffer *text)
     remedy_append(remedy, text);
 }
 
+/* A job that has left the sandbox only needs another user. */
+static void drop_place(char *remedy)
+{
+    static const char place[] = " outside the sandbox";
+    char *found = strstr(remedy, place);
+    if (found != NULL && strstr(remedy, "all jobs") == NULL)
+        memmove(found, found + strlen(place), strlen(found + strlen(place)) + 1);
+}
+
 /* `lead` takes the place of an empty message. */
 static void explain(const struct node_sandbox *node, struct attempt *attempt, const char *lead, struct bytes lines)
 {
@@ -440,16 +527,26 @@ static void explain(const struct node_sandbox *node, struct attempt *attempt, co
     obstacles.is_denied &= knows_user;
     obstacles.is_file_denied &= knows_user;
 
+    struct error ignored; /* mostly, no parent names a user */
+    const bool needs_parents = obstacles.of[OBSTACLE_OWN].is_found && node->runner->cluster != NULL;
+    if (needs_parents && find_parents(node->runner, &attempt->job_id, &subject, &ignored) != STATUS_OK)
+        subject.parent_user[0] = '\0';
+
     auto_buffer struct buffer text = {.limit = (size_t)8 * ERROR_TEXT_SIZE};
     buffer_append_string(&text, attempt->message[0] != '\0' ? attempt->message : lead);
     const bool has_remedy = describe_cause(&node->sandbox, &obstacles, subject.user.name, &text);
+    const size_t cause_size = text.size;
     if (has_remedy && strcmp(attempt->outside_user, "root") != 0) {
         if (knows_user)
             find_remedy(node, &subject, &obstacles);
         append_fitting_remedy(&obstacles.remedy, &text);
     }
-    if (text.size > 0 && text.failed == STATUS_OK)
-        verdict_set_error(attempt, text.data);
+    if (text.size == 0 || text.failed != STATUS_OK)
+        return;
+
+    if (attempt->outside_user[0] != '\0')
+        drop_place(text.data + cause_size);
+    verdict_set_error(attempt, text.data);
 }
 
 /* The daemon reads env_file and ${file:...} before the command starts, so no other user for the job would help. True:
@@ -475,6 +572,19 @@ static bool explain_file_of_config(const struct sandbox *sandbox, struct attempt
     return true;
 }
 
+/* A priority is no reason to make a job root's. True: the error is about the priority. */
+static bool explain_priority(struct attempt *attempt)
+{
+    if (attempt->outside_user[0] == '\0' || strstr(attempt->message, "(nice): Permission denied") == NULL)
+        return false;
+
+    const size_t size = strlen(attempt->message);
+    (void)snprintf(attempt->message + size, sizeof attempt->message - size,
+                   "; the limits of the user %s do not allow this priority; give the job \"nice: 0\"",
+                   attempt->outside_user);
+    return true;
+}
+
 /* A command that the node finds after a restart may have left the sandbox, if root has allowed anybody. */
 static bool knows_place(const struct node_sandbox *node, const struct attempt *attempt)
 {
@@ -487,6 +597,8 @@ void node_sandbox_explain(struct node_sandbox *node, struct attempt *attempt, st
 {
     const struct sandbox *sandbox = present(node);
     if (sandbox == NULL || !knows_place(node, attempt))
+        return;
+    if (explain_priority(attempt))
         return;
     if (!explain_file_of_config(sandbox, attempt))
         explain(node, attempt, "", output.size > 0 ? last_lines(output) : output);
@@ -509,7 +621,7 @@ static struct bytes lines_from(struct bytes output, const char *words)
 bool node_sandbox_hint(struct node_sandbox *node, struct attempt *attempt, struct bytes output)
 {
     static const char *const errors[] = {"Read-only file system", "Permission denied"};
-    if (output.size == 0 || attempt->outside_user[0] != '\0')
+    if (output.size == 0)
         return false;
 
     for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
@@ -519,7 +631,8 @@ bool node_sandbox_hint(struct node_sandbox *node, struct attempt *attempt, struc
 
         char lead[ERROR_TEXT_SIZE];
         (void)snprintf(lead, sizeof lead, "the command printed \"%s\", but continued", errors[i]);
-        if (present(node) != NULL && knows_place(node, attempt))
+        const bool is_inside = attempt->outside_user[0] == '\0' && present(node) != NULL;
+        if (is_inside && knows_place(node, attempt))
             explain(node, attempt, lead, lines);
         else if (attempt->message[0] == '\0')
             verdict_set_error(attempt, lead);

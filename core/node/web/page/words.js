@@ -212,6 +212,11 @@ export const warningsWithout = (response, code) => response.warning_details?.fil
 
 export const capital = (text) => text[0].toUpperCase() + text.slice(1);
 
+export const endsInCommand = (text) => /: (sudo |chronosctl )[^;]*$/.test(text);
+
+/** A command at the end gets no full stop, because people would copy it too. */
+export const asSentence = (text) => capital(text) + (endsInCommand(text) ? "" : ".");
+
 /** The job of a run, or the notifier whose message it is: messages are runs of a hidden job. */
 export function owner(run) {
   const [, notifier] = /^notifier:(.*)$/.exec(run.job_name) || [];

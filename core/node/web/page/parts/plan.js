@@ -2,7 +2,7 @@
 import {Fragment, h} from "../h.js";
 import {send} from "../api.js";
 import {parseExact} from "../document.js";
-import {capital} from "../words.js";
+import {asSentence} from "../words.js";
 import {explain, Mark, useRested} from "./parts.js";
 import {useQuestion} from "./question.js";
 import {Change} from "./table.js";
@@ -21,7 +21,7 @@ export function Fields({entry: {changes = [], secrets_differ: hasOtherSecret}}) 
   );
 }
 
-const remarksOf = ({effects = [], warnings = [], standing_warnings: standing = []}) => [...effects, ...[...warnings, ...standing].map((text) => ({level: "warning", text: `${capital(text)}.`}))];
+const remarksOf = ({effects = [], warnings = [], standing_warnings: standing = []}) => [...effects, ...[...warnings, ...standing].map((text) => ({level: "warning", text: asSentence(text)}))];
 
 /** Effects and warnings. */
 export function Remarks({entry}) {

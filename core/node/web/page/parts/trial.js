@@ -1,7 +1,7 @@
 // The trial of an unsaved job: it says where it will run, and then shows the run with its output.
 import {Fragment, h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {capital, duration, furtherError, kind, result} from "../words.js";
+import {asSentence, capital, duration, endsInCommand, furtherError, kind, result} from "../words.js";
 import {Field} from "./form.js";
 import {formatJob} from "./job-file.js";
 import {Output} from "./output-box.js";
@@ -12,7 +12,7 @@ function describe(run) {
   if (!run.completed_at) return `${capital(result(run, Date.now()))}.`;
 
   const outcome = `It ${result({...run, duration_ms: null}, 0)}`;
-  if (!run.started_at) return `${outcome}.`;
+  if (!run.started_at || endsInCommand(outcome)) return asSentence(outcome);
   return `${outcome}, after ${duration(run.duration_ms)} on ${run.host ?? run.node_id}.`;
 }
 
@@ -23,7 +23,7 @@ function TrialRun({started}) {
     Fragment,
     null,
     h("p", null, h(Mark, {of: kind(run)}), describe(run), " ", link),
-    furtherError(run) && h("p", {className: "problem"}, `${capital(furtherError(run))}.`),
+    furtherError(run) && h("p", {className: "problem"}, asSentence(furtherError(run))),
     !run.completed_at && h(CancelRun, {run}),
     run.started_at && h(Output, {run}),
   );

@@ -1,7 +1,7 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, canTrigger, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, notedResult, number, openRuns, place, result, told, value, when, workOf, zoneName} from "../words.js";
+import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, healthMark, healthWords, kind, notedResult, number, openRuns, place, result, told, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
 import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/charts.js";
@@ -275,7 +275,8 @@ function Lead({job, runs, problems, steps, pause, now}) {
   const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
     h(Mark, {of: mark}),
-    h("strong", null, `${capital(words)}. `),
+    h("strong", null, `${asSentence(words)} `),
+    endsInCommand(words) && h("br", null),
     job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
     pause && `The pause lasts ${pauseTerms(pause, now)}. `,
     !job.enabled && STOPPED[job.disabled_reason],
