@@ -274,10 +274,11 @@ void run_as_describe_missing_consent(const char *user, bool is_inherited, char *
 
     /* Somebody will paste the command into a shell, so it has the name only as a whole and as plain text. */
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+    const bool needs_flag = is_inherited && strcmp(user, "chronos-jobs") != 0; /* chronos-setup implies it */
     const bool is_plain = user[strspn(user, plain)] == '\0' && user[0] != '-';
     (void)snprintf(out, size,
                    "user: \"%.40s\" is not allowed on %.48s; run there: sudo chronos-setup allow-user %s%.63s", user,
-                   host, is_inherited ? "--inherited " : "", is_plain ? user : "USER");
+                   host, needs_flag ? "--inherited " : "", is_plain ? user : "USER");
 }
 
 static int32_t refuse_without_consent(const char *user, struct chronos_error *err)

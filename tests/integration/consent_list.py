@@ -18,4 +18,4 @@ class ConsentList:
     def follow(self, advice):
         """Does what the `chronos-setup` in this text would do."""
         inherited, user = re.search(r"sudo chronos-setup allow-user (--inherited )?([\w-]+)", advice).groups()
-        self.write(f"{user} inherited" if inherited else user)
+        self.write(f"{user} inherited" if inherited or user == "chronos-jobs" else user)

@@ -1,9 +1,12 @@
 # ctest: once
 """Root's consent belongs to one machine of a cluster. world/test_consent.py has the rules of a single node."""
+import re
+import subprocess
 import unittest
 
 from consent_list import ConsentList
-from harness import wait_for
+from harness import BUILD, DEADLINE_S, wait_for
+from joining import JoinCase
 from members import Member, QuickCluster
 from root_guardian import Machine, listening
 from test_homes import create, run
@@ -70,6 +73,51 @@ class ConsentTest(ServiceCase):
         for node in self.cluster.nodes:
             self.assertEqual(self.place_of(run(self.first, node.name)), ("chronos-1", "root", "outside"))
 
+    def ctl(self, node, *words, code=0, stdin=""):
+        node.get("/api/v1/jobs?consistent=true")
+        done = subprocess.run([BUILD / "bin/chronosctl", "--server", node.url, *words], input=stdin, capture_output=True, text=True, timeout=DEADLINE_S)
+        self.assertEqual(done.returncode, code, done)
+        return done.stdout + done.stderr
+
+    def test_a_check_needs_the_consent_only_where_runs_go(self):
+        def check_file(fields, code):
+            return self.ctl(self.second, "job", "check", "-f", "-", stdin=f"{{name: new, user: root, {fields}}}", code=code)
+        self.first.consent.write("root")
+        create(self.first, "job", user="root")
+        run(self.first, "job")
+        daily = "schedule: '@daily', command: id"
+        for text in (self.ctl(self.first, "job", "check", "job"), self.ctl(self.second, "job", "check", "job"), check_file(daily, 0)):
+            self.assertRegex(text, "can start on chronos-1, and cannot fail over to chronos-[23], chronos-[23]")
+        self.assertRegex(check_file(daily + ", placement: all", 1), "(?s)chronos-2 cannot run it.*chronos-3 cannot run it")
+        check_file(daily + ", placement: {node: chronos-3}", 1)
+        check_file("depends_on: [job], command: id", 1)
+        self.assertNotIn("on chronos-3:", check_file("schedule: '@daily', command: /no/program", 1))
+
+        self.drain(self.first)
+        self.ctl(self.second, "job", "check", "job", code=1)
+        self.drain(self.first, False)
+        self.second.consent.write("root")
+        self.first.consent.write()
+        wait_for(lambda: "its home" in self.obstacles().get("job", ""), "the revocation")
+        self.assertIn("on chronos-1:", self.ctl(self.second, "job", "check", "job", code=1))
+
+    def test_a_job_for_another_machine_has_a_warning(self):
+        self.first.consent.write("root")
+        self.assertNotIn("warnings", create(self.first, "here", user="root"))
+        run(self.first, "here")
+        create(self.second, "later")
+        self.assertNotIn("warnings", create(self.second, "pinned", user="root", placement={"node": "chronos-1"}))
+        advice, = create(self.second, "job", user="root")["warnings"]
+        for text in (advice, self.ctl(self.second, "job", "update", "later", "--user", "root")):
+            self.assertRegex(text, r'chronos-2\) does not allow "root", so the command will run on \S+ \(node chronos-1\);')
+        self.assertNotIn("warnings", self.second.patch("/api/v1/jobs/job", {"timeout": "1m"}).json)
+        self.assertEqual(run(self.second, "job")["node_id"], "chronos-1")
+
+        self.second.consent.follow(advice)
+        self.ctl(self.second, *advice.partition("sudo chronosctl ")[2].split())
+        ended = run(self.second, "job")
+        self.assertEqual((ended["node_id"], ended["status"]), ("chronos-2", "success"))
+
     def test_no_failover_leads_into_the_sandbox(self):
         self.second.consent.write("nobody inherited")
         create(self.second, "job", WHERE, user="nobody")
@@ -104,6 +152,40 @@ class ConsentTest(ServiceCase):
         self.cluster.nodes.append(joined.start())
         self.await_nodes()
         self.assertEqual(results(), ["outside", "failed", "sandbox", "failed"])
+
+
+class NewNodeTest(JoinCase):
+    def installed(self, *users):
+        machine = self.machine()
+        machine.consent = ConsentList(machine, JOBS.pw_name)
+        machine.consent.write(*users)
+        return machine.start()
+
+    def join(self, said):
+        machine = self.installed()
+        machine.join(said.split("chronosctl node join ")[1].split()[0])
+        return machine
+
+    def test_a_token_names_the_users_that_jobs_need(self):
+        def summary():
+            return next((one["summary"] for one in second.get("/api/v1/cluster/failover").json["obstacles"] if one["name"] == "night"), "")
+        first = self.installed("bin", "sys", "games")
+        create(first, "night", user="bin", preflight=False)
+        create(first, "pinned", user="sys", preflight=False, placement={"node": "node-1"})
+        said = first.ctl("node", "token", "create", "--address", first.link)
+        self.assertEqual(re.findall(r"allow-user (\w+)", said), ["bin"])
+        second, third = self.join(said), self.join(said)
+        self.settle(first, second, third)
+
+        first.kill9()
+        self.settle(second, third)
+        wait_for(lambda: "needs node-1" in summary(), "the other nodes to announce their users")
+        said = second.ctl("node", "token", "create", "--replace", "node-1")
+        self.assertEqual(re.findall(r"allow-user (\w+)", said), ["bin", "sys"])
+        fourth = self.join(said)
+        wait_for(lambda: re.match("job night cannot start on (its home )?node-1: .* allow-user bin", summary()), "the new machine")
+        fourth.consent.follow(said)
+        wait_for(lambda: "needs node-1" in summary(), "the consent")
 
 
 if __name__ == "__main__":

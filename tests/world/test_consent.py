@@ -86,6 +86,7 @@ class Decision(Case):
 
     def test_automatic_checks_open_no_session_and_keep_users_apart(self):
         self.list.write("db")
+        self.node.clock.step(5)  # the new list has a pass of its own
         for name, fields in (("a", AS_DB), ("b", {}), ("c", AS_DB), ("d", {})):
             self.create(name, schedule="0 3 * * *", **fields)
         self.node.clock.step(60)
@@ -96,8 +97,11 @@ class Decision(Case):
     def test_the_user_of_a_team_is_inherited(self):
         self.list.write("db")
         self.api("PUT", "/teams/a", {"name_prefix": "a-", **AS_DB})
-        self.api("POST", "/jobs", document("a-1"), self.token("editor", name_prefix="a-"))
+        self.node.clock.step(5)  # the new node announces its users
+        saved = self.api("POST", "/jobs", document("a-1"), self.token("editor", name_prefix="a-"))
+        self.assertIn("allow-user --inherited db", str(saved["warnings"]))
         self.list.follow(self.run_job("a-1"))
+        self.assertNotIn("warnings", self.create("a-2"))
         self.assertEqual([self.run_job("a-1"), self.run_job("a-1", config={"user": None})], ["db inherited"] * 2)
 
         self.list.write("root inherited")
@@ -164,6 +168,41 @@ class Return(Case):
             self.agree(error)
             self.assertEqual(self.api("GET", "/audit")["entries"][0]["action"], "job.allow_sandbox")
             self.assertEqual(self.run_job(name), "sandbox")
+
+    def test_no_return_for_a_user_that_the_sandbox_lacks(self):
+        self.list.write("db")
+        self.create("dump", **AS_DB)
+        self.run_job("dump")
+        self.list.write()
+        self.assertRegex(self.run_job("dump"), "allow-user db$")
+        self.list.follow(self.api("POST", "/jobs/dump/allow-sandbox", status=422)["detail"])
+        self.assertEqual(self.run_job("dump"), "db")
+
+    def test_the_jobs_user_needs_no_flag(self):
+        self.node.stop()
+        self.node.kill9()
+        self.node.environment["JOBS_USER"] = "chronos-jobs"
+        self.node.start()
+        self.list.write("chronos-jobs inherited")
+        self.create("plain")
+        self.run_job("plain")
+        self.list.write()
+        self.assertIn("allow-user chronos-jobs;", self.run_job("plain"))
+
+    def test_a_revocation_is_an_early_warning(self):
+        def warnings(seconds):
+            self.node.clock.step(seconds)
+            return {one["job_name"]: one["cause"] for one in self.api("GET", "/attention").get("early_warnings", [])}
+        self.list.write("db")
+        for name in "abc":
+            self.create(name, schedule="@daily", **AS_DB)
+        self.run_job("a")
+        self.assertEqual(warnings(200), {})
+        self.list.write()
+        found = warnings(35)
+        self.assertEqual(found.keys(), set("abc"))
+        self.list.follow(found["a"])
+        self.assertEqual(warnings(5), {})
 
     def test_a_job_that_never_ran_outside_needs_no_consent(self):
         self.list.write(USER)

@@ -83,13 +83,14 @@ struct node_census {
     bool home_lacks_consent;
 };
 
-/* Without any consent, only the checks know whether a node has the user. */
-static bool lacks_consent(const struct survey *survey, const struct node_row *node, const struct job_account *account)
+/* Without a present or former consent, only the checks know whether a node has the user. */
+static bool lacks_consent(const struct survey *survey, const struct job_spec *spec, const struct node_row *node,
+                          const struct job_account *account)
 {
     if (!node_lacks_consent(node->users, account))
         return false;
 
-    bool uses_consent = account->must_leave_sandbox;
+    bool uses_consent = account->must_leave_sandbox || spec->rules.saved_on.size > 0;
     for (uint32_t i = 0; i < survey->node_count; i++)
         uses_consent |= node_lets_out(survey->nodes[i].users, account);
     return uses_consent;
@@ -130,13 +131,20 @@ static enum status count_nodes(struct survey *survey, const struct job_spec *spe
 
         const bool has_executor = node_has_executor(node, spec->executor);
         const bool runs_command = has_executor && job_is_command_on_nodes(spec);
-        if (runs_command && lacks_consent(survey, node, &account)) {
+        if (runs_command && lacks_consent(survey, spec, node, &account)) {
             TRY(count_lack(survey, node, &account, strcmp(node->name, home.node) == 0, ret));
             continue;
         }
 
         const char *cause = has_executor ? node_pairs_find(unfit.causes, node->name) : "the node lacks its executor";
-        if (has_executor && strcmp(node->name, home.node) == 0) {
+        const bool is_home = has_executor && strcmp(node->name, home.node) == 0;
+        const bool may_lack_consent =
+            runs_command && node->users[0] != '\0' && node_lacks_consent(node->users, &account);
+        if (is_home && may_lack_consent && cause != NULL) {
+            ret->home_lacks_consent = true;
+            ret->unfit = node->name;
+            ret->cause = cause;
+        } else if (is_home) {
             ret->home = node->name;
         } else if (cause == NULL) {
             ret->able = node->name;

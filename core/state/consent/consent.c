@@ -76,9 +76,10 @@ void consent_describe_return(const char *job, struct buffer *out)
 static void append_remedy(const char *user, bool is_inherited, const char *machine, struct buffer *out)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+    const bool needs_flag = is_inherited && strcmp(user, "chronos-jobs") != 0; /* chronos-setup implies it */
     const bool is_plain = user[0] != '\0' && user[0] != '-' && user[strspn(user, plain)] == '\0';
     buffer_appendf(out, "user: \"%.40s\" is not allowed on %.*s; run there: sudo chronos-setup allow-user %s%s", user,
-                   (int)strcspn(machine, "."), machine, is_inherited ? "--inherited " : "", is_plain ? user : "USER");
+                   (int)strcspn(machine, "."), machine, needs_flag ? "--inherited " : "", is_plain ? user : "USER");
 }
 
 void consent_describe_lack(const char *users, const char *machine, const struct job_account *account,

@@ -178,7 +178,8 @@ static int allow_sandbox(struct invocation *invocation, const char *text)
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", reference);
     else if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "job \"%s\" may run in the sandbox until its next run outside\n", reference);
+        buffer_appendf(&invocation->out,
+                       "job \"%s\" may run in a sandbox that has its user, until its next run outside\n", reference);
     return EXIT_CODE_OK;
 }
 

@@ -194,7 +194,7 @@ static void add_finding(const cJSON *places, const cJSON *place, cJSON *result)
     auto_buffer struct buffer names = {.limit = LINE_BYTES_MAX / 2};
     const cJSON *other;
     cJSON_ArrayForEach(other, places) {
-        if (!is_same_finding(other, place))
+        if (!is_same_finding(other, place) || json_has_true(other, "avoided"))
             continue;
         if (names.size == 0 && other != place)
             return;
@@ -206,6 +206,25 @@ static void add_finding(const cJSON *places, const cJSON *place, cJSON *result)
             json_get_text(place, "message"));
 }
 
+/* The result is not `cannot_start`, so each node that cannot start the job is avoided. */
+static void add_failover_warning(const cJSON *places, cJSON *result)
+{
+    auto_buffer struct buffer able = {.limit = LINE_BYTES_MAX / 4};
+    auto_buffer struct buffer avoided = {.limit = LINE_BYTES_MAX / 4};
+    const cJSON *place;
+    cJSON_ArrayForEach(place, places) {
+        struct buffer *names = json_has_true(place, "avoided") ? &avoided : &able;
+        if (!json_has_string(place, "result", "unknown"))
+            buffer_appendf(names, "%s%s", names->size > 0 ? ", " : "", json_get_text(place, "name"));
+    }
+
+    if (avoided.size > 0 && able.size > 0)
+        add(result, "warnings", "it can start on %s, and cannot fail over to %s, where its user is not allowed",
+            able.data, avoided.data);
+    else if (avoided.size > 0)
+        add(result, "warnings", "it cannot fail over to %s, where its user is not allowed", avoided.data);
+}
+
 static void read_check(const cJSON *check, bool is_on_hosts, cJSON *result)
 {
     const cJSON *places = json_get(check, "places"), *place;
@@ -215,6 +234,8 @@ static void read_check(const cJSON *check, bool is_on_hosts, cJSON *result)
         unlisted -= json_has_string(place, "result", "cannot_start");
     }
 
+    if (!json_has_string(check, "result", "cannot_start"))
+        add_failover_warning(places, result);
     if (unlisted > 0)
         add(result, "problems", "and on %lld more hosts", (long long)unlisted);
     if (cJSON_GetArraySize(places) > 0)

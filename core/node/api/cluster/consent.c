@@ -7,6 +7,7 @@
 #include <as_cron_marks.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/sandbox/remedy.h"
 #include "node/runner/consent/job_user.h"
 #include "node/runner/runner.h"
 #include "state/consent/consent.h"
@@ -51,21 +52,59 @@ static enum status validate_outside(const struct api *api, const struct validate
 struct census {
     bool has_this_node, has_other_service, has_other_consent;
     bool has_able_node;
-    struct buffer lack;   /* the remedy for a node without the consent */
-    bool is_lack_certain; /* that node gets runs even if other nodes have the consent */
+    bool is_lacking_here;
+    struct buffer takers; /* the machines that can get the next run, joined by "or" */
+    bool has_able_home;
+    struct buffer lacks;  /* texts: the remedy for a node without the consent */
+    bool is_lack_certain; /* each of these nodes gets runs even if other nodes have the consent */
 };
 
 static void census_deinit(struct census *census)
 {
-    buffer_deinit(&census->lack);
+    buffer_deinit(&census->takers);
+    buffer_deinit(&census->lacks);
+}
+
+#define EMPTY_CENSUS                                                                                                   \
+    {                                                                                                                  \
+        .takers = {.limit = ENTRY_SIZE_MAX}, .lacks = {.limit = ENTRY_SIZE_MAX }                                       \
+    }
+
+static void count_able_node(struct census *census, const struct node_row *node, bool is_home)
+{
+    census->has_able_node = true;
+    if (census->has_able_home)
+        return;
+
+    census->has_able_home = is_home;
+    if (is_home)
+        buffer_clear(&census->takers);
+    buffer_appendf(&census->takers, "%s%s (node %s)", census->takers.size > 0 ? " or " : "", node_machine(node),
+                   node->name);
+}
+
+static void count_lack(struct census *census, const struct node_row *node, const struct job_account *account,
+                       bool is_certain)
+{
+    if (census->is_lack_certain && !is_certain)
+        return;
+    if (!census->is_lack_certain)
+        buffer_clear(&census->lacks);
+
+    census->is_lack_certain = is_certain;
+    buffer_appendf(&census->lacks, "the node %s cannot run it: ", node->name);
+    consent_describe_lack(node->users, node_machine(node), account, &census->lacks);
+    buffer_append_char(&census->lacks, '\0');
 }
 
 /* The row of this node may be a moment behind its list. */
-static bool lacks_consent_here(const struct api *api, const struct node_row *node, const struct job_account *account)
+static bool lacks_consent_here(const struct api *api, const struct team *team, const struct job_account *account)
 {
-    if (runner_job_user(api->config.runner, account->own, NULL).is_outside)
+    const struct job_user user =
+        runner_job_user(api->config.runner, account->own[0] != '\0' ? account->own : NULL, team);
+    if (user.is_outside)
         return false;
-    return account->must_leave_sandbox || !node_users_have(node->users, USER_IN_SANDBOX, account->own);
+    return account->must_leave_sandbox || !sandbox_has_user(api->config.runner, user.name);
 }
 
 static enum status count_nodes(const struct api *api, const struct validated_job *job,
@@ -91,18 +130,57 @@ static enum status count_nodes(const struct api *api, const struct validated_job
 
         bool lacks_consent = is_service && node_lacks_consent(node.users, account);
         if (is_service && is_here)
-            lacks_consent = lacks_consent_here(api, &node, account);
-        census->has_able_node |= !lacks_consent;
-        if (!lacks_consent || census->is_lack_certain)
-            continue;
+            lacks_consent = lacks_consent_here(api, job->team, account);
+        census->is_lacking_here |= is_here && lacks_consent;
 
         const bool may_get_any = job->spec->placement == PLACEMENT_ALL || job->spec->placement == PLACEMENT_LEADER;
-        census->is_lack_certain = may_get_any || strcmp(node.name, home.node) == 0;
-        buffer_clear(&census->lack);
-        buffer_appendf(&census->lack, "the node %s cannot run it: ", node.name);
-        consent_describe_lack(node.users, node_machine(&node), account, &census->lack);
+        const bool is_home = strcmp(node.name, home.node) == 0;
+        if (lacks_consent)
+            count_lack(census, &node, account, may_get_any || is_home);
+        else
+            count_able_node(census, &node, is_home);
     }
-    return rows_end(&rows, STATUS_OK);
+    TRY(rows_end(&rows, STATUS_OK));
+    return census->lacks.failed || census->takers.failed ? error_no_memory(err) : STATUS_OK;
+}
+
+static bool will_fail(const struct census *census)
+{
+    return census->is_lack_certain || !census->has_able_node;
+}
+
+static void warn_of_lacks(const struct census *census, const char *code, const char *field, struct warnings *warnings)
+{
+    for (const char *text = NULL; (text = texts_next(buffer_bytes(&census->lacks), text)) != NULL;)
+        warnings_add(warnings, code, field, "%s", text);
+}
+
+/* A backup of the wrong machine would succeed. A later consent alone does not bring the job here. */
+static void warn_of_other_machine(const struct api *api, const struct validated_job *job, const char *user,
+                                  const struct census *census)
+{
+    const char *node = cluster_node_id(api->config.cluster);
+    auto_buffer struct buffer pin = {.limit = ENTRY_SIZE_MAX};
+    if (job->spec->rules.tells == 0 && remedy_can_name(job->spec->name))
+        buffer_appendf(&pin, " && sudo chronosctl job update %s --node %s", job->spec->name, node);
+
+    warnings_add(job->warnings, "user_not_allowed", "/config/user",
+                 "this machine (node %s) does not allow \"%s\", so the command will run on %s; if it is meant for this "
+                 "machine, run here: " REMEDY_COMMAND " %s%s",
+                 node, user, census->takers.data, remedy_can_name(user) ? user : "USER", pin.size > 0 ? pin.data : "");
+}
+
+static enum status look_at_team(const struct api *api, const struct validated_job *job, struct error *err)
+{
+    if (job->team == NULL || job->team->user[0] == '\0')
+        return STATUS_OK;
+
+    const struct job_account account = {.own = "", .of_team = job->team->user};
+    __attribute__((cleanup(census_deinit))) struct census census = EMPTY_CENSUS;
+    TRY(count_nodes(api, job, &account, &census, err));
+    if (will_fail(&census))
+        warn_of_lacks(&census, "user_not_allowed", "", job->warnings);
+    return STATUS_OK;
 }
 
 /* Sets user->is_outside if the sandbox of this node has no say. After a revocation, the job must stay editable. */
@@ -110,18 +188,23 @@ static enum status look_at_cluster(const struct api *api, const struct validated
                                    struct error *err)
 {
     const struct job_rules *before = job->before != NULL ? &job->before->rules : NULL;
-    const bool has_left = before != NULL && before->has_left_sandbox && strcmp(before->user, user->name) == 0;
+    const bool keeps_user = before != NULL && strcmp(before->user, user->name) == 0;
+    const bool has_left = keeps_user && before->has_left_sandbox;
     const struct job_account account = {user->name, "", has_left && before->sandboxed_on.size == 0};
-    __attribute__((cleanup(census_deinit))) struct census census = {.lack = {.limit = ENTRY_SIZE_MAX}};
+    __attribute__((cleanup(census_deinit))) struct census census = EMPTY_CENSUS;
     TRY(count_nodes(api, job, &account, &census, err));
 
     const bool is_pinned_elsewhere = !census.has_this_node && census.has_other_service;
     user->is_outside |= census.has_other_consent || is_pinned_elsewhere;
     user->is_outside |= has_left;
 
-    const bool will_fail = census.lack.size > 0 && (census.is_lack_certain || !census.has_able_node);
-    if (will_fail && user->is_outside)
-        warnings_add(job->warnings, "node_cannot_run", "/config/user", "%s", census.lack.data);
+    if (!user->is_outside)
+        return STATUS_OK;
+
+    if (will_fail(&census))
+        warn_of_lacks(&census, "node_cannot_run", "/config/user", job->warnings);
+    else if (census.is_lacking_here && !keeps_user)
+        warn_of_other_machine(api, job, user->name, &census);
     return STATUS_OK;
 }
 
@@ -133,6 +216,8 @@ enum status consent_validate(const struct api *api, const struct validated_job *
     struct job_user user = runner_job_user(api->config.runner, find_user(job->params), job->team);
     if (!user.is_inherited && job->warnings != NULL)
         TRY(look_at_cluster(api, job, &user, err));
+    else if (job->warnings != NULL)
+        TRY(look_at_team(api, job, err));
     if (user.is_outside)
         return validate_outside(api, job, &user, err);
 
@@ -174,6 +259,82 @@ enum status consent_follow_saved(const struct api *api, const struct job_spec *s
     if (status != STATUS_OK)
         return or_absent(status);
     return consent_follow_edit(&view, &stored, document, spec, err);
+}
+
+/* --- the return to the sandbox --- */
+
+static bool may_have_in_sandbox(const struct api *api, const struct node_row *node, const char *user)
+{
+    if (strcmp(node->name, cluster_node_id(api->config.cluster)) == 0 && runner_takes_consent(api->config.runner))
+        return sandbox_has_user(api->config.runner, user);
+    if (node->users[0] == '\0')
+        return true;
+    return node_users_have(node->users, USER_IN_SANDBOX, user) || node_users_have(node->users, USER_DEFAULT, user);
+}
+
+enum status consent_check_return(const struct api *api, struct state_view *view, uint64_t job, struct error *err)
+{
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    struct job_spec spec;
+    TRY(row_load(view, KEY(&sched_table, job), &kept, &spec, err));
+    const struct team *team = teams_of_job(&api->indexes.teams, view, job);
+    const char *user = spec.rules.user[0] == '\0' && team != NULL ? team->user : spec.rules.user;
+    if (user[0] == '\0' || !job_is_command_on_nodes(&spec))
+        return STATUS_OK;
+
+    bool is_possible = false;
+    struct node_row node;
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
+    while (rows_next(&rows, &node))
+        is_possible |= node_is_selected(&node, &spec, team) && may_have_in_sandbox(api, &node, user);
+    TRY(rows_end(&rows, STATUS_OK));
+    if (is_possible)
+        return STATUS_OK;
+
+    return error_set(err, STATUS_INVALID,
+                     "no node of the job can run \"%.40s\" in its sandbox; change the user, or run on the job's "
+                     "machine: " REMEDY_COMMAND " %s%s",
+                     user, spec.rules.user[0] == '\0' ? "--inherited " : "", remedy_can_name(user) ? user : "USER");
+}
+
+/* --- new nodes --- */
+
+static enum status warn_of_job(const struct api *api, struct state_view *view, const struct job_spec *spec,
+                               struct warnings *warnings, struct error *err)
+{
+    bool needs_consent = spec->rules.has_left_sandbox != 0 || spec->rules.saved_on.size > 0;
+    if (!needs_consent)
+        TRY(state_find_consent(view, spec->rules.user, &needs_consent, err));
+    if (!needs_consent)
+        return STATUS_OK;
+
+    const bool is_inherited = spec->rules.user[0] == '\0';
+    const char *user = spec->rules.user;
+    if (is_inherited)
+        user = runner_job_user(api->config.runner, NULL, teams_of_job(&api->indexes.teams, view, spec->serial)).name;
+    if (remedy_can_name(user))
+        warnings_add(warnings, "user_not_allowed", "",
+                     "the new node can take the jobs of \"%s\" only if you run there after the join: " REMEDY_COMMAND
+                     " %s%s",
+                     user, is_inherited && strcmp(user, "chronos-jobs") != 0 ? "--inherited " : "", user);
+    return STATUS_OK;
+}
+
+enum status consent_warn_of_new_node(const struct api *api, struct state_view *view, bool is_replacement,
+                                     struct warnings *warnings, struct error *err)
+{
+    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
+    struct rows rows = rows_of(view, KEY(&sched_table), err);
+    rows.kept = &kept;
+
+    struct job_spec spec;
+    enum status status = STATUS_OK;
+    for (int count = 0; status == STATUS_OK && count < SCAN_ROWS_MAX && rows_next(&rows, &spec); count++) {
+        const bool may_move = is_replacement || spec_named_node(&spec) == NULL;
+        if (may_move && job_is_command_on_nodes(&spec) && job_is_checked_on_nodes(&spec))
+            status = warn_of_job(api, view, &spec, warnings, err);
+    }
+    return rows_end(&rows, status);
 }
 
 /* --- rights --- */

@@ -23,6 +23,12 @@ void consent_note_node(const struct api *api, struct bytes document, struct job_
  * `kept`. */
 must_use enum status consent_follow_saved(const struct api *api, const struct job_spec *saved, struct bytes document,
                                           struct job_spec *spec, struct buffer *kept, struct error *err);
+/* INVALID: no sandbox could run the user of the stored job. */
+must_use enum status consent_check_return(const struct api *api, struct state_view *view, uint64_t job,
+                                          struct error *err);
+/* Names the consents that the oldest SCAN_ROWS_MAX jobs need. Only a replacement can get pinned jobs. */
+must_use enum status consent_warn_of_new_node(const struct api *api, struct state_view *view, bool is_replacement,
+                                              struct warnings *warnings, struct error *err);
 /* Whether the stored job names a user with a consent, and its placement leaves the choice of its home open. */
 must_use enum status consent_guards_home(struct state_view *view, uint64_t job, bool *ret, struct error *err);
 

@@ -4,6 +4,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/request/change_trust.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
@@ -122,10 +123,15 @@ static void audit_token(struct change *change, const struct roster_token *token)
     change_audit_texts(change, &(struct audit_target){.type = "node_token", .id = id}, NULL, &after);
 }
 
-static void write_warnings(const struct config *config, struct json_writer *w)
+static void write_warnings(const struct change *change, struct state_view *view, struct json_writer *w)
 {
     struct warnings warnings = {.count = 0};
-    if (config->secrets.key_file != NULL)
+    struct error ignored; /* the token exists, and only this response has it */
+    auto_json cJSON *body = cJSON_ParseWithLength(change->request.body.data, change->request.body.size);
+    const bool is_replacement = json_get_string(body, "replaces") != NULL;
+    (void)!consent_warn_of_new_node(change->api, view, is_replacement, &warnings, &ignored);
+
+    if (change->api->config.config->secrets.key_file != NULL)
         warnings_add(&warnings, "key_copied", "",
                      "each node, including this one, keeps a copy of secrets.key_file as " SECRETS_KEY_FILE
                      " in its data directory; see docs/guides/secrets.md#the-key-for-secret-variables");
@@ -171,7 +177,7 @@ static enum status answer_token(struct change *change, struct state_view *view, 
     json_object_begin(&w);
     write_fields(&w, token, change->now_ms);
     json_member_string(&w, "address", trust_own_address(change->api->config.trust));
-    write_warnings(change->api->config.config, &w);
+    write_warnings(change, view, &w);
     if (change->secret != NULL) {
         char command[NODE_TOKEN_TEXT_SIZE + 32];
         (void)snprintf(command, sizeof command, "chronosctl node join %s", change->secret);

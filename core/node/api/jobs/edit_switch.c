@@ -1,6 +1,7 @@
 /* Changes that leave a job's document as it is: delete, enable, disable, a new ping_url or hook_url, and the return to
  * the sandbox. */
 #include "lib/base/json_get.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/protection.h"
 #include "node/api/request/file_rights.h"
@@ -131,6 +132,7 @@ static enum status build_allowance(struct change *change, struct state_view *vie
     struct job_spec spec;
     TRY(job_lookup_any(view, change->match.params[0], &job, err));
     TRY(state_get_job(view, &job, &row, err));
+    TRY(consent_check_return(change->api, view, row.serial, err));
     TRY(state_get_spec(view, row.serial, &spec, err));
 
     char id[ID_TEXT_SIZE];

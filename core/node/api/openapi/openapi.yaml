@@ -414,6 +414,7 @@ routes:
     id: allowSandbox
     summary: Let a job that has run outside the sandbox run inside it again, on nodes that do not allow its user
     "204":
+    refuses: 422
   POST /api/v1/jobs/{job}/renew-ping-url:
     id: renewPingUrl
     summary: Give a job another ping_url; the old one stops working
@@ -3002,7 +3003,7 @@ types:
     duration_ms: integer or null
     result_description?: ResultDescription - only of the newest run
   JobCheck:
-    result: ok|cannot_start|unknown - the worst result; `cannot_start` even if no node or host matches
+    result: ok|cannot_start|unknown - the worst result of the places that are not `avoided`; `cannot_start` even if no node or host matches
     counts: map of integer - the number of nodes or hosts with each result
     places: list 0..60 of CheckedPlace - at most 20 with each result
   CheckedPlace:
@@ -3010,6 +3011,7 @@ types:
     name: text
     result: ok|cannot_start|unknown
     message?: text - the cause, and the fix
+    avoided?: boolean - the node does not allow the job's user, so runs go to a node that does
   TrialPreview:
     summary: text - where and how the trial would run
     runs: integer - on how many machines

@@ -13,6 +13,8 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "state/consent/consent.h"
+#include "state/homes/homes.h"
 #include "state/level.h"
 
 enum {
@@ -108,11 +110,71 @@ static void merge_results(struct inquiry *inquiry, const cJSON *response)
     }
 }
 
+/* --- nodes that placement avoids, because another node has the consent (state/scheduler/demand.c) --- */
+
+static enum status read_home(struct state_view *view, struct job_spec spec, struct job_home *ret, struct error *err)
+{
+    struct job_row saved;
+    TRY(state_get_job(view, &spec.id, &saved, err));
+    spec.serial = saved.serial;
+    return state_get_home(view, &spec, ret, err);
+}
+
+/* NOT_FOUND: no node with the consent could take a run now. */
+static enum status find_consenting_node(const struct inquiry *inquiry, struct state_view *view,
+                                        const struct job_account *account, struct error *err)
+{
+    for (struct job_place place = {.host = 0};;) {
+        struct node_row node;
+        TRY(place_next(inquiry->owner->api, view, &inquiry->checked, &place, err));
+        TRY(state_get_node(view, place.name, &node, err));
+        const bool takes_runs = place.may_get_job && place.node[0] != '\0';
+        if (takes_runs && node_lets_out(node.users, account))
+            return STATUS_OK;
+    }
+}
+
+static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *count, struct error *err)
+{
+    const struct api *api = inquiry->owner->api;
+    const struct job_spec *spec = &inquiry->checked.spec;
+    const bool has_choice = spec->placement != PLACEMENT_ALL && spec->placement != PLACEMENT_LEADER;
+    const bool is_step = job_follows_parent(spec) || (inquiry->flags & CHECK_FILES_MAY_APPEAR) != 0;
+    if (!job_is_command_on_nodes(spec) || !has_choice || is_step)
+        return STATUS_OK;
+
+    const struct job *job = inquiry->checked.job;
+    const struct team *team = teams_find(&api->indexes.teams, job->name, job->tags);
+    const struct job_account account = {json_get_text(job->config, "user"), team != NULL ? team->user : "",
+                                        spec->rules.has_left_sandbox != 0};
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct job_home home = {.node = ""};
+    TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
+    TRY(find_consenting_node(inquiry, &view, &account, err));
+    TRY(or_absent(read_home(&view, *spec, &home, err)));
+
+    cJSON *item;
+    cJSON_ArrayForEach(item, inquiry->listed[CHECK_CANNOT_START]) {
+        struct node_row node;
+        TRY(state_get_node(&view, json_get_text(item, "name"), &node, err));
+        if (strcmp(node.name, home.node) != 0 && node_lacks_consent(node.users, &account))
+            *count += cJSON_AddTrueToObject(item, "avoided") != NULL;
+    }
+    return STATUS_OK;
+}
+
+/* --- the response --- */
+
 static void respond(const struct inquiry *inquiry)
 {
+    int64_t avoided = 0;
+    struct error ignored; /* a node without the mark counts against the job */
+    if (inquiry->asker == 0)
+        (void)!mark_avoided_nodes(inquiry, &avoided, &ignored);
+
     const int64_t *counts = inquiry->counts;
     uint32_t worst = counts[CHECK_UNKNOWN] > 0 ? CHECK_UNKNOWN : CHECK_OK;
-    if (counts[CHECK_CANNOT_START] > 0 || counts[worst] == 0)
+    if (counts[CHECK_CANNOT_START] > avoided || counts[worst] == 0)
         worst = CHECK_CANNOT_START;
 
     auto_buffer struct buffer body = {.limit = OUTPUT_PIECE_MAX};

@@ -84,6 +84,8 @@ struct patrol {
     uint64_t next_unfit;             /* likewise, at the jobs that this node cannot start */
     uint32_t member_count;           /* 0: placement uses no checks */
     bool wants_fitness_pass;
+    uint64_t users_hash; /* of the users that this node has announced; 0: none yet */
+    bool wants_extra_pass;
     struct appointment appointments[APPOINTMENTS_MAX];
     uint32_t appointment_count;
     uint64_t highest_appointed; /* serial of a job; a new job needs no search for a duplicate */
@@ -190,7 +192,19 @@ static void follow_members(struct patrol *patrol)
     patrol->member_count = count;
 }
 
-/* A node checks all jobs when it starts or joins, and when it gets its first peer. */
+static void follow_users(struct patrol *patrol, const char *users)
+{
+    const uint64_t hash = users[0] != '\0' ? hash64(0, users, strlen(users)) : 0;
+    patrol->wants_extra_pass |= patrol->users_hash != 0 && patrol->users_hash != hash;
+    patrol->users_hash = hash;
+}
+
+static bool wants_pass(const struct patrol *patrol)
+{
+    return patrol->wants_fitness_pass || patrol->wants_extra_pass;
+}
+
+/* A node checks all jobs when it starts or joins, when it gets its first peer, and when its allowed users change. */
 static void follow_node(struct patrol *patrol, struct bytes row)
 {
     struct node_row node;
@@ -201,7 +215,9 @@ static void follow_node(struct patrol *patrol, struct bytes row)
     const bool is_own = strcmp(node.name, cluster_node_id(patrol->api->config.cluster)) == 0;
     follow_members(patrol);
     patrol->wants_fitness_pass |= is_own && patrol->member_count > 1;
-    if (patrol->wants_fitness_pass)
+    if (is_own)
+        follow_users(patrol, node.users);
+    if (wants_pass(patrol))
         wake_by(patrol, now_of(patrol));
 }
 
@@ -606,9 +622,10 @@ static enum status begin_next_visit(struct patrol *patrol, struct state_view *vi
     patrol->cursor = (struct job_place){.host = 0};
     patrol->has_nothing_local = patrol->is_exempt = false;
     patrol->group.uses = (struct check_uses){.warns = false};
-    if (patrol->wants_fitness_pass && !patrol->pass.is_under_way) {
-        patrol->pass = (struct pass){.is_under_way = true, .is_for_fitness = true, .began_ms = now_of(patrol)};
-        patrol->wants_fitness_pass = false;
+    if (wants_pass(patrol) && !patrol->pass.is_under_way) {
+        patrol->pass = (struct pass){
+            .is_under_way = true, .is_for_fitness = !patrol->wants_extra_pass, .began_ms = now_of(patrol)};
+        patrol->wants_fitness_pass = patrol->wants_extra_pass = false;
     }
     if (!patrol->pass.is_under_way && now_of(patrol) >= patrol->pass_ms) {
         patrol->pass = (struct pass){.is_under_way = true, .began_ms = now_of(patrol)};
@@ -688,7 +705,7 @@ static void on_timer(uv_timer_t *timer)
 
     const bool is_under_way = patrol->group.first.job != NULL || patrol->pass.is_under_way;
     const struct appointment *first = earliest(patrol);
-    wake_by(patrol, is_under_way || patrol->wants_fitness_pass ? 0 : patrol->pass_ms);
+    wake_by(patrol, is_under_way || wants_pass(patrol) ? 0 : patrol->pass_ms);
     wake_by(patrol, patrol->watch_ms);
     if (first != NULL)
         wake_by(patrol, first->due_ms);

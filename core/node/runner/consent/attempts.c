@@ -43,7 +43,7 @@ static enum status refuse(const struct runner *runner, const struct attempt *att
         return STATUS_OK;
     }
 
-    if (must_leave_sandbox)
+    if (must_leave_sandbox && sandbox_has_user(runner, user->name))
         consent_describe_return(attempt->job_name, &text);
     if (text.failed)
         return error_no_memory(err);

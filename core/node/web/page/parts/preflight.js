@@ -15,12 +15,12 @@ export function CheckResult({check: {places, counts}}) {
     "ul",
     {className: "checked"},
     places.length === 0 && h("li", null, h(Badge, {of: "bad"}, "cannot start"), " No node or host matches the job."),
-    places.map(({kind, name, result, message}) =>
+    places.map(({kind, name, result, message, avoided}) =>
       h(
         "li",
         {key: kind + name},
-        h(Badge, {of: RESULTS[result][0]}, RESULTS[result][1]),
-        ` on ${name}`,
+        avoided ? h(Badge, {of: "open"}, "cannot fail over") : h(Badge, {of: RESULTS[result][0]}, RESULTS[result][1]),
+        ` ${avoided ? "to" : "on"} ${name}`,
         message && `: ${plain(message)}`,
       ),
     ),
