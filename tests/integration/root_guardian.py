@@ -99,7 +99,7 @@ def listening(path, start):
         finally:
             listener.shutdown(socket.SHUT_RDWR)
             thread.join()
-            path.unlink()
+            path.unlink(missing_ok=True)  # a closed node has deleted its directory
             for process in processes:
                 process.kill()
                 process.communicate()

@@ -75,7 +75,7 @@ class ConsentTest(ServiceCase):
 
     def ctl(self, node, *words, code=0, stdin=""):
         node.get("/api/v1/jobs?consistent=true")
-        done = subprocess.run([BUILD / "bin/chronosctl", "--server", node.url, *words], input=stdin, capture_output=True, text=True, timeout=DEADLINE_S)
+        done = subprocess.run([BUILD / "bin/chronosctl", "--server", f"http://{node.address()}", *words], input=stdin, capture_output=True, text=True, timeout=DEADLINE_S)
         self.assertEqual(done.returncode, code, done)
         return done.stdout + done.stderr
 

@@ -97,7 +97,6 @@ class Decision(Case):
     def test_the_user_of_a_team_is_inherited(self):
         self.list.write("db")
         self.api("PUT", "/teams/a", {"name_prefix": "a-", **AS_DB})
-        self.node.clock.step(5)  # the new node announces its users
         saved = self.api("POST", "/jobs", document("a-1"), self.token("editor", name_prefix="a-"))
         self.assertIn("allow-user --inherited db", str(saved["warnings"]))
         self.list.follow(self.run_job("a-1"))

@@ -7,6 +7,8 @@
 #include "node/api/jobs/delegate.h"
 #include "node/api/request/executor_check.h"
 #include "node/job/masks.h"
+#include "node/runner/consent/job_user.h"
+#include "state/consent/consent.h"
 
 enum status edit_read(struct change *change, const struct http_request *request, struct error *err)
 {
@@ -255,7 +257,13 @@ enum status edit_ask_executor(struct edit *edit, const struct job_current *prese
     const bool is_again = edit->check.agreed;
     struct error reason;
     const struct bytes body = edit->change.request.body;
-    if (executor == NULL || edit_is_agreed(edit, present)) /* NULL: it reports by ping */
+    if (executor == NULL) /* it reports by ping */
+        return STATUS_OK;
+
+    /* A repeated build has lost the warnings of consent_validate. */
+    const bool may_warn = job_is_command_on_nodes(spec) && runner_takes_consent(runner);
+    const bool repeats = may_warn && runner_validates_quickly(runner, executor->id);
+    if (edit_is_agreed(edit, present) && !repeats)
         return STATUS_OK;
     if (change_is_blind(&edit->change) && strstr(body.data, PLUGIN_SECRET_MASK) != NULL) /* it lacks the secret */
         return STATUS_OK;
