@@ -67,7 +67,7 @@ class Installed(unittest.TestCase):
     def test_each_path_exists(self):
         # A node of the packages says that its administrator must make this folder.
         paths = advice.installed_paths().keys() - {"/usr/share/chronos/agents"}
-        self.assertGreater(len(paths), 10)
+        self.assertLess({"/usr/lib/chronos/plugins", "/usr/share/chronos/systemd/webhook-only.conf"}, paths)  # the search works
         self.assertEqual(shell(f"for path in {shlex.join(paths)}; do [ -e $path ] || echo $path; done"), "")
 
     def test_a_job_reads_each_reference(self):
