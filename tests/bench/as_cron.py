@@ -1,7 +1,7 @@
 """Root commands that are due at once, under Debian's cron and on a node's service: `as_cron.py`, as root. Prints one line of JSON.
 
 Both run on one guest with systemd, in turns of a minute, with the same PAM modules. Each turn of the node includes the start of its root
-guardian. $COMMANDS (1000) and $ROUNDS (3) change the size."""
+guardian. $COMMANDS (1000) and $ROUNDS (3) change the size. With $SYSTEM and $PACKAGES, as in installed.py, it measures those packages."""
 import json
 import os
 import statistics
@@ -48,7 +48,7 @@ def medians(rounds: list[list[float]]) -> dict[str, float]:
 
 class Figures(InstalledCase):
     def test(self) -> None:
-        guest = self.add_node_of_build("bench")
+        guest = self.add_node("bench", 1) if "PACKAGES" in os.environ else self.add_node_of_build("bench")
         guest.shell("ln -sf /usr/share/zoneinfo/UTC /etc/localtime; chronos-setup allow-user root")
         of_cron: list[list[float]] = []
         of_node: list[list[float]] = []
