@@ -29,7 +29,7 @@ static struct run_assignment sample(void)
                                    .replicated_output_bytes = 11,
                                    .captured_output_bytes = 12,
                                    .trace_sample_rate = 13,
-                                   .facts = {"America/Lima", -18000, 14, "dump", -1},
+                                   .facts = {"America/Lima", -18000, 14, "dump", -1, false},
                                    .config = {"{}", 2},
                                    .variables = {"A\0sx", 5}};
 }
