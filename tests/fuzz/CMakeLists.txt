@@ -92,7 +92,7 @@ target_sources(fuzz_shell_text PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_sh
 target_include_directories(fuzz_shell_text PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
 chronos_fuzz_target(fuzz_root_request CORPUS root_request USES chronos_as_cron)
 target_sources(fuzz_root_request PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_shell/guardian/run_spec.c)
-target_include_directories(fuzz_root_request PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
+target_include_directories(fuzz_root_request PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 chronos_fuzz_target(fuzz_webhook CORPUS webhook USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
 foreach(part assertions networks signature)
   target_sources(fuzz_webhook PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_http/${part}.c)

@@ -2,10 +2,9 @@
  * the same as a second, simpler reader. */
 #include <string.h>
 
-#include <consent_list.h>
-
+#include "as_cron/consent_list.h"
 #include "check.h"
-#include "guardian/run_spec.h"
+#include "executor_shell/guardian/run_spec.h"
 
 static void check_string(const struct run_spec *spec, size_t size, const char *text)
 {
