@@ -256,7 +256,8 @@ class Remedy(ManualCase):
             self.assertRegex(self.create(command, flags, name), "all jobs without a user .* each editor .* allow-user chronos-jobs")
 
         search = re.search("(?s)will fail.*: (sudo .*)", host.shell("chronos-setup deny-user ann"))[1]
-        wait_for(lambda: set(re.findall(r"allow-sandbox (\w+)", host.shell(SUDO + search, 1))) == {"dump", "step"}, "the jobs of ann")
+        wait_for(lambda: set(re.findall(r'job "(\w+)" cannot start\n.*allow-user ann', host.shell(SUDO + search, 1))) == {"dump", "step"},
+                 "the jobs of ann")
 
     def test_hints_outside_the_sandbox(self):
         host = self.host
