@@ -32,6 +32,9 @@ def is_true(world, tick, job, answer, has_started):
         return answer["reason"] in {run["reason"] for run in runs} | reasons_without_run(tick, job)
     if answer["reason"] == "schedule" and job.parents and not job.is_scheduled_at(tick.time):
         return job.parents != world.jobs[job.key].parents  # versions do not hold the parents, so the cluster has forgotten them
+    if answer["reason"] == "disabled" and world.jobs[job.key].shown.get("disabled_reason") == "max_runs":
+        if any(run["key"] == job.key and run["step"] == tick.step and run["time"] < tick.time for run in world.runs.values()):
+            return True  # an earlier due time of the same tick has taken its last run
     was_changed_meanwhile = tick.step in world.disturbed_steps and answer["reason"] != "schedule"
     return was_changed_meanwhile or answer["reason"] in reasons_without_run(tick, job)
 
