@@ -109,6 +109,8 @@ scheduler:
   # Missed runs older than catchup_window are dropped under every policy.
   #catchup_window: unlimited
   #catchup_limit: 100
+  # How long a command waits for a node that is down or drained. auto is 5m, but 0s for frequent jobs and manual runs.
+  #failover_after: auto
   # Largest clock skew between the leader's clock and the median of all nodes' clocks.
   #clock_tolerance: 5s
   # A cancelled run has this time to end before it is killed.

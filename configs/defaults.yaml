@@ -65,6 +65,7 @@ scheduler:
   missed_run_policy: execute_one
   catchup_window: unlimited
   catchup_limit: 100
+  failover_after: auto
   clock_tolerance: 5s
   grace: 10s
   execution_timeout: 1h

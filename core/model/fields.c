@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/limits.h"
+#include "state/homes/failover.h"
 #include "state/rows/record.h"
 
 #define SECONDS INT64_C(1000)
@@ -164,6 +165,11 @@ const struct job_field job_fields[] = {
      FLAG(FAILURE, "every-run-counts", NULL, "a failed due time stays a problem even if a later run succeeds; =false turns it off"),
      .label = "Every run counts",
      .help = "`true`: each due time needs a success of its own, or it stays a [problem](../guides/failures.md#problems)."},
+    {.name = "failover_after", DURATION(0, FAILOVER_MAX_MS), .level = 7, AT(rules.failover_after.ms), .keeps_zero = true,
+     FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves (default: 5m; 0s for frequent jobs)"),
+     .label = "Wait for its node", .hint = "Such as 20m.",
+     .help = "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away) if that is down or drained. Without "
+             "this field, `scheduler.failover_after` applies."},
     {.name = "start_at", TIME, .level = 2, AT(rules.start_ms),
      FLAG(WHEN, "start-at", "TIME", "first time at which the schedule can run the job, such as \"monday 06:00\""),
      .label = "Start of the schedule",

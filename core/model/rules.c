@@ -179,6 +179,8 @@ static void cross_check(const struct reading *r, const struct job_field *field)
         check_end(r);
     else if (field->offset == offsetof(struct job_spec, rules.only))
         refuse_common(r);
+    else if (field->offset == offsetof(struct job_spec, rules.failover_after.ms))
+        r->job->spec.rules.failover_after.is_set = field_get(r->fields, field->name) != NULL;
 }
 
 void rules_read(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,

@@ -8,6 +8,7 @@ const struct scheduler_settings built_in_settings = {
     .missed_run_policy = MISSED_EXECUTE_ONE,
     .catchup_window_ms = 0,
     .catchup_limit = 100,
+    .failover_after_ms = -1,
     .execution_timeout_ms = 3600000,
     .retry = {.max_attempts = 1,
               .initial_interval_ms = 1000,

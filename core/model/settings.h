@@ -20,6 +20,7 @@ struct scheduler_settings {
     enum missed_run_policy missed_run_policy;
     int64_t catchup_window_ms; /* 0: unlimited */
     uint32_t catchup_limit;
+    int64_t failover_after_ms; /* -1: auto */
     int64_t clock_tolerance_ms;
     int64_t grace_ms;
     int64_t execution_timeout_ms; /* default of a job's timeout */

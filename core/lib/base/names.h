@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 
-enum { NAMES_MAX = 96, NAMES_TEXT_SIZE = 128 };
+enum { NAMES_MAX = 112, NAMES_TEXT_SIZE = 128 };
 
 struct names {
     char text[NAMES_MAX][NAMES_TEXT_SIZE];

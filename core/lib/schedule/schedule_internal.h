@@ -89,6 +89,10 @@ static_assert(sizeof(struct schedule) + sizeof(union member) <= 64, "a compiled 
 #define INSTANT_MS_MIN INT64_C(-62135596800000)
 #define INSTANT_MS_MAX INT64_C(253402300799999)
 
+/* schedule_parse.c: one text. */
+must_use enum status schedule_parse_member(const char *text, int64_t anchor_ms, struct schedule_options options,
+                                           union member *ret, struct error *err);
+
 /* cron_parse.c: the 5 or 6 fields. */
 must_use enum status cron_parse(const char *text, size_t size, enum day_match day_match, const struct id *job,
                                 struct cron *ret, struct error *err);

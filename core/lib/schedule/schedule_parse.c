@@ -183,8 +183,8 @@ static bool ends_with_zone(const char *text, size_t size)
     return strcmp(word, "UTC") == 0 || fnmatch("[[:upper:]]*/[[:upper:]][[:lower:]]*", word, 0) == 0;
 }
 
-static enum status parse_member(const char *written, int64_t anchor_ms, struct schedule_options options,
-                                union member *ret, struct error *err)
+enum status schedule_parse_member(const char *written, int64_t anchor_ms, struct schedule_options options,
+                                  union member *ret, struct error *err)
 {
     char canonical[JOB_SCHEDULE_TEXT_MAX + 1];
     const char *text = canonical;
@@ -232,7 +232,7 @@ enum status schedule_parse(const char *const *texts, size_t text_count, const st
     schedule->dst_gap = (uint8_t)options.dst_gap;
     schedule->dst_overlap = (uint8_t)options.dst_overlap;
     for (size_t i = 0; i < text_count; i++) {
-        enum status s = parse_member(texts[i], anchor_ms, options, &schedule->members[i], err);
+        enum status s = schedule_parse_member(texts[i], anchor_ms, options, &schedule->members[i], err);
         if (s == STATUS_OK && text_count > 1 && schedule->members[i].kind == MEMBER_AFTER)
             s = error_set(err, STATUS_INVALID, "@after must be the only schedule of a job");
         if (s != STATUS_OK) {

@@ -412,6 +412,15 @@ const struct config_key config_keys[] = {
      .minimum = 1,
      .maximum = CATCHUP_LIMIT_MAX,
      .help = "How many missed due times of one job `execute_all` runs at most: the newest."},
+    {.path = "scheduler.failover_after",
+     .owner = OWNER_CLUSTER,
+     .type = &config_type_duration,
+     AT(scheduler.failover_after_ms),
+     .flags = KEY_AUTO,
+     .maximum = 7 * DAYS,
+     .help =
+         "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away), unless its job sets "
+         "`failover_after`. `auto` is five minutes, but `0s` for frequent jobs and manual runs."},
     {.path = "scheduler.clock_tolerance",
      .owner = OWNER_MACHINE,
      .type = &config_type_duration,

@@ -33,6 +33,7 @@ enum config_key_flags {
     KEY_PLAIN_HTTP = 32,   /* a URL may be http:// for any host */
     KEY_CREATED_FILE = 64, /* a path of a file that the node creates */
     KEY_NO_ADDRESS = 128,  /* an address may be "none", which is stored as "" */
+    KEY_AUTO = 256,        /* a duration may be "auto", which is stored as -1 */
 };
 
 /* To whom a setting belongs (sharing.h). A key that grants rights on a machine belongs to that machine. */
@@ -56,7 +57,7 @@ struct config_key {
     const char *computed;
     const char *help; /* one sentence */
 };
-enum { CONFIG_KEYS_MAX = 96 };
+enum { CONFIG_KEYS_MAX = 112 };
 extern const struct config_key config_keys[];
 extern const uint32_t config_key_count;
 

@@ -71,6 +71,8 @@ static void show_value(struct json_writer *w, const struct config *config, const
     const struct config_type *type = key->type;
     if (is_text(type))
         json_string(w, *(char *const *)member);
+    else if ((key->flags & KEY_AUTO) && *(const int64_t *)member < 0)
+        json_string(w, "auto");
     else if (type == &config_type_duration)
         show_duration(w, *(const int64_t *)member);
     else if (type == &config_type_size)

@@ -405,7 +405,9 @@ static bool set_duration(struct loader *loader, const struct config_key *key, co
         return false;
     int64_t ms = 0;
     struct error ignored; /* the message below says more */
-    if (!is_unlimited(key, text)) {
+    if ((key->flags & KEY_AUTO) && strcmp(text, "auto") == 0) {
+        ms = -1;
+    } else if (!is_unlimited(key, text)) {
         if (duration_parse(text, strlen(text), &ms, &ignored) != STATUS_OK)
             return loader_refuse(loader, key->path, value->line,
                                  "\"%s\" is not a duration%s; write a number and ms, s, m, h or d, "

@@ -12,21 +12,31 @@ enum {
     NODE_FIELD_JOBS,
     NODE_FIELD_HOST_NAME,
     NODE_FIELD_REPLACED,
-    NODE_FIELD_USERS
+    NODE_FIELD_USERS,
+    NODE_FIELD_ABSENT,
+    NODE_FIELD_FAILOVER_AFTER
 };
 
 static bool has_fields(const struct node_row *node)
 {
     if (node->host_name[0] != '\0' || node->replaced[0] != '\0' || node->users[0] != '\0')
         return true;
+    if (node->absent_ms != 0 || node->failover_after.is_set)
+        return true;
     return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0 || node->jobs_digest[0] != '\0';
+}
+
+static void put_time_field(struct buffer *out, uint16_t tag, int64_t ms)
+{
+    uint8_t bytes[8];
+    store_le64(bytes, (uint64_t)ms);
+    put_field(out, tag, (struct bytes){bytes, sizeof bytes});
 }
 
 static void put_node_fields(struct buffer *out, const struct node_row *node)
 {
-    uint8_t detaching[4], drained[8];
+    uint8_t detaching[4];
     store_le32(detaching, node->detaching);
-    store_le64(drained, (uint64_t)node->drained_ms);
 
     const size_t begin = fields_begin(out);
     if (node->detaching != 0)
@@ -34,7 +44,7 @@ static void put_node_fields(struct buffer *out, const struct node_row *node)
     if (node->keys[0] != '\0')
         put_field(out, NODE_FIELD_KEYS, (struct bytes){node->keys, strlen(node->keys)});
     if (node->drained_ms != 0)
-        put_field(out, NODE_FIELD_DRAINED, (struct bytes){drained, sizeof drained});
+        put_time_field(out, NODE_FIELD_DRAINED, node->drained_ms);
     if (node->jobs_digest[0] != '\0')
         put_field(out, NODE_FIELD_JOBS, (struct bytes){node->jobs_digest, strlen(node->jobs_digest)});
     if (node->host_name[0] != '\0')
@@ -43,6 +53,10 @@ static void put_node_fields(struct buffer *out, const struct node_row *node)
         put_field(out, NODE_FIELD_REPLACED, (struct bytes){node->replaced, strlen(node->replaced)});
     if (node->users[0] != '\0')
         put_field(out, NODE_FIELD_USERS, (struct bytes){node->users, strlen(node->users)});
+    if (node->absent_ms != 0)
+        put_time_field(out, NODE_FIELD_ABSENT, node->absent_ms);
+    if (node->failover_after.is_set)
+        put_time_field(out, NODE_FIELD_FAILOVER_AFTER, node->failover_after.ms);
     fields_end(out, begin);
 }
 
@@ -107,6 +121,10 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
             memcpy(node.replaced, value.data, value.size);
         else if (tag == NODE_FIELD_USERS && value.size > 0 && value.size < sizeof node.users)
             memcpy(node.users, value.data, value.size);
+        else if (tag == NODE_FIELD_ABSENT && value.size == 8)
+            node.absent_ms = (int64_t)(load_le64(value.data) & INT64_MAX);
+        else if (tag == NODE_FIELD_FAILOVER_AFTER && value.size == 8)
+            node.failover_after = (struct failover_after){1, (int64_t)(load_le64(value.data) & INT64_MAX)};
     r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)

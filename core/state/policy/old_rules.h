@@ -171,6 +171,8 @@ enum rule {
 
     /* No command leaves the sandbox: a job's rules lack its user, and the cause `other_version` is a failure. */
     RULE_CONSENT = 7,
+    /* No run waits for a node that is down or drained. Due times that wait for a node pile up, and start together. */
+    RULE_FAILOVER = 7,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -434,6 +434,9 @@ struct node_row {
     char replaced[NODE_REPLACED_SIZE]; /* state/nodes/replacement.h: other names, each followed by a space */
     /* Level 7: */
     char users[NODE_USERS_SIZE]; /* state/consent/consent.h */
+    /* Level 7, written by the leader (state/homes/failover.h): */
+    int64_t absent_ms;                    /* wall clock: since when it is down, once that has lasted a lease; or 0 */
+    struct failover_after failover_after; /* scheduler.failover_after */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

@@ -82,6 +82,8 @@ static const struct member_field rule_fields[] = {
     TEXTS(161, job_rules, saved_on),
     INT(162, job_rules, has_left_sandbox),
     TEXTS(163, job_rules, sandboxed_on),
+    INT(170, job_rules, failover_after.is_set),
+    INT(171, job_rules, failover_after.ms),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -134,6 +136,10 @@ static const struct member_field extra_fields[] = {
     INT(90, run_extras, is_bound),
     TEXTS(91, run_extras, parent_node),
     TEXTS(92, run_extras, absent_nodes),
+    TEXTS(110, run_extras, wait.node),
+    INT(111, run_extras, wait.until_ms),
+    INT(112, run_extras, wait.is_below_frequent),
+    INT(113, run_extras, wait.takes_turns),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

@@ -18,6 +18,11 @@ enum after_last { AFTER_LAST_DISABLE, AFTER_LAST_DELETE, AFTER_LAST_DELETE_ON_SU
 
 enum { JOB_USER_SIZE = 64 };
 
+/* A value of `failover_after` (state/homes/failover.h). 0s is a value too, so it needs a flag. */
+struct failover_after {
+    int64_t is_set, ms;
+};
+
 /* Part of struct job_spec. 0 or empty: not used. Lists (members.h) are borrowed from the row. */
 struct job_rules {
     int64_t start_ms, end_ms;   /* due times lie in [start, end) */
@@ -87,6 +92,8 @@ struct job_rules {
     struct bytes saved_on;     /* one text: the node that was asked to save that user, and had the consent */
     int64_t has_left_sandbox;  /* 1: it has run outside the sandbox */
     struct bytes sandboxed_on; /* texts: the nodes on which its runs of `placement: all` have never left it */
+
+    struct failover_after failover_after; /* level 7 */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */
@@ -137,6 +144,14 @@ struct run_attachment {
     struct bytes waiting_for; /* one text; empty: none */
 };
 
+/* Level 7: a run that waits for a machine (state/homes/failover.h). */
+struct run_wait {
+    struct bytes node;         /* two texts: the node and why it is absent; empty: the run waits for none */
+    int64_t until_ms;          /* wall clock: when the run moves or is left out; 0: it waits until the node returns */
+    int64_t is_below_frequent; /* 1: a step that its parents start at least every five minutes */
+    int64_t takes_turns;       /* 1: its due time has waited, so it does not start beside another such run */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -170,6 +185,7 @@ struct run_extras {
     int64_t is_bound;          /* level 6: 1: no other node may take its newest attempt (state/runs/binding.h) */
     struct bytes parent_node;  /* level 6, one text: the node that has the files of its parent (state/homes/homes.h) */
     struct bytes absent_nodes; /* level 6: as in struct placement_note */
+    struct run_wait wait;
     struct run_approval approval;
     /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */
     struct bytes params;

@@ -33,7 +33,8 @@ static void format_limits(const struct config_key *key, char out[VALUE_SIZE])
     } else {
         return;
     }
-    (void)snprintf(out, VALUE_SIZE, ", %s to %s%s", least, most, key->flags & KEY_UNLIMITED ? " or `unlimited`" : "");
+    (void)snprintf(out, VALUE_SIZE, ", %s to %s%s%s", least, most, key->flags & KEY_UNLIMITED ? " or `unlimited`" : "",
+                   key->flags & KEY_AUTO ? " or `auto`" : "");
 }
 
 static void format_value(const struct config_key *key, char out[VALUE_SIZE])

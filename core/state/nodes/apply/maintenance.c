@@ -20,6 +20,7 @@ enum status node_keep_drain(struct apply *a, struct node_row *announced)
     struct node_row stored;
     TRY(apply_get_or_zeros(a, KEY(&nodes_table, announced->name), &stored));
     announced->drained_ms = stored.drained_ms;
+    announced->failover_after = stored.failover_after;
     return STATUS_OK;
 }
 

@@ -1,0 +1,12 @@
+/* How often a schedule is due, read from its text. The result depends on no clock and no time zone, so apply may use
+ * it. */
+#ifndef CHRONOS_LIB_SCHEDULE_INTERVAL_H
+#define CHRONOS_LIB_SCHEDULE_INTERVAL_H
+
+#include "lib/base/id.h"
+
+/* Whether two due times of this text are at most so many `minutes` apart, which are 1 to 59. H picks the values of
+ * `job`. False for an invalid text. */
+bool schedule_text_repeats_within(const char *text, const struct id *job, int minutes);
+
+#endif

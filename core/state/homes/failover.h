@@ -1,0 +1,51 @@
+/* How long a command waits for a machine that is down or drained (docs/guides/placement.md). Feature level 7.
+ *
+ * Apply reads no configuration, and a new leader has seen no absence. So NODE_ABSENCE writes both into the row of a
+ * node: scheduler.failover_after, and the beginning of an absence. AWAIT_NODE tells a run for which node it waits. */
+#ifndef CHRONOS_STATE_HOMES_FAILOVER_H
+#define CHRONOS_STATE_HOMES_FAILOVER_H
+
+#include "state/rows/record.h"
+
+enum {
+    FAILOVER_DEFAULT_MS = 5 * 60 * 1000,
+    FAILOVER_MAX_MS = 7 * 24 * 3600 * 1000,
+    FAILOVER_LEASE_MIN_MS = 30 * 1000, /* whoever sets a shorter lease wants a quick failover */
+};
+
+bool job_waits_for_machine(const struct job_spec *spec); /* a command with a home, or with `placement: all` */
+bool job_is_frequent(const struct job_spec *spec);       /* by its own schedule */
+
+/* What a job asks for: its `failover_after` in milliseconds, or one of these. */
+enum {
+    PATIENCE_USUAL = -1, /* the setting of the cluster, or else five minutes */
+    PATIENCE_SHORT = -2, /* the setting of the cluster, or else none */
+};
+int32_t job_patience(const struct job_spec *spec);
+bool run_is_in_hurry(const struct open_run *run); /* it turns PATIENCE_USUAL into PATIENCE_SHORT */
+/* `setting` and `lease_ms` are those in the row of the home. */
+int64_t patience_wait_ms(int32_t patience, struct failover_after setting, int64_t lease_ms);
+
+/* How long the run waits for `home`; 0: it does not. `run` NULL: a scheduled run of the job. The caller checks the
+ * feature level, and that `home` is the run's own node. */
+int64_t failover_wait_ms(const struct job_spec *spec, const struct open_run *run, const struct node_row *home);
+
+/* The command NODE_ABSENCE. It has no effect once the node has another session. */
+struct node_absence {
+    char node[NODE_TEXT_SIZE];
+    uint64_t session;
+    int64_t absent_ms;
+    struct failover_after failover_after;
+};
+void node_absence_encode(const struct node_absence *absence, struct buffer *out);
+
+/* An item of the command AWAIT_NODE. */
+struct awaited_node {
+    struct id execution;
+    const char *node; /* "": the run waits for no absent node any more */
+    bool is_drained;
+    int64_t until_ms; /* as in struct run_wait */
+};
+void await_node_encode(const struct awaited_node *items, uint32_t count, struct buffer *out);
+
+#endif
