@@ -5,9 +5,9 @@
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/command.h"
 #include "ctl/migrate/crontab_users.h"
-#include "ctl/migrate/schedules.h"
 #include "ctl/migrate/shell.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/system_clock.h"
@@ -15,6 +15,7 @@
 #include "lib/crontab/job.h"
 #include "lib/shell/guard_script.h"
 #include "lib/crontab/lines.h"
+#include "lib/crontab/reader/line.h"
 #include "lib/crontab/system.h"
 
 enum { TEXT_MAX = MIGRATE_TEXT_MAX, CRON_COMMAND_MAX = 998, USER_MAX = 63 };
@@ -37,11 +38,10 @@ struct crontab {
 
 /* The content of one line. */
 struct entry {
-    struct cron_fields fields;
+    const struct crontab_entry *read;
     const char *user; /* NULL: unknown */
-    bool had_no_break_space, has_time;
-    struct buffer user_text, command, input, identity;
-    bool has_input, backslashes, sixth_star, not_cron; /* not_cron: cron refuses the fields, but a job accepts them */
+    const char *schedule;
+    bool had_no_break_space, is_never, sixth_star;
 };
 
 static bool is_blank(char c)
@@ -103,8 +103,6 @@ static void warn_of_value(struct crontab *tab, const char *name, const char *val
         migration_warn(to, NULL, tab->line,
                        "cron does not expand the \"$\" in the value of %s, and neither does a job: write the value out",
                        name);
-    else if (strstr(value, " #") != NULL)
-        migration_warn(to, NULL, tab->line, "the comment after %s is part of its value, as in cron", name);
     if (command_is_secret(name, value))
         migration_warn(
             to, NULL, tab->line,
@@ -144,15 +142,15 @@ static void warn_of_variable(struct crontab *tab, const char *name, const char *
                 "its machine");
     } else if (strcmp(name, "TZ") == 0) {
         migration_warn(to, NULL, tab->line, "TZ only affects the programs; the schedules use `timezone`");
-    } else if (strcmp(name, "RANDOM_DELAY") == 0) {
-        migration_warn(to, NULL, tab->line, "jobs start without the RANDOM_DELAY of cronie");
     } else if (strcmp(name, "LOGNAME") == 0) {
         migration_warn(to, NULL, tab->line, "left out: LOGNAME, which is always the user's name, as in cron");
     } else if (is_of_mail(name)) {
         migration_warn(to, NULL, tab->line, "%s only affects the programs, as Chronos mails no output", name);
     }
-    if (strstr(name, NO_BREAK_SPACE) != NULL || strstr(value, NO_BREAK_SPACE) != NULL)
-        migration_warn(to, NULL, tab->line, "a no-break space (U+00A0) is part of this variable, as in cron");
+
+    auto_buffer struct buffer remarks = {.limit = MIGRATED_BYTES_MAX};
+    crontab_remark_on_variable(name, value, &remarks);
+    migration_warn_lines(to, NULL, tab->line, &remarks);
     if (strcmp(name, "MAILTO") != 0)
         warn_of_value(tab, name, value);
 }
@@ -177,7 +175,7 @@ static bool take_variable(struct crontab *tab, const char *line)
     struct buffer name, value;
     buffer_init(&name, TEXT_MAX);
     buffer_init(&value, TEXT_MAX);
-    bool taken = crontab_take_variable(line, &name, &value);
+    bool taken = crontab_read_variable(line, CRON_DIALECT_LENIENT, &name, &value);
     if (taken && name.size > 0)
         set_variable(tab, line, name.data, value.data != NULL ? value.data : "");
     else if (taken)
@@ -196,7 +194,7 @@ static const char *zone_of(const struct crontab *tab)
 
 static const char *command_of(const struct entry *entry)
 {
-    return entry->command.size > 0 ? entry->command.data : "";
+    return entry->read->command.size > 0 ? entry->read->command.data : "";
 }
 
 static const char *shell_of(const struct crontab *tab)
@@ -209,8 +207,8 @@ static void add_command(struct crontab *tab, cJSON *json, const struct entry *en
 {
     if (!shell_add_script(json, shell_of(tab), command_of(entry)))
         tab->migration->failed = STATUS_NO_MEMORY;
-    if (entry->input.size > 0)
-        add_literal(tab, json, "stdin", entry->input.data);
+    if (entry->read->input.size > 0)
+        add_literal(tab, json, "stdin", entry->read->input.data);
     if (!cron_command_is_guarded(command_of(entry)) || !guard_script_has_notices(command_of(entry), shell_of(tab)))
         return;
     if (cJSON_AddTrueToObject(json, "observe_guards") == NULL)
@@ -255,9 +253,9 @@ static void add_manners(struct crontab *tab, cJSON *json)
 static cJSON *make_job(struct crontab *tab, struct entry *entry)
 {
     cJSON *json = cJSON_CreateObject();
-    add_text(tab, json, "schedule", entry->fields.schedule.data);
+    add_text(tab, json, "schedule", entry->schedule);
     add_text(tab, json, "timezone", zone_of(tab));
-    if (entry->fields.vixie)
+    if (entry->read->timing.needs_both_days)
         add_text(tab, json, "day_match", "vixie");
     if (entry->user != NULL && strlen(entry->user) <= USER_MAX)
         add_literal(tab, json, "user", entry->user);
@@ -267,7 +265,7 @@ static cJSON *make_job(struct crontab *tab, struct entry *entry)
     const char *mail = variable(tab, "MAILTO");
     if (mail != NULL && *mail != '\0')
         add_text(tab, cJSON_AddObjectToObject(json, "tags"), "mailto", mail);
-    if ((entry->fields.never || entry->sixth_star) && cJSON_AddFalseToObject(json, "enabled") == NULL)
+    if ((entry->is_never || entry->sixth_star) && cJSON_AddFalseToObject(json, "enabled") == NULL)
         tab->migration->failed = STATUS_NO_MEMORY;
     return json;
 }
@@ -277,16 +275,15 @@ static cJSON *make_job(struct crontab *tab, struct entry *entry)
 static void warn_of_schedule(struct crontab *tab, struct migrated_job *job, const struct entry *entry)
 {
     struct migration *to = tab->migration;
-    migration_warn_lines(tab->migration, job, tab->line, &entry->fields.remarks);
-    if (entry->fields.at_boot)
+    if (entry->read->timing.at_boot)
         migration_warn(to, job, tab->line,
                        "cron runs this when the machine starts; the job only runs when it is triggered. An "
                        "autonomous job on a host can have @reboot");
-    if (entry->fields.never)
+    if (entry->is_never)
         migration_warn(to, job, tab->line, "cron never starts this line: the job is disabled");
-    if (entry->not_cron)
+    if (entry->read->timing.refused != NULL)
         migration_warn(to, job, tab->line, "Debian's cron refuses the %s; check the next due times of the job",
-                       entry->fields.refused);
+                       entry->read->timing.refused);
     if (entry->sixth_star)
         migration_warn(to, job, tab->line,
                        "the sixth field is part of the command, because a schedule has five: correct the command, "
@@ -298,21 +295,10 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
     struct migration *to = tab->migration;
     size_t size;
     const char *command = command_of(entry), *secret = command_find_secret(command, &size);
-    if (entry->has_input)
-        migration_warn(to, job, tab->line,
-                       "cron ends the command at the first \"%%\"; the rest is its standard input. If that is not "
-                       "meant, write the "
-                       "whole command into the job, with plain \"%%\"");
-    if (entry->backslashes)
+    if (entry->read->has_backslashes)
         migration_warn(to, job, tab->line,
                        "Debian's cron turns \"\\\\\" into \"\\\", and so does the job; other crons keep both");
-    if (entry->command.size > 0 && command[entry->command.size - 1] == '\\')
-        migration_warn(to, job, tab->line,
-                       "a \"\\\" at the end does not continue the line: cron reads the next line as a new entry");
-    if (strstr(command, NO_BREAK_SPACE) != NULL)
-        migration_warn(to, job, tab->line,
-                       "the shell does not split words at the no-break space (U+00A0) in the command");
-    if (entry->command.size > CRON_COMMAND_MAX)
+    if (entry->read->command.size > CRON_COMMAND_MAX)
         migration_warn(to, job, tab->line, "Debian's cron refuses a command of more than %d bytes", CRON_COMMAND_MAX);
     if (!tab->system && crontab_begins_with_user(command, variable(tab, "PATH"), &tab->lookups))
         migration_warn(
@@ -361,6 +347,7 @@ static void doubt_command(struct crontab *tab, struct migrated_job *job, const s
     const char *shell = variable(tab, "SHELL");
     struct buffer remarks;
     buffer_init(&remarks, MIGRATED_BYTES_MAX);
+    crontab_remark_on_entry(entry->read, &remarks);
     doubt_bytes(tab, job, entry, &remarks);
     if (shell != NULL && *shell != '/')
         buffer_append_string(&remarks, MIGRATE_DISABLED "SHELL is not a path, so cron could start nothing");
@@ -378,21 +365,22 @@ static void doubt_command(struct crontab *tab, struct migrated_job *job, const s
 
 /* --- a line --- */
 
-static void add_job(struct crontab *tab, struct entry *entry, const char *line, const char *text)
+static void add_job(struct crontab *tab, struct entry *entry)
 {
+    auto_buffer struct buffer identity = {.limit = 2 * TEXT_MAX};
     struct buffer name;
     buffer_init(&name, TEXT_MAX);
-    command_name(text, &name); /* uses the complete text, because many users forget that "%" ends the command */
-    buffer_appendf(&entry->identity, "%s\n%s\n%s", entry->fields.schedule.data, entry->user != NULL ? entry->user : "",
-                   command_of(entry));
+    command_name(entry->read->text,
+                 &name); /* uses the complete text, because many users forget that "%" ends the command */
+    buffer_appendf(&identity, "%s\n%s\n%s", entry->schedule, entry->user != NULL ? entry->user : "", command_of(entry));
     struct migrated_job *job = migration_add(tab->migration, make_job(tab, entry), name.data != NULL ? name.data : "",
-                                             entry->identity.data != NULL ? entry->identity.data : "");
+                                             identity.data != NULL ? identity.data : "");
     buffer_deinit(&name);
     if (job == NULL)
         return;
-    migration_quote(tab->migration, job, &tab->comments, line);
-    job->reading = entry->fields.reading;
-    job->has_reading = !entry->fields.at_boot && !entry->not_cron;
+    migration_quote(tab->migration, job, &tab->comments, entry->read->line);
+    job->reading = entry->read->timing.reading;
+    job->has_reading = !entry->read->timing.at_boot && entry->read->timing.refused == NULL;
     warn_of_schedule(tab, job, entry);
     warn_of_command(tab, job, entry);
     doubt_command(tab, job, entry);
@@ -418,97 +406,45 @@ static void leave_out(struct crontab *tab, const char *line, const char *why)
     tab->migration->left_out++;
 }
 
-/* Compiles the schedule as a node does. *ret_has_time: it has a further time. */
-static enum status compile(struct crontab *tab, const struct entry *entry, bool *ret_has_time, struct error *err)
+/* A node refuses a schedule that never runs, such as "0 0 30 2 *". */
+static bool has_due_time(struct crontab *tab, const struct cron_timing *timing)
 {
+    if (!timing->is_backwards && timing->refused == NULL)
+        return !timing->is_never;
+
+    auto_json cJSON *json = cJSON_CreateObject();
+    add_text(tab, json, "schedule", timing->schedule);
+    if (timing->needs_both_days)
+        add_text(tab, json, "day_match", "vixie");
+
     struct schedule *schedule;
     struct error ignored;
-    cJSON *json = cJSON_CreateObject();
-    add_text(tab, json, "schedule", entry->fields.schedule.size > 0 ? entry->fields.schedule.data : "");
-    if (entry->fields.vixie)
-        add_text(tab, json, "day_match", "vixie");
-    const enum status status = migration_schedule(tab->migration, json, &schedule, err);
-    cJSON_Delete(json);
-    if (status != STATUS_OK)
-        return status;
-    *ret_has_time = schedule_check_reachable(schedule, clock_wall_ms(), &ignored) == STATUS_OK;
+    if (migration_schedule(tab->migration, json, &schedule, &ignored) != STATUS_OK)
+        return false;
+    const enum status status = schedule_check_reachable(schedule, clock_wall_ms(), &ignored);
     schedule_free(schedule);
-    return STATUS_OK;
-}
-
-/* A node refuses a schedule that never runs, such as "0 0 30 2 *". */
-static void check_reachable(struct crontab *tab, struct entry *entry)
-{
-    struct error err;
-    if (entry->fields.never && compile(tab, entry, &entry->has_time, &err) != STATUS_OK)
-        entry->has_time = false;
-    else if (!entry->fields.never && !entry->not_cron)
-        entry->has_time = entry->fields.at_boot || cron_reading_ever_starts(&entry->fields.reading);
-    if (entry->has_time)
-        return;
-    entry->fields.never = true;
-    buffer_clear(&entry->fields.schedule);
-    buffer_append_string(&entry->fields.schedule, "@manually");
-}
-
-/* Five words that cron refuses may still be a valid schedule for a job, such as "0 9 * * 5L"; so may a macro like
- * @Daily. */
-static const char *read_as_chronos(struct crontab *tab, const char *line, struct entry *entry, struct error *err)
-{
-    const char *at = line;
-    for (int i = 0, words = *line == '@' ? 1 : 5; i < words; i++) {
-        at += strcspn(at, " \t");
-        entry->fields.schedule.size = 0;
-        buffer_append(&entry->fields.schedule, line, (size_t)(at - line));
-        at += strspn(at, " \t");
-    }
-    if (compile(tab, entry, &entry->has_time, err) != STATUS_OK)
-        return NULL;
-    entry->not_cron = true;
-    return at;
-}
-
-static const char *take_user(const struct crontab *tab, const char *at, struct entry *entry)
-{
-    size_t size = strcspn(at, " \t");
-    if (!tab->system) {
-        entry->user = tab->owner;
-        return at;
-    }
-    buffer_append(&entry->user_text, at, size);
-    entry->user = entry->user_text.data;
-    return at + size + strspn(at + size, " \t");
+    return status == STATUS_OK;
 }
 
 static void take_entry(struct crontab *tab, char *line)
 {
-    struct entry entry = {.had_no_break_space = crontab_replace_no_break_spaces(line, tab->system)};
-    struct error err = {.code = STATUS_OK};
-    struct buffer *const texts[] = {&entry.user_text, &entry.command, &entry.input, &entry.identity};
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        buffer_init(texts[i], 2 * TEXT_MAX);
-    const char *at = cron_fields_read(line, &entry.fields);
-    if (at == NULL)
-        at = read_as_chronos(tab, line, &entry, &err);
-    if (at != NULL)
-        at = take_user(tab, at, &entry);
-    entry.sixth_star = at != NULL && (*at == '*' || (*at == '?' && is_blank(at[1])));
-    if (entry.fields.refused != NULL || entry.sixth_star)
+    auto_crontab_entry struct crontab_entry read = {.line = NULL};
+    struct entry entry = {.read = &read, .had_no_break_space = crontab_replace_no_break_spaces(line, tab->system)};
+    struct error err;
+    const enum status status = crontab_read_entry(line, CRON_DIALECT_LENIENT, tab->system, &read, &err);
+    entry.sixth_star = read.text[0] == '*' || (read.text[0] == '?' && is_blank(read.text[1]));
+    if (read.timing.refused != NULL || entry.sixth_star)
         warn_of_refusal(tab, NULL);
-    if (at == NULL) {
-        leave_out(tab, line, err.message);
-    } else if (*at == '\0') {
-        leave_out(tab, line, "there is no command");
-    } else if (entry.fields.schedule.size > JOB_SCHEDULE_TEXT_MAX || entry.fields.schedule.failed != STATUS_OK) {
-        leave_out(tab, line, "the schedule is too long");
-    } else {
-        check_reachable(tab, &entry);
-        entry.has_input = crontab_split_command(at, false, &entry.command, &entry.input, &entry.backslashes);
-        add_job(tab, &entry, line, at);
+    if (status != STATUS_OK || read.text[0] == '\0') {
+        leave_out(tab, line, status != STATUS_OK ? err.message : "there is no command");
+        return;
     }
-    cron_fields_deinit(&entry.fields);
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        buffer_deinit(texts[i]);
+
+    const bool has_time = has_due_time(tab, &read.timing);
+    entry.schedule = has_time ? read.timing.schedule : "@manually";
+    entry.is_never = !has_time || read.timing.is_backwards;
+    entry.user = tab->system ? read.user.data : tab->owner;
+    add_job(tab, &entry);
 }
 
 static void take_line(struct crontab *tab, char *line)

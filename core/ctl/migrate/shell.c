@@ -9,7 +9,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/secret_reference.h"
 #include "lib/shell/calls.h"
-#include "lib/shell/command_uses.h"
+#include "lib/shell/named_paths.h"
 #include "lib/shell/variables.h"
 #include "lib/yaml/shown.h"
 
@@ -130,38 +130,10 @@ void shell_check_variables(const char *script, const struct shell_origin *origin
 /* --- files and programs --- */
 
 struct findings {
-    char program[COMMAND_WORD_SIZE]; /* the newest one, without its folder */
-    size_t argument_count;
-    bool has_moved; /* by cd */
+    struct named_paths paths;
     bool has_unknown_target, has_unread;
     struct shown relative, changed, client; /* the first of each; "": none */
 };
-
-static bool has_file_ending(const char *text)
-{
-    const char *dot = strrchr(text, '.');
-    return dot != NULL &&
-           command_is_among(dot + 1, " cfg conf csv env gz ini jar js json log mjs php pl py rb sh sql tar "
-                                     "tgz toml ts txt xml yaml yml zip ");
-}
-
-/* Most arguments that are not absolute are no paths. */
-static bool is_path(const struct findings *found, const struct command_use *use)
-{
-    static const char first_is_file[] = " . source sh bash dash ash ksh zsh python python2 python3 perl php ruby node "
-                                        "java Rscript find cat tar cp ln rsync ls du gzip gunzip xz unzip ";
-    const char *text = use->text;
-    const size_t dots = strspn(text, ".");
-    if (text[0] == '/' || ((dots == 1 || dots == 2) && (text[dots] == '/' || text[dots] == '\0')))
-        return true;
-    /* An option, an address, a value from a secret, or a number. */
-    if (text[0] == '-' || strpbrk(text, ":\xff") != NULL ||
-        (!use->is_pattern && text[strspn(text, "0123456789")] == '\0'))
-        return false;
-    return use->kind != USE_NAMED || use->is_pattern ||
-           (strpbrk(text, " \n(;") == NULL &&
-            (has_file_ending(text) || (found->argument_count == 1 && command_is_among(found->program, first_is_file))));
-}
 
 static void keep_first(struct shown *kept, bool condition, const char *text)
 {
@@ -169,34 +141,17 @@ static void keep_first(struct shown *kept, bool condition, const char *text)
         *kept = text_shown(text, strlen(text));
 }
 
-static void look_at_program(struct findings *found, const struct command_use *use)
-{
-    static const char of_projects[] =
-        " alembic bundle cargo composer dbt gradle make mvn npm npx pipenv pnpm poetry rails rake terraform uv yarn ";
-    const char *slash = strrchr(use->text, '/');
-    (void)snprintf(found->program, sizeof found->program, "%s", slash != NULL ? slash + 1 : use->text);
-    found->argument_count = 0;
-    keep_first(
-        &found->relative,
-        (slash != NULL && use->path[0] != '/') || (!found->has_moved && command_is_among(found->program, of_projects)),
-        use->text);
-    keep_first(&found->client, command_is_among(found->program, " kubectl helm oc "), found->program);
-}
-
 static void look_at_use(void *arg, const struct command_use *use)
 {
     struct findings *found = arg;
-    if (use->kind == USE_PROGRAM)
-        return look_at_program(found, use);
-    found->argument_count++;
-    found->has_moved |= use->kind == USE_FOLDER;
+    const char *path = named_paths_take(&found->paths, use);
+    keep_first(&found->client, command_is_among(found->paths.program, " kubectl helm oc "), found->paths.program);
     const bool changes = use->kind == USE_WRITTEN || use->kind == USE_CHANGED || use->kind == USE_REMOVED;
     found->has_unknown_target |= changes && strchr(use->text, '\xff') != NULL; /* a value from a secret */
-    if (!is_path(found, use) || strncmp(use->path, "/dev/fd/", 8) == 0 ||
-        command_is_among(use->path, " /dev/null /dev/stdout /dev/stderr "))
+    if (path == NULL || strncmp(path, "/dev/fd/", 8) == 0 ||
+        command_is_among(path, " /dev/null /dev/stdout /dev/stderr "))
         return;
-    const char *path = use->path[0] != '\0' ? use->path : "*";
-    keep_first(&found->relative, path[0] != '/', path);
+    keep_first(&found->relative, use->kind == USE_PROGRAM || path[0] != '/', path);
     keep_first(&found->changed, path[0] == '/' && changes, path);
 }
 
@@ -260,7 +215,7 @@ static void check_pod(const char *command, const struct findings *found, const c
 
 static void check_uses(const char *command, const struct shell_origin *origin, cJSON *job, struct buffer *remarks)
 {
-    struct findings found = {.argument_count = 0};
+    struct findings found = {.has_unread = false};
     if (strlen(command) > JOB_DOCUMENT_MAX) /* no job can have it */
         return;
     command_uses_find(command, &(struct command_reader){.cwd = origin->cwd,

@@ -12,7 +12,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
-#include "lib/crontab/standalone/timing.h"
+#include "lib/crontab/reader/timing.h"
 #include "lib/shell/command_uses.h"
 #include "model/files/json.h"
 

@@ -348,7 +348,8 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
                                     .has_user_column = settings->has_user_column,
                                     .has_default_user = settings->has_default_user,
                                     .find_user = cron_process_find_user,
-                                    .has_program = cron_process_has_program},
+                                    .has_program = cron_process_has_program,
+                                    .remark_on_inherited = cron_process_remark_on_inherited},
                         .content = content,
                         .settings = settings,
                         .previous = previous};

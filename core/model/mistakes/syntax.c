@@ -13,7 +13,10 @@ bool finds_shell_syntax(const struct review *review, struct mistake *out)
         return false;
 
     out->at = script->error.at;
-    if (script->error.missing != NULL) {
+    if (review->job->source == MISTAKES_IN_ESCAPED_CRONTAB && json_get(review->config, "stdin") != NULL) {
+        buffer_append_string(&out->subject, "the command up to the first %");
+        mistake_only_explain("put a backslash before each %", out);
+    } else if (script->error.missing != NULL) {
         buffer_appendf(&out->subject, "a missing %s", script->error.missing);
         buffer_append_string(&out->fix, script->error.missing);
     } else {

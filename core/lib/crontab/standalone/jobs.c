@@ -13,8 +13,8 @@
 #include "lib/crontab/job.h"
 #include "lib/crontab/lines.h"
 #include "lib/crontab/masks.h"
+#include "lib/crontab/reader/line.h"
 #include "lib/options/line_user.h"
-#include "lib/shell/guard_script.h"
 
 #define BLANKS " \t"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
@@ -29,23 +29,19 @@ struct reading {
     struct error *err;
 };
 
-/* --- variables --- */
-
-/* Cron refuses A="x" y. For supercronic, it is a value with quotes. */
-static bool take_loose_variable(const char *line, struct buffer *name, struct buffer *value)
+/* Gives a warning for each remark, which follows a newline. */
+static void warn_of_remarks(const struct reading *r, const struct buffer *remarks)
 {
-    const size_t name_size = strcspn(line, "=" BLANKS);
-    const char *at = line + name_size + strspn(line + name_size, BLANKS);
-    if (*at != '=')
-        return false;
-    buffer_append(name, line, name_size);
-
-    at += 1 + strspn(at + 1, BLANKS);
-    const size_t size = strlen(at);
-    const bool is_quoted = size >= 2 && strchr("\"'", *at) != NULL && at[size - 1] == *at;
-    buffer_append(value, at + is_quoted, size - 2 * (size_t)is_quoted);
-    return true;
+    for (const char *at = cron_text_of(remarks); *at == '\n';) {
+        char message[ERROR_MESSAGE_SIZE];
+        const size_t size = strcspn(++at, "\n");
+        (void)snprintf(message, sizeof message, "%.*s", (int)size, at);
+        r->jobs->warn(r->jobs, message);
+        at += size;
+    }
 }
+
+/* --- variables --- */
 
 static enum status set_variable(const struct reading *r, const char *name, const char *value)
 {
@@ -67,11 +63,10 @@ static enum status set_variable(const struct reading *r, const char *name, const
         r->jobs->warn(r->jobs, "MAILTO sends no mail; add a notifier");
     if (strcmp(name, "TZ") == 0 && json_get(r->all, "CRON_TZ") == NULL && strcmp(value, r->jobs->zone) != 0)
         r->jobs->warn(r->jobs, "TZ does not change the time zone of the schedules; set CRON_TZ");
-    const bool is_zone = strcmp(name, "CRON_TZ") == 0 || strcmp(name, "TZ") == 0;
-    if (is_zone && strpbrk(value, "*@") != NULL)
-        r->jobs->warn(r->jobs, "this line only sets a variable; move the schedule and the command to the next line");
-    if (strcmp(name, "USER") == 0)
-        r->jobs->warn(r->jobs, "USER does not change the user of the jobs");
+
+    auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
+    crontab_remark_on_variable(name, value, &remarks);
+    warn_of_remarks(r, &remarks);
     return STATUS_OK;
 }
 
@@ -94,52 +89,6 @@ static enum status write_environment(const struct reading *r, bool inherits, str
     if (out->failed)
         return error_set(r->err, out->failed, "the variables have more than %d bytes", CRON_ENTRY_SIZE_MAX);
     return STATUS_OK;
-}
-
-/* --- the command --- */
-
-static bool begins_with_field(const char *command)
-{
-    static const char *const days[] = {"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"};
-    const size_t size = strcspn(command, BLANKS);
-    for (size_t i = 0; i < sizeof days / sizeof *days; i++)
-        if (strncmp(command, days[i], 3) == 0 && strchr(",-#" BLANKS, command[3]) != NULL)
-            return true;
-    return *command != '/' && strspn(command, "0123456789*?,-/") == size;
-}
-
-static enum status check_command(const char *text, struct error *err)
-{
-    if (*text == '\0')
-        return error_set(err, STATUS_INVALID, "the line has no command");
-    if (!isascii((unsigned char)*text))
-        return error_set(err, STATUS_INVALID, "the command begins with a special character, such as a no-break space");
-    if (begins_with_field(text))
-        return error_set(err, STATUS_INVALID,
-                         "a field stands where the command should begin; cron has five fields, and supercronic also "
-                         "has six (minute to year) or seven (second to year), with years from 1970 to 2099");
-    return STATUS_OK;
-}
-
-static enum status read_command(const struct reading *r, const struct cron_timing *timing, struct buffer *command,
-                                struct buffer *input)
-{
-    const char *text = timing->command;
-    TRY(check_command(text, r->err));
-
-    bool has_backslashes, has_input = false;
-    if (r->jobs->dialect == CRON_DIALECT_SUPERCRONIC || timing->field_count > 5)
-        buffer_append_string(command, text);
-    else
-        has_input = crontab_split_command(text, false, command, input, &has_backslashes);
-    if (command->failed || input->failed)
-        return error_no_memory(r->err);
-
-    if (r->jobs->dialect == CRON_DIALECT_CRON || strcmp(cron_text_of(command), text) == 0)
-        return STATUS_OK;
-    return error_set(r->err, STATUS_INVALID, "cron %s, but supercronic runs the command as written" CRON_DIALECT_ADVICE,
-                     has_input ? "ends the command at % and sends the rest as input"
-                               : "removes a backslash before % or another backslash");
 }
 
 /* --- the user --- */
@@ -209,18 +158,18 @@ static enum status refuse_unknown_user(const struct reading *r, const char *user
                      word, r->root_line);
 }
 
-/* Takes the user from the beginning of the command. `user` is "" if the job needs no change of the user. */
-static enum status read_user(const struct reading *r, struct cron_timing *timing, char user[USER_NAME_SIZE])
+/* `user` is "" if the job needs no change of the user. */
+static enum status read_user(const struct reading *r, const struct crontab_entry *line, char user[USER_NAME_SIZE])
 {
     r->jobs->has_column_by_root = r->root_line > 0;
     if (!r->jobs->has_user_column && r->root_line == 0) {
-        TRY(check_lost_column(r, timing->command));
-        warn_of_user_as_program(r, timing->command);
+        TRY(check_lost_column(r, line->text));
+        warn_of_user_as_program(r, line->text);
         return STATUS_OK;
     }
 
-    TRY(check_command(timing->command, r->err));
-    timing->command = take_user_name(timing->command, user);
+    TRY(crontab_check_command(line->timing.command, r->err));
+    (void)take_user_name(cron_text_of(&line->user), user);
     const enum cron_user found = r->jobs->find_user(user);
     if (found == CRON_USER_UNKNOWN)
         return refuse_unknown_user(r, user);
@@ -232,7 +181,7 @@ static enum status read_user(const struct reading *r, struct cron_timing *timing
 
     if (found == CRON_USER_OWN && !r->jobs->has_default_user)
         user[0] = '\0';
-    if (found == CRON_USER_OTHER && strstr(timing->command, "/proc/1/fd/") != NULL)
+    if (found == CRON_USER_OTHER && strstr(line->text, "/proc/1/fd/") != NULL)
         r->jobs->warn(
             r->jobs,
             "only the user of PID 1 may open /proc/1/fd; remove the redirection, because the output goes to the log anyway");
@@ -354,41 +303,38 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
     return give(r, "jobs", &text);
 }
 
-static enum status read_entry(const struct reading *r, const char *line)
+static enum status read_entry(const struct reading *r, const char *text)
 {
-    struct cron_timing timing = {.command = ""};
-    TRY(cron_timing_read(line, r->jobs->dialect, &timing, r->err));
-    if (timing.field_count == 6 && !timing.has_years)
-        r->jobs->warn(r->jobs, "six fields begin with the minute and end with the year; for seconds, write seven");
+    auto_crontab_entry struct crontab_entry line = {.line = NULL};
+    TRY(crontab_read_entry(text, r->jobs->dialect, r->jobs->has_user_column || r->root_line > 0, &line, r->err));
+    if (line.timing.at_boot)
+        return error_set(r->err, STATUS_INVALID, "@reboot is not supported; run that command before you start chronos");
 
     /* People switch a line off in this way. Without a dialect, the plan refuses it as a mistake. */
-    if (timing.is_never && r->jobs->dialect != CRON_DIALECT_UNNAMED) {
+    if (line.timing.is_never && r->jobs->dialect != CRON_DIALECT_UNNAMED) {
         r->jobs->warn(r->jobs, "this date does not exist, so the job runs only when you trigger it");
-        memcpy(timing.schedule, "@manually", sizeof "@manually");
+        memcpy(line.timing.schedule, "@manually", sizeof "@manually");
     }
 
     char user[USER_NAME_SIZE] = "";
-    TRY(read_user(r, &timing, user));
+    TRY(read_user(r, &line, user));
+    TRY(crontab_check_entry(&line, r->err));
 
-    auto_buffer struct buffer command = {.limit = CRON_ENTRY_SIZE_MAX};
-    auto_buffer struct buffer input = {.limit = CRON_ENTRY_SIZE_MAX};
+    const bool inherits = user[0] == '\0';
     auto_buffer struct buffer environment = {.limit = CRON_ENTRY_SIZE_MAX};
-    TRY(read_command(r, &timing, &command, &input));
-    TRY(write_environment(r, user[0] == '\0', &environment));
-    if (timing.command[0] == '#')
-        r->jobs->warn(
-            r->jobs,
-            "the command is a comment, so it does nothing and succeeds; to choose a shell, put a line such as SHELL=/bin/bash at the top");
-    if (cron_command_hides_errors(cron_text_of(&command)) && guard_script_has_notices(cron_text_of(&command), "bash"))
-        r->jobs->warn(
-            r->jobs,
-            "the line redirects its errors, so it fails when its guard finds nothing to do; write `flock -n -E 0`, `if TEST; then COMMAND; fi` or `{ grep PATTERN || [ $? = 1 ]; }`");
-
-    const struct cron_entry entry = {.command = cron_text_of(&command),
-                                     .input = cron_text_of(&input),
+    TRY(write_environment(r, inherits, &environment));
+    const struct cron_entry entry = {.command = cron_text_of(&line.command),
+                                     .input = cron_text_of(&line.input),
                                      .user = user,
                                      .environment = {cron_text_of(&environment), environment.size}};
-    return write_job(r, &timing, &entry);
+
+    auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
+    crontab_remark_on_entry(&line, &remarks);
+    const bool may_differ_from_cron = inherits && r->jobs->dialect == CRON_DIALECT_CRON;
+    if (may_differ_from_cron && r->jobs->remark_on_inherited != NULL)
+        r->jobs->remark_on_inherited(&entry, &remarks);
+    warn_of_remarks(r, &remarks);
+    return write_job(r, &line.timing, &entry);
 }
 
 /* --- lines --- */
@@ -426,8 +372,7 @@ static enum status read_line(struct reading *r, struct bytes bytes)
 
     auto_buffer struct buffer name = {.limit = CRON_ENTRY_SIZE_MAX};
     auto_buffer struct buffer value = {.limit = CRON_ENTRY_SIZE_MAX};
-    const bool is_variable = r->jobs->dialect == CRON_DIALECT_CRON ? crontab_take_variable(line, &name, &value)
-                                                                   : take_loose_variable(line, &name, &value);
+    const bool is_variable = crontab_read_variable(line, r->jobs->dialect, &name, &value);
     if (name.failed || value.failed)
         return error_no_memory(r->err);
     if (is_variable)

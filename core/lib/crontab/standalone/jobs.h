@@ -7,7 +7,7 @@
 
 #include "lib/base/buffer.h"
 #include "lib/crontab/standalone/process.h"
-#include "lib/crontab/standalone/timing.h"
+#include "lib/crontab/reader/timing.h"
 
 enum { CRONTAB_VARIABLES_MAX = 256 };
 
@@ -24,6 +24,7 @@ struct crontab_jobs {
     bool has_default_user;   /* a job without `user` would not run as the user of this process */
     enum cron_user (*find_user)(const char *name);
     bool (*has_program)(const char *name, const char *path);
+    void (*remark_on_inherited)(const struct cron_entry *entry, struct buffer *out); /* optional */
 };
 
 /* Stops at the first mistake: INVALID, TOO_LARGE, NO_MEMORY, or an error of `add`. */

@@ -113,7 +113,7 @@ enum cron_user cron_process_find_user(const char *name)
     return geteuid() == 0 ? CRON_USER_OTHER : CRON_USER_DENIED;
 }
 
-bool cron_process_has_program(const char *name, const char *path)
+bool cron_process_find_program(const char *name, const char *path, char file[FILE_PATH_SIZE])
 {
     if (path == NULL)
         path = getenv("PATH");
@@ -121,12 +121,17 @@ bool cron_process_has_program(const char *name, const char *path)
         path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     for (; *path != '\0'; path += strspn(path, ":")) {
-        char file[FILE_PATH_SIZE];
         const size_t size = strcspn(path, ":");
-        (void)snprintf(file, sizeof file, "%.*s/%s", (int)size, path, name);
+        (void)snprintf(file, FILE_PATH_SIZE, "%.*s/%s", (int)size, path, name);
         if (access(file, X_OK) == 0)
             return true;
         path += size;
     }
     return false;
+}
+
+bool cron_process_has_program(const char *name, const char *path)
+{
+    char file[FILE_PATH_SIZE];
+    return cron_process_find_program(name, path, file);
 }

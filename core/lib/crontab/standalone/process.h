@@ -2,6 +2,7 @@
 #ifndef CHRONOS_LIB_CRONTAB_STANDALONE_PROCESS_H
 #define CHRONOS_LIB_CRONTAB_STANDALONE_PROCESS_H
 
+#include "lib/base/file.h"
 #include "lib/crontab/entry.h"
 
 /* Names the zone whose time `date` shows. If the machine has no name for its rules, the name is ZONEINFO_LOCAL. Returns
@@ -16,5 +17,10 @@ enum cron_user {
 };
 enum cron_user cron_process_find_user(const char *name);
 bool cron_process_has_program(const char *name, const char *path); /* `path` NULL: the PATH of this process */
+bool cron_process_find_program(const char *name, const char *path, char file[FILE_PATH_SIZE]);
+
+/* Appends a warning, after a newline, for each way in which the directory and the environment of this process make
+ * the command differ from its run under cron (inherited.c). */
+void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out);
 
 #endif

@@ -180,7 +180,7 @@ static void test_percent(void **state)
     assert_line("0 0 * * * cat %\n", "stdin", "");
     assert_line("0 0 * * * cat%a%%\\\n", "stdin", "\"a\\n\\n\\\\\""); /* no line end after a backslash */
     assert_line("=x\n0 0 * * * y\n", "env", "{" PATH "}");
-    assert_line_warned("0 0 * * * tar cf $(date +%F).tar .\n", "cron ends the command at the first \"%\"");
+    assert_line_warned("0 0 * * * tar cf $(date +%F).tar .\n", "cron ends the command at the first %");
     assert_line("0 0 * * * sed 's/\\\\./\\t/'\n", "command", "\"sed 's/\\\\./\\\\t/'\"");
     assert_line_warned("0 0 * * * sed 's/\\\\./x/'\n", "turns \"\\\\\" into \"\\\"");
 }

@@ -1,15 +1,20 @@
 /* The schedule at the beginning of a crontab line, for cron or supercronic. Pure. */
-#ifndef CHRONOS_LIB_CRONTAB_STANDALONE_TIMING_H
-#define CHRONOS_LIB_CRONTAB_STANDALONE_TIMING_H
+#ifndef CHRONOS_LIB_CRONTAB_READER_TIMING_H
+#define CHRONOS_LIB_CRONTAB_READER_TIMING_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/error.h"
 #include "lib/base/limits.h"
+#include "lib/crontab/reading.h"
 
-/* UNNAMED accepts a line that only one of the two can mean, or that both read alike. */
-enum cron_dialect { CRON_DIALECT_UNNAMED, CRON_DIALECT_CRON, CRON_DIALECT_SUPERCRONIC };
+enum cron_dialect {
+    CRON_DIALECT_UNNAMED, /* accepts a line that only one of the next two can mean, or that both read alike */
+    CRON_DIALECT_CRON,
+    CRON_DIALECT_SUPERCRONIC,
+    CRON_DIALECT_LENIENT, /* for `migrate`: as cron, but it also reads schedules that cron refuses or never starts */
+};
 #define CRON_DIALECT_ADVICE "; choose with --dialect cron or --dialect supercronic"
 
 enum { CRON_YEAR_FIRST = 1970, CRON_YEAR_LAST = 2099, CRON_YEAR_COUNT = CRON_YEAR_LAST - CRON_YEAR_FIRST + 1 };
@@ -22,6 +27,13 @@ struct cron_timing {
     bool has_years; /* otherwise each year counts */
     bool years[CRON_YEAR_COUNT];
     const char *command; /* the rest of the line */
+
+    /* These are set only if the schedule was read by cron's rules. */
+    struct cron_reading reading;
+    bool at_boot;        /* @reboot; `schedule` is @manually */
+    bool is_backwards;   /* cron never starts the line, because a range such as 22-4 is empty */
+    bool has_remarks;    /* as in struct cron_fields */
+    const char *refused; /* the field that cron refuses, or NULL; also valid after a failure */
 };
 
 /* `line` has no leading blanks and no line end. INVALID; *ret may have changed. */

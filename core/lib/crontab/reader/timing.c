@@ -1,11 +1,12 @@
 /* Reads the schedule of a line in both dialects, and compares the two readings. */
-#include "lib/crontab/standalone/timing.h"
+#include "lib/crontab/reader/timing.h"
 
 #include <ctype.h>
 #include <strings.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/lines.h"
 #include "lib/schedule/schedule.h"
 
 #define BLANKS " \t"
@@ -98,7 +99,7 @@ static enum status check_schedule(const char *text, bool *ret_is_never, struct e
     const struct zone *utc;
     enum status status = zone_table_get(zones, "UTC", &utc, err);
     if (status == STATUS_OK)
-        status = schedule_parse(&text, 1, utc, (struct schedule_options){.job = NULL}, 0, &schedule, err);
+        status = schedule_parse(&text, 1, utc, (struct schedule_options){.allows_reboot = true}, 0, &schedule, err);
     int64_t next_ms;
     if (status == STATUS_OK && strchr(text, '#') == NULL) /* a fifth Monday in February is only rare */
         *ret_is_never = !schedule_next(schedule, 0, &next_ms);
@@ -151,23 +152,55 @@ static enum status read_as_supercronic(const char *line, struct cron_timing *ret
 
 /* --- cron --- */
 
-static enum status take_cron(const struct cron_fields *fields, const char *rest, struct cron_timing *ret,
-                             struct error *err)
+static enum status set_schedule(struct bytes text, struct cron_timing *timing, struct error *err)
 {
-    if (rest == NULL)
-        return error_set(err, STATUS_INVALID, "the schedule is not valid for cron (%s)", fields->refused);
-    if (fields->at_boot)
-        return error_set(err, STATUS_INVALID, "@reboot is not supported; run that command before you start chronos");
-    if (fields->never)
+    if (text.size > JOB_SCHEDULE_TEXT_MAX)
+        return error_set(err, STATUS_INVALID, "the schedule has more than %d bytes", JOB_SCHEDULE_TEXT_MAX);
+    memcpy(timing->schedule, text.data, text.size);
+    return STATUS_OK;
+}
+
+/* The parser of jobs says why a field is wrong. It also accepts more than cron, such as "0 9 * * 5L" and @Daily. */
+static enum status take_refused(const char *line, enum cron_dialect dialect, struct cron_timing *ret, struct error *err)
+{
+    const char *end = line;
+    for (int words = *line == '@' ? 1 : 5; words > 0; words--) {
+        end += strspn(end, BLANKS);
+        end += strcspn(end, BLANKS);
+    }
+    ret->command = end + strspn(end, BLANKS);
+    TRY(set_schedule((struct bytes){line, (size_t)(end - line)}, ret, err));
+    if (strstr(ret->schedule, NO_BREAK_SPACE) != NULL)
+        return error_set(err, STATUS_INVALID, "the schedule has a no-break space (U+00A0); replace it with a blank");
+
+    const enum status status = check_schedule(ret->schedule, &ret->is_never, err);
+    if (dialect == CRON_DIALECT_LENIENT)
+        return status;
+
+    /* The parser quotes the wrong word, which may be a secret if the line has too few fields. */
+    const bool has_only_fields = strchr(DIGITS "*", *line) != NULL && strpbrk(ret->schedule, "=:@$\"'") == NULL;
+    if (status != STATUS_OK && has_only_fields)
+        return status;
+    return error_set(err, STATUS_INVALID, "the schedule is not valid for cron (%s)", ret->refused);
+}
+
+static enum status take_cron(const struct cron_fields *fields, const char *rest, enum cron_dialect dialect,
+                             struct cron_timing *ret, struct error *err)
+{
+    if (fields->never && dialect != CRON_DIALECT_LENIENT)
         return error_set(err, STATUS_INVALID, "cron never runs this line, because a range runs backwards");
-    if (fields->schedule.failed || fields->schedule.size > JOB_SCHEDULE_TEXT_MAX)
+    if (fields->schedule.failed)
         return error_set(err, STATUS_INVALID, "the schedule has more than %d bytes", JOB_SCHEDULE_TEXT_MAX);
 
-    *ret = (struct cron_timing){.field_count = 5, .needs_both_days = fields->vixie};
-    ret->is_never = !cron_reading_ever_starts(&fields->reading);
-    ret->command = rest + strspn(rest, BLANKS);
-    memcpy(ret->schedule, cron_text_of(&fields->schedule), fields->schedule.size);
-    return STATUS_OK;
+    *ret = (struct cron_timing){.field_count = 5,
+                                .needs_both_days = fields->vixie,
+                                .is_never = !fields->at_boot && !cron_reading_ever_starts(&fields->reading),
+                                .command = rest + strspn(rest, BLANKS),
+                                .reading = fields->reading,
+                                .at_boot = fields->at_boot,
+                                .is_backwards = fields->never,
+                                .has_remarks = fields->remarks.size > 0};
+    return set_schedule((struct bytes){cron_text_of(&fields->schedule), fields->schedule.size}, ret, err);
 }
 
 /* --- both --- */
@@ -192,14 +225,18 @@ enum status cron_timing_read(const char *line, enum cron_dialect dialect, struct
 {
     __attribute__((cleanup(cron_fields_deinit))) struct cron_fields fields = {.refused = NULL};
     const char *rest = cron_fields_read(line, &fields);
-    if (dialect == CRON_DIALECT_CRON || *line == '@')
-        return take_cron(&fields, rest, ret, err);
+    const bool is_of_cron = dialect == CRON_DIALECT_CRON || dialect == CRON_DIALECT_LENIENT || *line == '@';
+    *ret = (struct cron_timing){.field_count = 5, .command = "", .refused = fields.refused};
+    if (is_of_cron && rest == NULL)
+        return take_refused(line, dialect, ret, err);
+    if (is_of_cron)
+        return take_cron(&fields, rest, dialect, ret, err);
 
     const enum status status = read_as_supercronic(line, ret, err);
     if (dialect == CRON_DIALECT_SUPERCRONIC || rest == NULL)
         return status;
     if (status != STATUS_OK && !fields.has_ignored_part)
-        return take_cron(&fields, rest, ret, err);
+        return take_cron(&fields, rest, dialect, ret, err);
     TRY(status);
 
     /* For cron, a further field would be the name of a program. Nobody means that. */
