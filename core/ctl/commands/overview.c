@@ -348,6 +348,34 @@ static void append_late_work(const struct invocation *invocation, const cJSON *a
     buffer_deinit(&text);
 }
 
+static bool has_own_problem(const struct overview *overview, const cJSON *deadline)
+{
+    const cJSON *problem;
+    cJSON_ArrayForEach(problem, json_get(overview->problems, "problems"))
+        if (json_has_string(problem, "kind", "deadline") &&
+            json_has_string(problem, "job_id", text_in(deadline, "job_id")))
+            return true;
+    return false;
+}
+
+/* If a failure puts a deadline at risk, the list of problems has only the failure. */
+static void append_risks(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
+{
+    const cJSON *deadline;
+    struct buffer text = {.limit = LINE_MAX};
+    cJSON_ArrayForEach(deadline, json_get(overview->attention, "deadlines")) {
+        if (!json_has_string(deadline, "state", "at_risk") || has_own_problem(overview, deadline))
+            continue;
+        buffer_clear(&text);
+        buffer_appendf(&text, "%s is at risk", text_in(deadline, "job_name"));
+        append_when(&text, "due", deadline, "at");
+        if (json_get_string(deadline, "cause") != NULL)
+            buffer_appendf(&text, ": %s", text_in(deadline, "cause"));
+        append_line(invocation, out, "Deadline:", CELL_BAD, &text);
+    }
+    buffer_deinit(&text);
+}
+
 /* Appends the following places with the same job and cause. Returns the warning after them, or NULL. */
 static const cJSON *append_equal_warnings(const cJSON *first, struct buffer *text)
 {
@@ -445,12 +473,15 @@ static void append_counts(const struct invocation *invocation, const struct over
         buffer_appendf(&text, ", %" PRId64 " disabled", disabled);
     if (paused > 0)
         buffer_appendf(&text, ", %" PRId64 " paused", paused);
+    const int64_t cannot_start = json_get_int(json_get(counts, "shown"), "cannot_start", 0);
+    if (cannot_start > 0)
+        buffer_appendf(&text, "; %" PRId64 " cannot start", cannot_start);
     if (problems > 0)
         buffer_appendf(&text, "; %" PRId64 " %s attention", problems,
                        problems == 1 ? "problem needs" : "problems need");
-    else
+    else if (cannot_start == 0)
         buffer_append_string(&text, jobs > 0 ? "; none needs attention" : ""); /* scripts look for these words */
-    append_line(invocation, out, "Jobs:", problems > 0 ? CELL_BAD : CELL_PLAIN, &text);
+    append_line(invocation, out, "Jobs:", problems + cannot_start > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
 }
 
@@ -463,6 +494,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_lines(invocation, overview->lines, "comment", "that neither cron nor a job runs", out);
     append_paused_rollouts(invocation, overview->attention, out);
     append_approvals(invocation, overview->attention, out);
+    append_risks(invocation, overview, out);
     append_late_work(invocation, overview->attention, out);
     append_early_warnings(invocation, overview->attention, out);
     append_left_out(invocation, overview->attention, out);

@@ -7,6 +7,8 @@
 #include "model/lookup.h"
 #include "model/scope.h"
 #include "node/index/job_filter.h"
+#include "node/views/shown_state.h"
+#include "state/preflight/preflight.h"
 #include "state/tables.h"
 
 enum { COPIES_BYTES_MAX = 256 << 20 };
@@ -110,6 +112,69 @@ static enum status take_scope(struct attention_scan *scan, struct state_view *vi
     return STATUS_OK;
 }
 
+/* A job with the health OK that still needs attention. */
+static enum status add_warned(struct attention_scan *scan, uint64_t serial, struct error *err)
+{
+    scan->counts.warned++;
+    if (!scan->keeps_shown)
+        return STATUS_OK;
+    return add_candidate(scan, serial) ? STATUS_OK : error_no_memory(err);
+}
+
+/* Leaves the jobs that cannot start to judge_warned_jobs, because most of them are no candidates. */
+static enum status judge_healthy(struct attention_scan *scan, struct state_view *view, uint64_t serial,
+                                 struct error *err)
+{
+    enum shown_state trouble;
+    TRY(shown_trouble_read(&scan->reader.health, view, serial, &trouble, err));
+    if (trouble == SHOWN_AS_HEALTH || trouble == SHOWN_CANNOT_START)
+        return STATUS_OK;
+    return add_warned(scan, serial, err);
+}
+
+static enum status judge_warned_job(struct attention_scan *scan, struct state_view *view, uint64_t serial,
+                                    struct error *err)
+{
+    struct job_health health;
+    TRY(job_health_read(&scan->reader.health, view, serial, &health, err));
+    if (health.state != HEALTH_OK)
+        return STATUS_OK;
+
+    enum shown_state trouble;
+    TRY(shown_trouble_read(&scan->reader.health, view, serial, &trouble, err));
+    if (trouble != SHOWN_CANNOT_START)
+        return STATUS_OK;
+    scan->counts.cannot_start++;
+    return add_warned(scan, serial, err);
+}
+
+static enum status judge_warned_jobs(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&early_warnings_table), err);
+    enum status status = STATUS_OK;
+    uint64_t previous = 0;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const uint64_t serial = key_number(&rows.key, 0);
+        if (serial != previous && scope_has_job(view, serial, &scan->caller.scope))
+            status = or_absent(judge_warned_job(scan, view, serial, err));
+        previous = serial;
+    }
+    return rows_end(&rows, status);
+}
+
+/* The index counts runs that wait as running, too. */
+static enum status judge_running(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    for (uint32_t i = 0; i < scan->counts.running_jobs; i++) {
+        bool is_running = false;
+        TRY(shown_is_running(view, scan->running[i], &is_running, err));
+        scan->counts.at_work += is_running;
+        if (is_running || !scan->keeps_shown)
+            scan->running[scan->running_count++] = scan->running[i];
+    }
+    return STATUS_OK;
+}
+
 /* Keeps the candidates that need attention. The job of the backups is in no count of jobs. */
 static enum status judge_candidates(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
@@ -125,13 +190,18 @@ static enum status judge_candidates(struct attention_scan *scan, struct state_vi
         if (status != STATUS_OK && status != STATUS_NOT_FOUND)
             return status;
         scan->counts.health[HEALTH_DISABLED] += status == STATUS_OK && health.is_acknowledged;
+        const bool is_healthy = status == STATUS_OK && health.state == HEALTH_OK;
+        if (is_healthy && serial != scan->hidden)
+            TRY(judge_healthy(scan, view, serial, err));
         if (status != STATUS_OK || !health_needs_attention(health.state))
             continue;
         scan->counts.health[health.state] += serial != scan->hidden;
         scan->candidates[scan->count++] = (struct attention_candidate){serial, attention_urgency(&health)};
+        scan->counts.attention++;
     }
-    scan->counts.attention = scan->count;
-    return scan->is_of_list ? STATUS_OK : problem_list_add_others(&scan->problems, reader, view, err);
+    TRY(judge_warned_jobs(scan, view, err));
+    return scan->is_of_list ? judge_running(scan, view, err)
+                            : problem_list_add_others(&scan->problems, reader, view, err);
 }
 
 static bool is_counted_as_paused(struct attention_scan *scan, struct bytes row)
@@ -201,5 +271,9 @@ void attention_scan_append_health(const struct attention_scan *scan, struct buff
     for (int state = 0; state < HEALTH_COUNT; state++)
         buffer_appendf(out, "%s\"%s\":%u", state == 0 ? ",\"health\":{" : ",", health_name((enum health_state)state),
                        scan->counts.health[state]);
+    buffer_appendf(out, "},\"shown\":{\"attention\":%u,\"cannot_start\":%u",
+                   scan->counts.attention + scan->counts.warned, scan->counts.cannot_start);
+    if (scan->is_of_list)
+        buffer_appendf(out, ",\"running\":%u", scan->counts.at_work);
     buffer_append_char(out, '}');
 }

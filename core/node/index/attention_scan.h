@@ -24,12 +24,15 @@ struct attention_scan {
         uint32_t jobs, enabled, running_jobs, attention;
         uint64_t running; /* runs */
         uint32_t health[HEALTH_COUNT];
+        /* By the shown state (node/views/shown_state.h). `at_work` is counted only with `is_of_list`. */
+        uint32_t warned, cannot_start, at_work;
     } counts;
     /* After attention_scan_read: those that need attention, the most urgent first. */
     struct attention_candidate *candidates;
     uint32_t count, capacity;
-    uint64_t *running; /* serials of jobs with runs under way, ascending; counts.running_jobs of them */
-    uint32_t running_capacity;
+    uint64_t *running; /* serials of jobs with runs under way, ascending; running_count of them */
+    uint32_t running_count, running_capacity;
+    bool keeps_shown;             /* set it before the read: `candidates` and `running` then follow the shown state */
     struct problem_list problems; /* not sorted; empty with `is_of_list` */
 };
 /* Loop thread. `is_of_list`: counts what a list of jobs has, and so
@@ -40,7 +43,7 @@ must_use bool attention_scan_begin(struct attention_scan *scan, struct indexes *
 must_use enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err);
 /* In its place: finds only the problems. */
 must_use enum status attention_scan_problems(struct attention_scan *scan, struct state_view *view, struct error *err);
-void attention_scan_append_health(const struct attention_scan *scan, struct buffer *out); /* a member, after a comma */
+void attention_scan_append_health(const struct attention_scan *scan, struct buffer *out); /* fields, after a comma */
 void attention_scan_deinit(struct attention_scan *scan); /* loop thread; accepts a zeroed one */
 
 #endif

@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "model/notifier_scope.h"
 #include "model/resource_scope.h"
+#include "node/views/problems.h"
 #include "state/health/delivery.h"
 #include "state/health/mutes.h"
 #include "state/health/subscriptions.h"
@@ -23,6 +24,7 @@ struct inquiry {
     uint64_t serial;
     int64_t troubles; /* a message about any of them counts */
     bool is_echo;     /* see problem_is_echo */
+    bool is_early;    /* a run is only slower than usual, which sends no message yet */
     struct delivery_facts facts;
     int64_t now_ms;
     struct error *err;
@@ -89,6 +91,12 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
     int64_t events = 0;
     if (notifier.enabled)
         TRY(read_events(q, &notifier, &events));
+
+    if (q->is_early) {
+        if ((events & q->troubles) != 0)
+            keep_best(q, &notifier, (struct delivery){.state = DELIVERY_WAITING});
+        return STATUS_OK;
+    }
 
     struct alert_row alert;
     const uint64_t subject = q->troubles == 1 << EVENT_EARLY_WARNING ? q->serial | ALERT_OF_WARNING : q->serial;
@@ -171,6 +179,8 @@ static void describe(const struct inquiry *q, const char *notifier, struct buffe
         break;
     case DELIVERY_WAITING:
         buffer_appendf(out, "%s waits", notifier);
+        if (q->is_early)
+            buffer_append_string(out, " until the run exceeds warn_after or blocks later runs");
         break;
     case DELIVERY_MUTED:
         buffer_append_string(out, "muted");
@@ -242,6 +252,9 @@ static void take_problem(struct inquiry *q, const struct problem *problem)
     q->facts.trouble.opened_ms = id_time_ms(&problem->id);
     if (problem->key.kind == PROBLEM_HOSTS_LOST)
         q->troubles = 1 << EVENT_HOSTS_LOST;
+    q->is_early = problem_is_derived(problem);
+    if (q->is_early)
+        q->troubles = 1 << EVENT_RUNNING_TOO_LONG;
     if (problem->missed.reason == REASON_RESTORED)
         q->troubles &= ~TROUBLE_MISSED;
 

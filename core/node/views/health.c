@@ -7,6 +7,7 @@
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
 #include "node/views/quarantine.h"
+#include "node/views/shown_state.h"
 #include "lib/base/messages/cause.h"
 #include "state/runs/ended.h"
 
@@ -214,11 +215,10 @@ enum status job_health_read(const struct health_reader *reader, struct state_vie
 
 /* --- writing --- */
 
-void job_health_json(const struct job_health *health, struct json_writer *w)
+static void write_fields(const struct job_health *health, struct json_writer *w)
 {
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &health->execution, id);
-    json_object_begin(w);
     json_member_string(w, "state", names[health->state]);
     json_member_string(w, "reason", health->reason);
     json_member_time(w, "since", health->since_ms);
@@ -231,23 +231,32 @@ void job_health_json(const struct job_health *health, struct json_writer *w)
         json_member_bool(w, "declined", true);
     if (health->pause[0] != '\0')
         json_member_string(w, "pause", health->pause);
+}
+
+void job_health_json(const struct job_health *health, struct json_writer *w)
+{
+    json_object_begin(w);
+    write_fields(health, w);
     json_object_end(w);
 }
 
 enum status job_health_append(const struct health_reader *reader, struct state_view *view, uint64_t serial,
                               struct buffer *out, struct error *err)
 {
-    static const char ok[] = ",\"health\":{\"state\":\"ok\",\"reason\":\"\",\"since\":null,\"execution\":null}";
-    struct job_health health;
-    enum status status = view != NULL ? job_health_read(reader, view, serial, &health, err) : STATUS_OK;
+    struct job_health health = {.state = HEALTH_OK};
+    const enum status status = view != NULL ? job_health_read(reader, view, serial, &health, err) : STATUS_OK;
     if (status != STATUS_OK)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the answer to a change, after a deletion */
-    if (view == NULL || (health.state == HEALTH_OK && !health.is_declined)) {
-        buffer_append(out, ok, sizeof ok - 1); /* most jobs of a list */
-        return STATUS_OK;
-    }
-    struct json_writer w = json_writer_on(out);
+        return or_absent(status); /* the answer to a change, after a deletion */
+
     buffer_append_string(out, ",\"health\":");
-    job_health_json(&health, &w);
+    if (health.state == HEALTH_OK && !health.is_declined) { /* most jobs of a list */
+        buffer_append_string(out, "{\"state\":\"ok\",\"reason\":\"\",\"since\":null,\"execution\":null");
+    } else {
+        struct json_writer w = json_writer_on(out);
+        json_object_begin(&w);
+        write_fields(&health, &w);
+    }
+    TRY(shown_state_append(reader, view, serial, &health, out, err));
+    buffer_append_char(out, '}');
     return STATUS_OK;
 }

@@ -19,6 +19,19 @@ def check_health(world):
         if states[job.name] != (state := expected_state(world, job)):
             yield f"{job.name} is {states[job.name]}, and should be {state}"
     yield from views_agree(world, states)
+    yield from shown_states_are_true(world)
+
+
+def shown_states_are_true(world):
+    """A job with a problem never looks fine, and only a job with a started run looks as if it were running."""
+    for job in world.get("/jobs?overview=true")["jobs"]:
+        shown = job["health"]["shown"]
+        if job["health"]["state"] not in FINE and not shown.get("needs_attention"):
+            yield f"{job['name']} has a problem, and is shown as {shown}"
+        if shown["tone"] == "good" and (job["running"] or job["last_status"] in (None, "cancelled")):
+            yield f"{job['name']} is green, although its work is not done"
+        if shown.get("activity") == "running" and not world.get(f"/jobs/{job['name']}/executions?status=running")["executions"]:
+            yield f"{job['name']} is shown as running, but none of its runs is"
 
 
 # --- the history ---
@@ -105,7 +118,7 @@ def counts_in_metrics(stage):
 
 def in_ctl_list(stage, _):
     head, *rows = stage.ctl("job", "list").stdout.splitlines()
-    return {row.split()[0]: row[head.index("HEALTH"):].split()[0].rstrip(",") for row in rows if row.strip() and "HEALTH" in head}
+    return {row.split()[0]: row[head.index("HEALTH"):].split()[0].rstrip(",").replace("cannot_start", "ok") for row in rows if row.strip() and "HEALTH" in head}
 
 
 def in_ctl_problems(stage, states):

@@ -245,7 +245,6 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     const bool has_placement_map = cJSON_IsObject(json_get(job, "placement"));
     const bool has_waiting = cJSON_HasObjectItem(job, "open_runs"); /* `running` includes some of them */
     const cJSON *member;
-    problems_mark_healthy_jobs(invocation, job);
     cJSON_ArrayForEach(member, job) {
         if (!is_wide && says_nothing(job, member, non_default))
             continue;

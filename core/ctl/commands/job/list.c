@@ -6,7 +6,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/secret_urls.h"
-#include "ctl/commands/problem/problems.h"
+#include "ctl/commands/job/shown.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -71,12 +71,18 @@ static void cell_enabled(struct cell *cell)
 /* Scripts read the status, the health and the exact times of --wide, so only the relative time gives way. */
 static void cell_last_run(struct cell *cell)
 {
-    const cJSON *open_runs = json_get(cell->object, "open_runs"); /* The job's `running` includes runs that wait. */
-    const int64_t running = json_get_int(open_runs != NULL ? open_runs : cell->object, "running", 0);
-    if (running > 0 && !cell->is_wide)
-        cell_put(cell, show_status_style("running"), "running now");
+    const char *activity = shown_activity_of(cell->object);
+    if (activity != NULL && !cell->is_wide)
+        cell_put(cell, CELL_BUSY, strcmp(activity, "running") == 0 ? "running now" : "waiting now");
     else
         cell_time(cell);
+}
+
+static void cell_health(struct cell *cell)
+{
+    const struct shown_health shown =
+        shown_health_of(json_get(cell->object, "health"), cell->invocation->out_is_terminal);
+    cell_put(cell, shown.style, shown.word);
 }
 
 static int job_table(struct invocation *invocation, const cJSON *rows)
@@ -94,7 +100,7 @@ static int job_table(struct invocation *invocation, const cJSON *rows)
         {"TAGS", .member = "tags", .write = cell_tags, .shown = SHOWN_IF_WIDE},
         {"VERSION", .member = "version", .write = cell_count, .shown = SHOWN_IF_WIDE},
         {"ID", .member = "id", .shown = SHOWN_IF_WIDE},
-        {"HEALTH", .within = "health", .member = "state", .write = cell_status},
+        {"HEALTH", .write = cell_health},
         END_OF_COLUMNS,
     };
     /* Scripts count the columns, so a pipe gets the time zone only with --wide. */
@@ -126,8 +132,6 @@ static int run_job_list(struct invocation *invocation)
         return code;
     cJSON *rows = json_get(answer, "jobs");
     secret_urls_prepare_list(invocation, rows, SHOWS_ALL_URLS);
-    if (invocation->format == FORMAT_TABLE)
-        problems_mark_healthy_jobs(invocation, rows);
     if (invocation->format == FORMAT_NAME)
         append_names(invocation, rows);
     else if (invocation->format == FORMAT_TABLE)

@@ -5,6 +5,7 @@
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/shown.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -19,13 +20,13 @@ static bool is_time(const char *name)
            (size > 3 && strcmp(name + size - 3, "_at") == 0);
 }
 
-static void append_health(const cJSON *health, struct buffer *out)
+static void append_health(const cJSON *health, bool is_for_people, struct buffer *out)
 {
-    const char *state = json_get_string(health, "state"), *reason = json_get_string(health, "reason");
+    const struct shown_health shown = shown_health_of(health, is_for_people);
     const char *run = json_get_string(health, "execution");
-    buffer_append_string(out, state != NULL ? state : "-");
-    if (reason != NULL && reason[0] != '\0')
-        buffer_appendf(out, ": %s", reason);
+    buffer_append_string(out, shown.word);
+    if (shown.reason[0] != '\0')
+        buffer_appendf(out, ": %s", shown.reason);
     if (run != NULL)
         buffer_appendf(out, " (%s)", run);
 }
@@ -158,7 +159,7 @@ void append_member(struct invocation *invocation, const cJSON *member)
     else if (strcmp(member->string, "hosts") == 0 && cJSON_HasObjectItem(member, "total"))
         rollout_append_counts(member, &text);
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
-        append_health(member, &text);
+        append_health(member, invocation->out_is_terminal, &text);
     else if (strcmp(member->string, "open_runs") == 0)
         append_open_runs(member, &text);
     else if (strcmp(member->string, "copies") == 0)

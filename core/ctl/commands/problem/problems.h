@@ -13,9 +13,6 @@ void problems_append(const struct invocation *invocation, const cJSON *page, con
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
 /* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list. */
 void problems_append_of_job(struct invocation *invocation, const char *job);
-/* For a table: turns the health "ok" into "ok, 1 problem" if the job has one that changes no health, such as a missed
- * deadline. `jobs` is an array of jobs, or one job. Reports no error either. */
-void problems_mark_healthy_jobs(struct invocation *invocation, cJSON *jobs);
 
 /* --- old_node.c --- */
 

@@ -205,7 +205,7 @@ void problems_append_by_cause(const struct invocation *invocation, const cJSON *
     append_rest(invocation, page, NULL, out);
 }
 
-/* `job` NULL: of all jobs. Returns NULL if the node has no list. */
+/* Returns NULL if the node has no list. */
 static cJSON *read_page(struct invocation *invocation, const char *job, const char *query)
 {
     struct buffer path;
@@ -213,8 +213,7 @@ static cJSON *read_page(struct invocation *invocation, const char *job, const ch
     struct error ignored;
     cJSON *page = NULL;
     api_path(&path, "problems", NULL, query);
-    if (job != NULL)
-        query_append(&path, "job", job);
+    query_append(&path, "job", job);
     if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &ignored) ==
         STATUS_OK) {
         if (response.status == 200)
@@ -233,33 +232,5 @@ void problems_append_of_job(struct invocation *invocation, const char *job)
         buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));
         problems_append(invocation, page, job, &invocation->out);
     }
-    cJSON_Delete(page);
-}
-
-static void mark_if_healthy(cJSON *job, const cJSON *problems)
-{
-    const cJSON *problem;
-    cJSON *health = json_get(job, "health");
-    const char *name = json_get_text(job, "name");
-    char words[32];
-    int count = 0;
-    if (!json_has_string(health, "state", "ok"))
-        return;
-    cJSON_ArrayForEach(problem, problems)
-        count += json_has_string(problem, "job_name", name);
-    (void)snprintf(words, sizeof words, "ok, %d problem%s", count, count == 1 ? "" : "s");
-    if (count > 0)
-        (void)cJSON_SetValuestring(json_get(health, "state"), words); /* without memory, less is shown */
-}
-
-void problems_mark_healthy_jobs(struct invocation *invocation, cJSON *jobs)
-{
-    const bool is_one = cJSON_IsObject(jobs);
-    cJSON *first = is_one ? jobs : cJSON_GetArrayItem(jobs, 0);
-    if (json_get(first, "health") == NULL)
-        return;
-    cJSON *page = read_page(invocation, is_one ? json_get_text(jobs, "id") : NULL, "?limit=1000");
-    for (cJSON *job = first; job != NULL; job = job->next)
-        mark_if_healthy(job, json_get(page, "problems"));
     cJSON_Delete(page);
 }

@@ -377,7 +377,7 @@ static enum status choose_by_state(struct list *list)
 {
     const struct attention_scan *scan = &list->overview->scan;
     const bool is_urgent = list->order == BY_ATTENTION;
-    const uint32_t count = is_urgent ? scan->count : scan->counts.running_jobs;
+    const uint32_t count = is_urgent ? scan->count : scan->running_count;
     const struct order_item from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN;
     list->candidates = calloc(count + 1U, sizeof *list->candidates);
     if (list->candidates == NULL)
@@ -520,29 +520,35 @@ static enum status read_order(const struct http_request *request, struct list *l
 /* `state` chooses among the jobs as they are now, and overview=true shows more of each. */
 static enum status read_overview(const struct http_request *request, struct list *list, struct error *err)
 {
-    char text[16], sort[2];
+    char text[32], sort[2];
     enum status status = query_text(request, "state", text, sizeof text, err), sorted = STATUS_OK;
     if (status == STATUS_OK)
         (void)query_bool(request, "overview", &list->shows_overview, &status, err);
     if (status != STATUS_OK)
         return status;
-    if (strcmp(text, "attention") == 0 || strcmp(text, "running") == 0) {
+    const bool is_shown = strcmp(text, "shown_attention") == 0 || strcmp(text, "shown_running") == 0;
+    const char *state = is_shown ? text + strlen("shown_") : text;
+    if (strcmp(state, "attention") == 0 || strcmp(state, "running") == 0) {
         if (http_query_get(request, "sort", sort, sizeof sort, &sorted))
             return error_set(err, STATUS_MALFORMED, "state=%s has an order of its own: leave out sort", text);
-        list->order = text[0] == 'a' ? BY_ATTENTION : BY_RUNNING;
+        list->order = state[0] == 'a' ? BY_ATTENTION : BY_RUNNING;
     } else if (strcmp(text, "disabled") == 0 || strcmp(text, "paused") == 0) { /* `paused`: its released name */
         list->filter.has_enabled = true;
         list->filter.enabled = false;
     } else if (text[0] != '\0' && strcmp(text, "all") != 0) {
-        return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "state"),
-                               "query parameter state is all, attention, running or disabled");
+        return error_set_cause(
+            err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "state"),
+            "query parameter state is all, attention, running or disabled, or else shown_attention or shown_running");
     }
     if (list->shows_overview && list->fields.count > 0)
         return error_set(err, STATUS_MALFORMED, "overview=true and fields exclude each other");
     if (!list->shows_overview && !is_by_state(list))
         return STATUS_OK;
     list->overview = list_overview_new(list->api, list->shows_overview);
-    return list->overview != NULL ? STATUS_OK : error_no_memory(err);
+    if (list->overview == NULL)
+        return error_no_memory(err);
+    list->overview->scan.keeps_shown = is_shown;
+    return STATUS_OK;
 }
 
 /* The kind of a cursor tells its order. Refuses a cursor of the other order, and one with an impossible key. */

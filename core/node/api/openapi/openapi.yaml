@@ -291,7 +291,7 @@ routes:
       in_command: boolean - true lets q match the command of shell jobs and the unmasked part of the URL of webhooks, too; not for anonymous readers
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
       health: text - one or more of HealthState, separated by commas
-      state: all|attention|running|disabled|paused - attention sorts the jobs with the most failures first. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
+      state: all|attention|running|disabled|paused|shown_attention|shown_running - attention sorts the jobs with the most failures first. The last two select by `health.shown` instead. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
       overview: boolean - true adds recent, typical_ms, placement_description, schedule_description, attention and pipeline; you cannot combine it with `fields`
     "200": JobPage
   POST /api/v1/jobs:
@@ -2994,6 +2994,7 @@ types:
     running: integer - jobs, not runs
     paused: integer - jobs that are not enabled
     health: HealthCounts
+    shown?: ShownCounts
   RecentRun:
     id: RunId
     status: RunStatus
@@ -3070,6 +3071,18 @@ types:
     attention: integer
     problems: integer - the number of open problems
     health: HealthCounts
+    shown?: ShownCounts
+  ShownCounts:
+    attention: integer - jobs whose shown state needs attention
+    cannot_start: integer - jobs with this shown state
+    running?: integer - in the list of jobs, those whose activity is running
+  ShownState:
+    state: text - a HealthState, or cannot_start, late, skipping, running, waiting, unusual, cancelled or no_runs; later versions may add states
+    reason: text - text for people to read; it can be empty
+    tone: good|busy|neutral|warning|bad - chooses the colour
+    needs_attention?: boolean
+    activity?: running|waiting - while the job has open runs; waiting if all of them only wait
+    problems?: integer - the number of problems of a job whose health is ok
   HealthCounts: map of integer - jobs, by HealthState
   FailingNotifier:
     name: text
@@ -3088,6 +3101,7 @@ types:
     parent?: text - for a blocked job, the upstream job that blocks it
     declined?: boolean - true if a guard has declined the newest run of this watched line
     pause?: PauseId
+    shown?: ShownState - in a job, the state to show to people
   Join:
     round: RunId or null - null if the join collects results from several rounds
     has: list of JoinedEnd - at most 100

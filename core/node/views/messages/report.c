@@ -32,6 +32,7 @@ enum {
 
 enum section {
     SECTION_OPEN,
+    SECTION_AT_RISK,
     SECTION_WARNED,
     SECTION_FAILED,
     SECTION_LATE,
@@ -48,6 +49,7 @@ static const struct {
     const char *member, *heading, *one, *many;
 } sections[SECTION_COUNT] = {
     {"open_problems", "Still open", "open problem", "open problems"},
+    {"endangered_deadlines", "Deadlines that a failure puts at risk", "deadline at risk", "deadlines at risk"},
     {"early_warnings", "Will not start", "early warning", "early warnings"},
     {"failed_jobs", "Failed", "job failed", "jobs failed"},
     {"late_jobs", "Missed a deadline", "job missed its deadline", "jobs missed their deadlines"},
@@ -119,12 +121,23 @@ static enum status find_covered(const struct report *report, uint64_t serial)
 
 /* --- open problems, early warnings, mutes --- */
 
+static enum status add_risk(struct report *report, const struct problem *problem)
+{
+    auto_json cJSON *shown = NULL;
+    if (report->counts[SECTION_AT_RISK] < LINES_MAX)
+        TRY(message_read_problem(report->r, problem, &shown));
+    add_line(report, SECTION_AT_RISK, "%s: %s", json_get_text(shown, "subject"), json_get_text(shown, "cause"));
+    return STATUS_OK;
+}
+
 static enum status add_problem(struct report *report, const struct problem *problem)
 {
     bool is_effect = false;
     TRY(problem_is_listed_with_cause(&report->r->health, report->r->view, problem, &is_effect, report->r->err));
-    if (problem->is_dismissed || problem_is_echo(problem))
+    if (problem->is_dismissed)
         return STATUS_OK;
+    if (problem_is_echo(problem))
+        return add_risk(report, problem);
     if (is_effect && find_covered(report, (uint64_t)problem->blocked.culprit) == STATUS_OK)
         return STATUS_OK;
     if (report->counts[SECTION_OPEN] >= LINES_MAX) {

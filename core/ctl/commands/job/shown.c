@@ -1,0 +1,49 @@
+/* Reads the field `health.shown` of a job. */
+#include "ctl/commands/job/shown.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/json_get.h"
+
+static enum cell_style style_of(const cJSON *shown)
+{
+    if (json_has_string(shown, "tone", "good"))
+        return CELL_GOOD;
+    if (json_has_string(shown, "tone", "bad"))
+        return CELL_BAD;
+    return json_has_string(shown, "tone", "neutral") ? CELL_FAINT : CELL_BUSY;
+}
+
+struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
+{
+    const cJSON *shown = json_get(health, "shown");
+    const bool is_refined = shown != NULL && (is_for_people || json_has_string(shown, "state", "cannot_start"));
+    const cJSON *source = is_refined ? shown : health;
+    const char *state = json_get_text(source, "state");
+    struct shown_health result = {.reason = json_get_text(source, "reason")};
+
+    const int64_t problems = json_get_int(shown, "problems", 0);
+    if (problems > 0 && !is_refined)
+        (void)snprintf(result.word, sizeof result.word, "ok, %" PRId64 " problem%s", problems,
+                       problems == 1 ? "" : "s");
+    else
+        (void)snprintf(result.word, sizeof result.word, "%s", state);
+    result.style = is_refined ? style_of(shown) : show_status_style(result.word);
+
+    char *gap = strchr(result.word, '_');
+    if (gap != NULL && is_for_people)
+        *gap = ' ';
+    return result;
+}
+
+const char *shown_activity_of(const cJSON *job)
+{
+    const cJSON *shown = json_get(json_get(job, "health"), "shown");
+    if (shown != NULL)
+        return json_get_string(shown, "activity");
+
+    /* The lists of a node before 0.7.0 do not tell the two apart. */
+    return json_get_int(job, "running", 0) > 0 ? "running" : NULL;
+}

@@ -1,0 +1,113 @@
+"""Lists, counts, `status` and the report tell what Chronos knows about a job whose health is `ok`."""
+import unittest
+
+from world import CtlCase, Fleet, Node, listens
+
+from harness import wait_for
+from test_problems import ONCE, Case
+
+
+class Lists(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def names(self, state):
+        page = self.node.get(f"/api/v1/jobs?overview=true&state=shown_{state}").json
+        self.assertEqual(page["counts"]["shown"][state], len(page["jobs"]))
+        return [job["name"] for job in page["jobs"]]
+
+    def shown(self, name):
+        """The shown state, on which the job, the list and the filters agree."""
+        shown = self.node.get(f"/api/v1/jobs/{name}").json["health"]["shown"]
+        self.assertEqual([job["health"]["shown"] for job in self.node.get(f"/api/v1/jobs?name={name}").json["jobs"]], [shown])
+        self.assertEqual(self.names("attention").count(name), shown.get("needs_attention", 0))
+        self.assertEqual(name in self.names("running"), shown.get("activity") == "running")
+        return shown["state"]
+
+    def trigger(self, name):
+        self.node.post(f"/api/v1/jobs/{name}/trigger")
+        self.node.clock.step(2)
+
+    def test_only_finished_work_is_ok(self):
+        self.node.create(name="a", schedule="@manually", command="sleep 5")
+        self.assertEqual(self.shown("a"), "no_runs")
+        self.trigger("a")
+        self.assertEqual(self.shown("a"), "running")
+        self.ctl("kill", "a")
+        self.node.clock.step(2)
+        self.assertEqual(self.shown("a"), "cancelled")
+        self.assertRegex(self.out("job", "list"), r" cancelled +ok\n")
+        self.trigger("a")
+        self.node.clock.step(5)
+        self.assertEqual(self.shown("a"), "ok")
+
+    def test_a_run_that_only_waits_is_not_running(self):
+        self.enterContext(Fleet(self.node)).add("web-1", "web-2")
+        self.node.create(name="holder", schedule="@manually", command="sleep 600", locks=["db"])
+        self.trigger("holder")
+        waits = {"lock": {"locks": ["db"]}, "approval": {"approval": True},
+                 "retry": {"command": "false", "retry_policy": {"max_attempts": 2, "initial_interval": "1m"}},
+                 "rollout": {"placement": {"hosts": ["web-*"], "all": True}, "rollout": {"at_once": 1, "wait_between": "5m"}}}
+        for name, more in waits.items():
+            self.node.create(name=name, **{"schedule": "@manually", "command": "true"} | more)
+            self.trigger(name)
+            self.assertEqual(self.shown(name), "waiting", name)
+        listed = self.out("job", "list")
+        self.assertEqual((listed.count("running now"), listed.count("waiting now")), (1, len(waits)))
+
+    def test_a_job_that_cannot_start(self):
+        self.node.create(name="a", schedule="0 3 * * *", command="/opt/bakup.sh")
+        self.node.clock.step(70)
+        self.assertEqual(self.shown("a"), "cannot_start")
+        self.assertRegex(self.out("job", "list"), r" cannot_start\n")
+        self.assertRegex(self.out("job", "get", "a"), r"\nhealth: +cannot_start: .*bakup")
+        self.assertRegex(self.out("status", "--check"), r"Jobs: +1; 1 cannot start\n")
+        self.assertEqual(self.out("job", "list", "--health", "ok", "-o", "name"), "a\n")
+        self.assertEqual(self.node.get("/api/v1/jobs?state=attention").json["jobs"], [])
+
+        self.ctl("job", "pause", "a")
+        self.assertEqual(self.shown("a"), "paused")
+        self.ctl("job", "resume", "a")
+        self.node.patch("/api/v1/jobs/a", {"command": "true"})
+        self.assertEqual(self.shown("a"), "no_runs")
+
+    def test_a_job_that_always_overlaps(self):
+        self.node.create(name="a", schedule="* * * * *", command="sleep 130")
+        self.node.clock.step(270)
+        self.assertEqual(self.shown("a"), "running")
+        self.node.clock.step(360)
+        self.assertEqual(self.shown("a"), "skipping")
+        self.node.patch("/api/v1/jobs/a", {"command": "sleep 2"})
+        self.node.clock.step(240)
+        self.assertEqual(self.shown("a"), "ok")
+
+    def test_a_deadline_that_a_failure_puts_at_risk(self):
+        self.node.create(name="extract", schedule="36 * * * *", command="true", deadline="20m")
+        self.node.create(name="load", depends_on=["extract"], command="false", retry_policy=ONCE)
+        self.node.clock.step(120)
+        self.assertEqual((self.shown("extract"), self.shown("load")), ("late", "failing"))
+        self.assertRegex(self.out("status"), r"Deadline: extract is at risk, due in \d+m: load ")
+
+
+class Messages(Case):
+    def test_the_report_names_a_deadline_at_risk(self):
+        self.notifier("digest", on=["report"], report_at="00:40", timezone="UTC")
+        self.job("extract", schedule="36 * * * *", deadline="20m")
+        self.job("load", depends_on=["extract"])
+        self.fails("load")
+        report, = wait_for(lambda: self.events("digest"), "the report")
+        self.assertIn("1 open problem, 1 deadline at risk", report["headline"])
+        self.assertIn("may miss its deadline", report["report"])
+
+    def test_the_alert_for_a_hanging_run_is_announced(self):
+        self.job("a", before=f"sleep 1; [ ! -e {self.folder}/hangs ] || sleep 900;", schedule="* * * * *")
+        self.node.clock.step(630)
+        self.fails("hangs")
+        self.node.clock.step(60)
+        self.assertEqual([alert["state"] for alert, in self.problems("alert")], ["waiting"])
+        self.node.clock.step(240)
+        self.assertEqual([event["event"] for event in self.events()], ["running_too_long"])
+
+
+if __name__ == "__main__":
+    unittest.main()
