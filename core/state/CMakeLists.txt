@@ -1,1 +1,1 @@
-chronos_module(state USES chronos_base chronos_plugin PkgConfig::CRYPTO PkgConfig::ZSTD)
+chronos_module(state USES chronos_base chronos_plugin chronos_schedule PkgConfig::CRYPTO PkgConfig::ZSTD)

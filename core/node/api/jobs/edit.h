@@ -62,7 +62,7 @@ struct edit {
     struct buffer overrides;   /* of a trigger; empty if there are none */
     struct buffer only_hosts;  /* of a trigger: texts; empty: all hosts of the job */
     struct given_values given; /* of a trigger */
-    struct run_wait wait;      /* of a trigger, until it has begun to wait */
+    struct api_wait wait;      /* of a trigger, until it has begun to wait */
     uint64_t serial;           /* of the job of a trigger */
     struct {
         bool agreed;   /* the executor has accepted the config */

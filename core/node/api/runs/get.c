@@ -139,7 +139,7 @@ static void on_waited(struct operation *operation)
 
 /* OK: the request gets an answer. */
 static enum status begin_waiting(struct api *api, const struct http_request *request, const struct wanted_run *run,
-                                 const struct run_wait *wait, struct error *err)
+                                 const struct api_wait *wait, struct error *err)
 {
     struct wanted_run *kept = malloc(sizeof *kept);
     if (kept == NULL)
@@ -170,7 +170,7 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
     static const char *const known[] = {"consistent", "overview", "wait", NULL};
     struct api *api = arg;
     struct wanted_run run = {.has_overview = false};
-    struct run_wait wait = {.ms = 0};
+    struct api_wait wait = {.ms = 0};
     struct error err;
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)

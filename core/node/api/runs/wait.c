@@ -28,7 +28,7 @@ struct run_waits {
     uv_timer_t timer;
 };
 
-enum status run_wait_read(const struct api *api, const struct http_request *request, struct run_wait *ret,
+enum status run_wait_read(const struct api *api, const struct http_request *request, struct api_wait *ret,
                           struct error *err)
 {
     char text[DURATION_TEXT_SIZE];
@@ -118,7 +118,7 @@ static void look_soon(struct run_waits *waits, struct waiting *waiting)
     timer_start(&waits->timer, on_timer, 0, 0);
 }
 
-enum status run_wait_start(struct operation *operation, const struct run_wait *wait, const struct id *run,
+enum status run_wait_start(struct operation *operation, const struct api_wait *wait, const struct id *run,
                            void (*done)(struct operation *operation), struct error *err)
 {
     struct api *api = operation->api;

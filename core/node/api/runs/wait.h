@@ -8,16 +8,16 @@
 
 enum { RUN_WAIT_MAX_MS = 10 * 60 * 1000 };
 
-struct run_wait {
+struct api_wait {
     int64_t ms; /* 0: the request does not wait */
     struct bearer bearer;
 };
 /* For the request whose handler runs. MALFORMED. */
-must_use enum status run_wait_read(const struct api *api, const struct http_request *request, struct run_wait *ret,
+must_use enum status run_wait_read(const struct api *api, const struct http_request *request, struct api_wait *ret,
                                    struct error *err);
 /* OK: `done` follows, and answers and ends the operation. It does not follow if the client has left or has lost its
  * right to see the run: this module ends the operation then. A waiting request counts as a follower of output. */
-must_use enum status run_wait_start(struct operation *operation, const struct run_wait *wait, const struct id *run,
+must_use enum status run_wait_start(struct operation *operation, const struct api_wait *wait, const struct id *run,
                                     void (*done)(struct operation *operation), struct error *err);
 
 struct run_waits *run_waits_new(struct api *api); /* NULL: no memory */
