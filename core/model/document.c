@@ -236,8 +236,8 @@ static void refuse_absent_executor(struct parsing *p, const char *key, const cha
     else
         field_refuse(
             &p->fields, key,
-            "this node does not have the executor \"%.*s\"; known: %s; add others to executors in chronos.yaml%s", size,
-            name, known[0] != '\0' ? known : "none",
+            "this node does not have the executor \"%.*s\"; known: %s; if a node that has it is down, start that node; otherwise add it to executors in chronos.yaml%s",
+            size, name, known[0] != '\0' ? known : "none",
             job_has_hosts(p->input) ? " (a node checks and masks the config, also for hosts)" : "");
     p->code = STATUS_EXECUTOR_UNKNOWN;
 }

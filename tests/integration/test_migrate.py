@@ -75,7 +75,7 @@ class Files(CtlCase):
         out, err = self.ctl("migrate", "crontab", "-", stdin="0 0 * * * a\n@reboot b\nMAILTO=x\n0 0 * * * c \\\n")
         kinds = re.findall(r"^chronosctl: standard input(?::\d+)?: (?:\w+: )?(note|warning): ", err, re.MULTILINE)
         self.assertEqual(len(kinds), len(err.splitlines()) - 1, err)
-        self.assertTrue(err.endswith("0 of 3 jobs are disabled\n"), err)
+        self.assertTrue(err.endswith("converted 3 jobs\n"), err)
         self.assertEqual(kinds, ["note"] * 4 + ["warning"] * 3, err)
         self.assertIn("# note: the jobs run on any node", out)
 

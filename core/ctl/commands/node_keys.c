@@ -85,7 +85,7 @@ void node_keys_tell_removed(const cJSON *keys, const char *name)
         complain(NULL, "  the key in secrets.key_file");
     tell_names("the variables", secrets, "chronosctl variable set NAME");
     tell_names("the API tokens", json_get(pin, "tokens"), "chronosctl token delete NAME");
-    complain(NULL, "  the key that hosts trust: chronosctl host key rotate");
+    complain(NULL, "  the key with which nodes identify themselves to agents: chronosctl host key rotate");
     complain(NULL, "  passwords and URLs in jobs and notifiers, and the secrets of auth.users and auth.oidc");
 }
 

@@ -225,9 +225,13 @@ static void show_summary(const struct migration *migration)
     }
     if (migration->left_out > 0)
         buffer_appendf(&rest, "; %zu more left out", migration->left_out);
-    complain(migration->label, "%zu of %zu job%s %s disabled%s", disabled, migration->count,
-             migration->count == 1 ? "" : "s", disabled == 1 || migration->count == 1 ? "is" : "are",
-             rest.size > 0 ? rest.data : "");
+    if (disabled == 0)
+        complain(migration->label, "converted %zu job%s%s", migration->count, migration->count == 1 ? "" : "s",
+                 rest.size > 0 ? rest.data : "");
+    else
+        complain(migration->label, "%zu of %zu job%s %s disabled%s", disabled, migration->count,
+                 migration->count == 1 ? "" : "s", disabled == 1 || migration->count == 1 ? "is" : "are",
+                 rest.size > 0 ? rest.data : "");
     buffer_deinit(&rest);
 }
 

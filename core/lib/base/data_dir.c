@@ -91,8 +91,8 @@ static enum status check_marker(const char *path, const char *text, const char *
         return error_set(
             err, STATUS_INVALID,
             "%s: the directory was written with storage.backend: %s, not %s; set it back, or move the data with "
-            "`chronos store convert`",
-            path, written_by, backend);
+            "`chronos store convert --to %s`, followed by the data directory",
+            path, written_by, backend, backend);
     return STATUS_OK;
 }
 

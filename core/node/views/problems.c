@@ -325,7 +325,12 @@ static void say_failure(char text[HEALTH_REASON_SIZE], const struct problem_owne
         say(text, " (the last run %s)", last);
     if (is_work && owner->disabled_reason == DISABLED_FAILURES && !owner->is_enabled)
         say(text, ", and is disabled by disable_on_failure");
-    say_why(text, part);
+
+    /* The error of a timeout begins with the words of its status. */
+    if (part->status == RUN_TIMEOUT && strncmp(part->error, text, strlen(text)) == 0)
+        say(text, "%s", part->error + strlen(text));
+    else
+        say_why(text, part);
 }
 
 /* The error of a run on all hosts names those that missed it. Level 3 has left that in the run. */

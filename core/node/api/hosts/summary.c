@@ -197,25 +197,33 @@ static bool find_least_lack(const struct host_table *table, const struct job_spe
     return is_placed;
 }
 
-static bool has_tagged_node(const struct api *api, const struct job_spec *spec)
+/* `team` NULL: only the job's own placement counts. */
+static bool has_tagged_node(const struct api *api, const struct job_spec *spec, const struct team *team)
 {
     struct cluster_status cluster;
     struct state_view view;
     struct node_row node;
     struct error ignored; /* a node without a readable row gets no runs */
-    uint32_t found = 0;
+    bool is_found = false;
     cluster_status_get(api->config.cluster, &cluster);
     if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return true;
-    for (uint32_t m = 0; m < cluster.member_count && found < spec->node_tag_count; m++) {
-        found = 0;
-        if (state_get_node(&view, cluster.members[m].name, &node, &ignored) != STATUS_OK)
-            continue;
-        for (uint32_t i = 0; i < spec->node_tag_count; i++)
-            found += node_has_tag(&node, spec->node_tags[i]);
-    }
+    for (uint32_t m = 0; m < cluster.member_count && !is_found; m++)
+        if (state_get_node(&view, cluster.members[m].name, &node, &ignored) == STATUS_OK)
+            is_found = node_is_selected(&node, spec, team);
     state_view_end(&view);
-    return found >= spec->node_tag_count;
+    return is_found;
+}
+
+static void warn_of_team_nodes(const struct api *api, const struct job_spec *spec, const struct team *team,
+                               struct warnings *warnings)
+{
+    if (team == NULL || spec_named_node(spec) == NULL)
+        return;
+    if (has_tagged_node(api, spec, NULL) && !has_tagged_node(api, spec, team))
+        warnings_add(warnings, "no_node_matches", "/placement/node",
+                     "node \"%s\" lacks the node_tags of the team \"%s\", so the job cannot run; choose another node",
+                     spec_named_node(spec), team->name);
 }
 
 /* Of a job on nodes that asks for an unknown node, or for the tags of hosts. */
@@ -223,13 +231,13 @@ static void warn_of_tags(const struct api *api, const struct scope *scope, const
                          struct warnings *warnings)
 {
     const struct host_entry *host;
-    if (spec_named_node(spec) != NULL && !has_tagged_node(api, spec)) {
+    if (spec_named_node(spec) != NULL && !has_tagged_node(api, spec, NULL)) {
         warnings_add(warnings, "no_node_matches", "/placement/node",
                      "no node is named \"%s\"%s, so the job cannot run; see the column NODE of chronosctl node list",
                      spec_named_node(spec), spec->node_tag_count > 1 ? " and has these tags" : "");
         return;
     }
-    if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec))
+    if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec, NULL))
         return;
     const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0;
@@ -245,7 +253,7 @@ void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, str
 {
     if (spec->node_tag_count == 0 || job_runs_on_hosts(&spec->rules))
         return;
-    if (!has_tagged_node(api, spec))
+    if (!has_tagged_node(api, spec, NULL))
         warnings_add(warnings, "no_node_matches", "/placement/tags",
                      "no node has these tags, so the job cannot run; compare them with chronosctl node list");
 }
@@ -274,6 +282,7 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
     const struct job_spec *spec = &job->spec;
     if (!job_runs_on_hosts(&spec->rules)) {
         warn_of_tags(api, scope, spec, warnings);
+        warn_of_team_nodes(api, spec, team, warnings);
         return;
     }
     const bool is_command = strcmp(spec->executor, "shell") == 0;
