@@ -98,7 +98,7 @@ node=$!
 cd "$root"
 server=${CHRONOS_SERVER_HTTP_ADDRESS:-127.0.0.1:8080}
 url=http://$server
-ctl() { "$build/bin/chronosctl" --server "$url" "$@"; }
+ctl() { CHRONOSCTL_LAYOUT=people "$build/bin/chronosctl" --server "$url" "$@"; }
 
 is_port_taken() {
     python3 -c 'import socket, sys; socket.create_connection((sys.argv[1].strip("[]"), sys.argv[2]), 2)' "${server%:*}" "${server##*:}" 2>/dev/null
@@ -182,7 +182,7 @@ Try next, in another terminal:
   $shown job list
   $shown job upcoming hello
   $shown run list --job hello
-  $shown job trigger hello
+  $shown job trigger hello --wait
   $shown job create --name nightly --schedule '0 4 * * *' --timezone Europe/Berlin --command 'echo good night'
   curl -s $url/metrics
 END

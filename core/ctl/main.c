@@ -5,6 +5,9 @@
 #include <unistd.h>
 
 #include "ctl/arguments/guess.h"
+#include "ctl/client/resolve.h"
+#include "ctl/terminal/people.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "ctl/client/servers.h"
 #include "lib/base/json_get.h"
@@ -26,32 +29,52 @@ static const char default_server[] = "http://127.0.0.1:8080";
 /* A job has too many flags for a first look. A pipe gets all of them, for grep and for scripts. */
 static void append_common_job_help(struct invocation *invocation, const struct command *command)
 {
-    static const char *const common[] = {"name",           "schedule",    "timezone", "command",   "env",
-                                         "user",           "webhook",     "hosts",    "placement", "max-attempts",
-                                         "retry-interval", "run-timeout", "deadline", "notify",    "concurrency",
-                                         "lock",           "depends-on",  "tag",      "file",      "dry-run"};
-    enum { COUNT = sizeof common / sizeof *common };
-    struct flag flags[COUNT + 1] = {END_OF_FLAGS};
+    const char *examples = "  chronosctl job create report --schedule '0 4 * * *' --command 'make report'\n"
+                           "  chronosctl job create -f jobs.yaml\n";
+    if (command == &command_job_update)
+        examples = "  chronosctl job update report --schedule '30 2 * * *'\n"
+                   "  chronosctl job update report --run-timeout 10m --add-notify chat\n";
+
+    buffer_appendf(&invocation->out,
+                   "Usage: chronosctl job %s %s [FLAG]...\n\n%s.\n\nExamples:\n%s\n"
+                   "What:\n"
+                   "  --command CMD           command for the shell\n"
+                   "  --webhook URL           URL to call, instead of a command\n"
+                   "  --env KEY=VALUE         environment variable of the command; repeatable\n"
+                   "  --file FILE             YAML or JSON file, instead of flags\n"
+                   "When:\n"
+                   "  --schedule EXPR         such as '0 4 * * *', '@every 5m' or @manually\n"
+                   "  --timezone ZONE         time zone of the schedule, such as Europe/Berlin\n"
+                   "Where:\n"
+                   "  --node NODE             run only on this node\n"
+                   "  --hosts HOSTS           run on a machine with an agent, such as 'web-*'\n"
+                   "  --user USER             user that the command runs as\n"
+                   "On failure:\n"
+                   "  --notify NOTIFIER       send alerts through this notifier; repeatable\n"
+                   "  --max-attempts N        attempts for each run, including the first\n"
+                   "  --run-timeout DURATION  end an attempt that takes longer, such as 10m\n"
+                   "\nAll flags: chronosctl help job %s\n",
+                   command->name, command->operands, command->summary, examples, command->name);
+}
+
+static void append_command_help(struct invocation *invocation, const struct command *command)
+{
     struct command_set set = *invocation->set;
-    struct command brief = *command;
-    for (size_t i = 0; i < COUNT; i++)
-        flags[i] = *arguments_flag(command, common[i]);
-    brief.flags = flags;
-    brief.sections = NULL;
-    set.global_flags = NULL;
-    help_command(&set, &brief, &invocation->out);
-    buffer_appendf(&invocation->out, "\nThese are the common flags. chronosctl help job %s lists all.\n",
-                   command->name);
+    if (invocation->for_people)
+        set.global_flags = NULL;
+    help_command(&set, command, &invocation->out);
+    if (invocation->for_people)
+        buffer_append_string(&invocation->out, "\nFlags of every command, such as --server: chronosctl help --all\n");
 }
 
 static void append_help(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
-    if (invocation->out_is_terminal &&
+    if (invocation->for_people &&
         (arguments->command == &command_job_create || arguments->command == &command_job_update))
         append_common_job_help(invocation, arguments->command);
     else if (arguments->command != NULL)
-        help_command(invocation->set, arguments->command, &invocation->out);
+        append_command_help(invocation, arguments->command);
     else if (arguments->group != NULL)
         help_group(invocation->set, arguments->group, &invocation->out);
     else
@@ -183,6 +206,18 @@ static enum status give_token(struct invocation *invocation, struct error *err)
     return status;
 }
 
+/* -o asks for a released form, and --wide for everything. `top` counts the lines of its tables, and an assistant reads
+ * the output of `mcp`. */
+static void limit_layout(struct invocation *invocation, bool has_format)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool is_plain = has_format || arguments->command == &command_top || arguments->command == &command_mcp;
+    if (is_plain)
+        complain_for_people(false);
+    if (is_plain || arguments_has(arguments, "wide"))
+        invocation->for_people = false;
+}
+
 static int run(struct invocation *invocation)
 {
     struct error err;
@@ -194,6 +229,7 @@ static int run(struct invocation *invocation)
         arguments_add(invocation->set, &invocation->arguments, "wide", NULL);
         format = NULL;
     }
+    limit_layout(invocation, format != NULL);
     if (!parse_format(format, &invocation->format))
         return complain_usage("--output %s: use table, json, yaml or name%s", format,
                               means_wide ? "; some commands have --wide" : "");
@@ -211,6 +247,9 @@ static int run(struct invocation *invocation)
     bool is_set = give_files(invocation, &err) == STATUS_OK && give_token(invocation, &err) == STATUS_OK;
     const bool watches = arguments_switch(arguments, "watch", false) && arguments->command != &command_top;
     int code = is_set ? aliases_prepare(invocation) : complain_usage("%s", err.message);
+    auto_json cJSON *whole_ids = cJSON_CreateObject(); /* the arguments point into it */
+    if (code == EXIT_CODE_OK)
+        code = resolve_short_ids(invocation, whole_ids);
     if (code == EXIT_CODE_OK)
         code = (watches ? watch_run : arguments->command->run)(invocation);
     client_free(invocation->client);
@@ -223,6 +262,11 @@ int main(int argc, char **argv)
     struct error err;
     int code = EXIT_CODE_OK;
     struct guess_memory guessed = {.size = 0};
+    struct people_streams streams;
+    if (people_choose(&streams, &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    invocation.for_people = streams.output;
+    complain_for_people(streams.errors);
     if (guess_parse(invocation.set, argc, argv, &guessed, &invocation.arguments, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     invocation.now_ms = clock_wall_ms();

@@ -48,7 +48,7 @@ def compile_into(packed, commit, options, targets):
     with tempfile.TemporaryDirectory(prefix="chronos-release-") as folder:
         git("archive", "-o", f"{folder}/sources.tar", commit)
         steps = (["tar", "-xf", "sources.tar"], ["cmake", "-G", "Ninja", "-B", "build", *options], ["ninja", "-C", "build", "-j", jobs, *targets],
-                 ["tar", "-cf", f"{packed}.new", "build/bin", "build/lib"])
+                 ["mkdir", "-p", "build/lib"], ["tar", "-cf", f"{packed}.new", "build/bin", "build/lib"])
         for step in steps:
             done = subprocess.run(step, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             if done.returncode != 0:
@@ -60,8 +60,11 @@ def build(commit, *targets):
     """Builds the node of that commit and further targets, or takes them from the cache.
 
     Returns a folder with bin/ and lib/, which lasts as long as the test module."""
+    return build_only(commit, ["chronos", *targets, *PLUGINS])
+
+
+def build_only(commit, targets):
     options = ["-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0", "-DCHRONOS_TESTS=OFF", f"-DCHRONOS_PLUGINS={';'.join(PLUGINS)}"]
-    targets = ["chronos", *targets, *PLUGINS]
     system = [os.uname().machine, Path("/etc/os-release").read_text(), subprocess.check_output(["cc", "--version"])]
     key = hashlib.sha256(repr([git("rev-parse", commit).stdout, options, targets, system]).encode()).hexdigest()
     packed = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / f"chronos-tests/releases/{key}.tar"

@@ -440,7 +440,7 @@ class Executions(CtlCase):
     def test_colour(self):
         self.node.create(name="x", schedule="@manually", command="true")
         self.out("job", "trigger", "x", "--wait")
-        green = b"\x1b[32msuccess\x1b[0m"
+        green = b"\x1b[32msucceeded\x1b[0m"
         self.assertIn(green, self.on_a_terminal("execution", "list"))
         self.assertNotIn(b"\x1b", self.on_a_terminal("execution", "list", environment={"NO_COLOR": "1"}))
         self.assertNotIn(b"\x1b", self.on_a_terminal("execution", "list", environment={"TERM": "dumb"}))

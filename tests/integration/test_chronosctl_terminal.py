@@ -23,9 +23,9 @@ class Terminal(CtlCase):
         commands = ["job get a", "job list", "job export", "job versions a", "job explain a", "audit list", "audit export", "status", "pause list",
                     "variable get V", "notifier get n", "execution list", f"execution get {run}", f"execution output {run}"]
         for command in commands:
-            for form in ["table", "yaml", "json"] + ["csv"] * (command == "execution list"):
+            for form in [None, "table", "yaml", "json"] + ["csv"] * (command == "execution list"):
                 with self.subTest(command=command, form=form):
-                    shown = self.on_a_terminal(*command.split(), "-o", form, environment={"NO_COLOR": "1"}).decode()
+                    shown = self.on_a_terminal(*command.split(), *(["-o", form] if form else []), environment={"NO_COLOR": "1"}).decode()
                     self.assertNotRegex(shown, UNSAFE)
 
         piped = self.out("audit", "export")

@@ -302,6 +302,7 @@ class Fleet(CtlCase):
         stray, = wait_for(lambda: self.entries("search=stray"), "the copied marker")
         self.assertEqual((stray["job"], stray["groups"][0]["reason"]), (None, "comment"))
         self.assertIn("its line goes back to cron on 2 hosts", self.ctl("job", "delete", second)[1])
+        self.assertIn("could do the work twice", self.err("job", "restore", second, code=REFUSED))
         for host in (away, edited):
             self.assertNotIn("#chronos", host.files()["gone"])
             self.assertEqual(self.node.delete(f"/api/v1/hosts/{host.name}").status, 204)

@@ -4,13 +4,13 @@
 import os
 import re
 import shlex
-import subprocess
 import unittest
 
-from harness import BUILD, DEADLINE_S, ROOT, wait_for
+from harness import BUILD, ROOT, wait_for
 from joining import JoinCase
 from manual import Page
 from shown_output import missing_line
+from terminal import UNWRAPPED, run_on_terminal
 
 README, GUIDE = Page("../README.md"), Page("guides/getting-started.md")
 
@@ -22,8 +22,7 @@ class FirstSteps(JoinCase):
     def shell(self, script, code=0):
         node = self.first
         environment = {"PATH": f"{BUILD / 'bin'}:{os.environ['PATH']}", "HOME": str(node.work), "CHRONOSCTL_SERVER": node.address()}
-        done = subprocess.run(["sh", "-ec", script.replace("127.0.0.1:8080", node.address())], cwd=node.work, env=environment, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * DEADLINE_S)
+        done = run_on_terminal(["sh", "-ec", script.replace("127.0.0.1:8080", node.address())], UNWRAPPED, cwd=node.work, env=environment)
         self.assertEqual(done.returncode, code, done)
         return done.stdout
 
@@ -35,7 +34,7 @@ class FirstSteps(JoinCase):
         node.config, node.arguments = None, shlex.split(start)[1:]
         node.start()
         self.assertIn("reader", self.shell(plugin["job create"]))
-        self.assertIn("backup done", self.shell(README["Chronos"]["job create"]))
+        README["Chronos"].shows("job create", self.shell(README["Chronos"]["job create"]))
 
         (node.work / "jobs.yaml").write_text(file["name: disk-report"])
         self.shell(file["job apply"])

@@ -5,6 +5,9 @@
     <!-- example -->                   run the next block
     <!-- example: exit 4 -->           run it, and expect this exit code
     <!-- example: file jobs.yaml -->   save it as a file
+    <!-- example: plain -->            run it with a pipe; also "plain, exit 4"
+
+The other blocks run on a terminal, so they show the layout for people.
 """
 import os
 import re
@@ -16,9 +19,10 @@ from harness import BUILD, DEADLINE_S, ROOT, Node, Receiver, TestCase, wait_for
 from manual import Page
 from releases import LEVEL
 from shown_output import missing_line
+from terminal import UNWRAPPED, run_on_terminal
 
 BODY = r"(?:(?! *```\n).*\n)*"
-EXAMPLE = re.compile(r"<!-- example(?:: exit (?P<code>\d+)|: file (?P<file>\S+))? -->\s*"
+EXAMPLE = re.compile(r"<!-- example(?P<plain>: plain)?(?:[:,] exit (?P<code>\d+)|: file (?P<file>\S+))? -->\s*"
                      rf"```\w+\n(?P<body>{BODY}) *```\n(?:\s*```text\n(?P<output>{BODY}))?")
 
 
@@ -31,7 +35,7 @@ class Examples(TestCase):
         receiver = self.enterContext(Receiver())
         directory = node.work / "reader"
         directory.mkdir()
-        environment = {"PATH": f"{BUILD / 'bin'}:{os.environ['PATH']}", "HOME": str(directory), "CHRONOSCTL_SERVER": node.address()}
+        environment = {"PATH": f"{BUILD / 'bin'}:{os.environ['PATH']}", "HOME": str(directory), "TZ": "UTC", "CHRONOSCTL_SERVER": node.address()}
 
         for example in examples:
             body = textwrap.dedent(example["body"]).replace("127.0.0.1:8080", node.address())
@@ -41,8 +45,11 @@ class Examples(TestCase):
                 file.parent.mkdir(parents=True, exist_ok=True)
                 file.write_text(body)
                 continue
-            done = subprocess.run(["sh", "-ec", body], cwd=directory, env=environment, text=True, stdin=subprocess.DEVNULL,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * DEADLINE_S)
+            if example["plain"]:
+                done = subprocess.run(["sh", "-ec", body], cwd=directory, env=environment, text=True, stdin=subprocess.DEVNULL,
+                                      stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * DEADLINE_S)
+            else:
+                done = run_on_terminal(["sh", "-ec", body], UNWRAPPED, cwd=directory, env=environment)
             with self.subTest(body):
                 self.assertEqual(done.returncode, int(example["code"] or 0), done.stdout)
                 self.assertIsNone(missing_line(example["output"] or "", done.stdout), f"the command printed:\n{done.stdout}")

@@ -6,12 +6,14 @@ import hashlib
 import json
 import os
 import re
+import subprocess
 import time
 import unittest
 import urllib.parse
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
+from ctl import CTL
 from harness import DEADLINE_S, Node, TestCase, rfc3339, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
@@ -79,6 +81,15 @@ class Scopes(Case):
     def tearDown(self):
         for pause in self.must(self.root, "GET", f"{PAUSES}?limit=1000")["pauses"]:
             self.must(self.root, "DELETE", f"{PAUSES}/{pause['id']}")
+
+    def test_resume_fails_in_a_pause_that_the_team_cannot_see(self):
+        self.must(self.a, "POST", JOBS, job("ours", "a"))
+        self.must(self.b, "POST", JOBS, job("theirs", "b"))
+        self.pause(self.root, jobs=["ours", "theirs"])
+        for who, code in (self.a, 1), (self.root, 0):
+            done = subprocess.run([CTL, "-s", self.node.address(), "job", "resume", "ours"], capture_output=True, text=True,
+                                  env={"CHRONOS_TOKEN": who["Authorization"].split()[1]}, timeout=DEADLINE_S)
+            self.assertEqual((done.returncode, "ask an administrator" in done.stderr, self.is_paused("ours")), (code, code == 1, code == 1))
 
     def test_a_pause_stops_no_job_outside_of_its_scope(self):
         names = ["keep", "deleted", "renamed", "moved"]

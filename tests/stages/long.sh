@@ -159,6 +159,7 @@ part_packages() { # the Debian packages under systemd: installation, upgrade and
 
 part_upgrade() { # from the packages of the newest release: one node with an adopted line, and a cluster with agents, while jobs run
     counted sh packaging/tests/run.sh upgrade
+    check "scripts get the released output of chronosctl" python3 -B tests/integration/released_client.py
 }
 
 part_survival() { # a command lives through a crash, a restart, needrestart and upgrades, on Debian 12 and 13

@@ -150,7 +150,7 @@ class FirstTries(CtlCase):
         for verb in ("create", "update"):
             brief = on_terminal("job", verb, "--help")
             self.assertLess(brief.count("\n"), 70)
-            self.assertIn(f"chronosctl help job {verb} lists all", brief)
+            self.assertIn(f"All flags: chronosctl help job {verb}", brief)
             self.assertIn("--dst-gap", on_terminal("help", "job", verb))
             self.assertIn("--dst-gap", self.out("job", verb, "--help"))
 

@@ -196,6 +196,12 @@ static enum status unknown_flag(const struct scan *scan, const char *word, struc
     if (hint != NULL && is_about_jobs)
         return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given), "unknown flag %s; %s",
                                given, hint->meant);
+    const bool is_job_edit = strcmp(group, "job") == 0 && strcmp(of, "edit") == 0;
+    if (near == NULL && is_job_edit)
+        return error_set_cause(
+            err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
+            "unknown flag %s; job edit opens an editor; to set a field with a flag, use %s job update", given,
+            scan->set->program);
     if (near == NULL && scan->command != NULL && strstr(scan->command->operands, " -- ") != NULL)
         return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
                                "unknown flag %.*s; write -- before the command: %s %s %s %s", (int)size, word,

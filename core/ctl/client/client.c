@@ -26,7 +26,8 @@ enum {
     RETRY_DEFAULT_MS = 1000,
     RETRY_MIN_MS = 100,
     RETRY_MAX_MS = 10000,
-    LIMITED_MAX = 5 /* tries of a request that a limit refuses: some limits do not end by waiting */
+    LEADER_LOST_MS = 5000, /* as on the web page */
+    LIMITED_MAX = 5        /* tries of a request that a limit refuses: some limits do not end by waiting */
 };
 
 struct client {
@@ -38,6 +39,7 @@ struct client {
     bool sent;                        /* the last attempt has sent a part of the request */
     char key_header[KEY_HEADER_SIZE]; /* for the current request; "": no key */
     bool was_reached;                 /* a server has answered an earlier request */
+    bool is_leaderless;               /* the node of the last response */
     bool is_doubtful;                 /* an earlier attempt may still take effect */
     unsigned limited;                 /* number of answers 429 to the current request */
     struct buffer authorization;      /* the complete header line; empty: no token */
@@ -134,6 +136,13 @@ void client_set_withheld(struct client *client, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(client->withheld, sizeof client->withheld, format, args); /* a name and a server fit */
     va_end(args);
+}
+
+bool client_take_leaderless(struct client *client)
+{
+    const bool is_leaderless = client->is_leaderless;
+    client->is_leaderless = false;
+    return is_leaderless;
 }
 
 unsigned client_server_count(const struct client *client)
@@ -254,6 +263,9 @@ static void read_header(struct response *response, const char *line, size_t line
         int64_t seconds = header_number(value, size);
         response->retry_after_ms = seconds < 0 ? RETRY_DEFAULT_MS : (seconds < 3600 ? seconds : 3600) * 1000;
     }
+    if ((value = header_value(line, line_size, "X-Chronos-Leader-Contact-Ms", &size)) != NULL)
+        response->leader_contact_ms = header_number(value, size);
+    response->is_of_node |= header_value(line, line_size, "X-Chronos-Applied-Index", &size) != NULL;
     if ((value = header_value(line, line_size, "X-Chronos-Output-Total", &size)) != NULL)
         response->output_total = header_number(value, size);
     if ((value = header_value(line, line_size, "X-Chronos-Output-Complete", &size)) != NULL)
@@ -370,6 +382,7 @@ static void response_begin(struct response *response)
     buffer_init(&response->body, CLIENT_ANSWER_MAX);
     response->retry_after_ms = -1;
     response->output_total = -1;
+    response->leader_contact_ms = -1;
 }
 
 /* The server's TLS alert about the client's certificate, in OpenSSL's words and in ours; NULL: nothing. With TLS 1.3
@@ -689,6 +702,8 @@ enum status client_call(struct client *client, const struct request *request, st
         sleep_ms(wait_ms);
         client->current = (client->current + 1) % client->server_count; /* another server may know the outcome */
     }
+    const bool has_contact = response.leader_contact_ms >= 0 && response.leader_contact_ms <= LEADER_LOST_MS;
+    client->is_leaderless = response.is_of_node && !has_contact;
     *ret = response;
     return STATUS_OK;
 }

@@ -47,16 +47,18 @@ struct request {
 struct response {
     int status;
     struct buffer body;
-    uint64_t saved;         /* bytes given to request.save or request.piece */
-    char etag[128];         /* "": no header */
-    char next_cursor[384];  /* X-Chronos-Next-Cursor; "": no header */
-    int64_t retry_after_ms; /* -1: no header */
-    int64_t output_total;   /* X-Chronos-Output-Total; -1: no header */
-    bool output_complete;   /* X-Chronos-Output-Complete: true */
-    bool is_problem;        /* application/problem+json */
-    bool is_untold;         /* a server on this machine responded, but did not get the token */
-    bool is_told_for_owner; /* it got the token of client_set_token_of */
-    bool is_of_session;     /* it got the token of client_set_session */
+    uint64_t saved;            /* bytes given to request.save or request.piece */
+    char etag[128];            /* "": no header */
+    char next_cursor[384];     /* X-Chronos-Next-Cursor; "": no header */
+    int64_t retry_after_ms;    /* -1: no header */
+    int64_t output_total;      /* X-Chronos-Output-Total; -1: no header */
+    int64_t leader_contact_ms; /* X-Chronos-Leader-Contact-Ms; -1: no header, as before the first contact */
+    bool is_of_node;           /* it has X-Chronos-Applied-Index */
+    bool output_complete;      /* X-Chronos-Output-Complete: true */
+    bool is_problem;           /* application/problem+json */
+    bool is_untold;            /* a server on this machine responded, but did not get the token */
+    bool is_told_for_owner;    /* it got the token of client_set_token_of */
+    bool is_of_session;        /* it got the token of client_set_session */
     bool is_not_of_owner; /* a server on another machine responded, and did not get the token of client_set_token_of */
     const char *withheld; /* the text of client_set_withheld if no token was sent, borrowed from the client; or NULL */
 };
@@ -87,6 +89,8 @@ must_use enum status client_set_tls(struct client *client, const char *ca_file, 
  * Repeats GET, PUT and DELETE until the timeout while the response is 503 with Retry-After. */
 must_use enum status client_call(struct client *client, const struct request *request, struct response *ret,
                                  struct error *err);
+/* Whether the last response came from a node that has lost its leader. True only once for that response. */
+bool client_take_leaderless(struct client *client);
 unsigned client_server_count(const struct client *client);
 const char *client_server_at(const struct client *client, unsigned index); /* without credentials */
 /* The first server on another machine that is reached without HTTPS; NULL: none. */

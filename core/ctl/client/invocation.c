@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/terminal/people.h"
 #include "model/files/json.h"
 #include "ctl/terminal/show.h"
 
@@ -38,7 +39,15 @@ int invocation_show(struct invocation *invocation, const cJSON *value)
 
 int invocation_table(struct invocation *invocation, struct table *table)
 {
-    table_print(table, invocation->colour, &invocation->out);
+    if (invocation->for_people)
+        table_print_fitted(table, people_width(), invocation->colour, &invocation->out);
+    else
+        table_print(table, invocation->colour, &invocation->out);
     table_deinit(table);
-    return EXIT_CODE_OK;
+    if (!complain_is_for_people() || !client_take_leaderless(invocation->client))
+        return EXIT_CODE_OK;
+
+    const int code = invocation_print(invocation);
+    complain(NULL, "warning: this node has no leader, so the list may be outdated; see chronosctl cluster status");
+    return code;
 }

@@ -29,7 +29,9 @@ struct invocation {
     enum format format;
     bool colour;
     bool out_is_terminal;
-    bool is_captured; /* the caller of the command takes `out`: invocation_print does nothing */
+    bool for_people;   /* the layout of ctl/terminal/people.h; it implies FORMAT_TABLE */
+    struct card *card; /* the open card of ctl/terminal/card.h, or NULL */
+    bool is_captured;  /* the caller of the command takes `out`: invocation_print does nothing */
     int64_t now_ms;
     struct buffer out; /* text for standard output; invocation_print writes it, at the latest at the end */
 };
@@ -40,7 +42,7 @@ int invocation_print(struct invocation *invocation);
 
 /* Prints a value for -o json or -o yaml; `format` must be one of these. */
 int invocation_show(struct invocation *invocation, const cJSON *value);
-/* Prints the table and frees it. */
+/* Prints the table and frees it. People get a warning if the node has lost its leader. */
 int invocation_table(struct invocation *invocation, struct table *table);
 
 #endif

@@ -3,9 +3,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "ctl/terminal/people.h"
 #include "ctl/terminal/show.h"
+#include "ctl/terminal/wrap.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+
+enum { FREE_TEXT_WIDTH_MAX = 200 }; /* for people; no name is as long */
 
 static bool is_shown(const struct listing *listing, const struct column *column)
 {
@@ -18,14 +22,17 @@ void listing_init(struct listing *listing, const struct invocation *invocation, 
 {
     *listing = (struct listing){.invocation = invocation, .layout = layout};
     listing->is_wide = arguments_has(&invocation->arguments, "wide");
+    const char *usual[TABLE_COLUMNS_MAX] = {NULL};
     size_t count = 0;
     for (const struct column *column = layout.columns; column->header != NULL; column++) {
         if (!is_shown(listing, column))
             continue;
         assert(count < TABLE_COLUMNS_MAX);
+        usual[count] = column->usual;
         listing->headers[count++] = column->header;
     }
     table_init(&listing->table, listing->headers);
+    memcpy(listing->table.usual, usual, sizeof usual);
     listing->table.cell_width_max = listing->is_wide ? 0 : layout.cell_width_max;
 }
 
@@ -45,7 +52,14 @@ static void add_cell(struct listing *listing, const struct column *column, const
         cell_string(&cell);
     if (text->failed != STATUS_OK)
         listing->table.text.failed = text->failed;
-    table_cell(&listing->table, cell.style, text->size > 0 ? text->data : column->if_empty);
+
+    const char *shown = text->size > 0 ? text->data : column->if_empty;
+    if (listing->invocation->for_people && text->size > 0) {
+        shown = people_short_id(shown);
+        const bool may_be_cut = listing->layout.cell_width_max > 0 && !wrap_has_command(buffer_bytes(text));
+        listing->table.cell_width_max = may_be_cut ? FREE_TEXT_WIDTH_MAX : 0;
+    }
+    table_cell(&listing->table, cell.style, shown);
 }
 
 void listing_add(struct listing *listing, const cJSON *row)

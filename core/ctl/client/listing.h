@@ -28,6 +28,7 @@ struct column {
     const char *member;
     void (*write)(struct cell *cell); /* NULL: cell_string */
     const char *if_empty;             /* NULL: "-" */
+    const char *usual;                /* people do not get the column if each row has this text; may be NULL */
     enum { SHOWN_ALWAYS, SHOWN_IF_WIDE, SHOWN_IF_WANTED } shown;
 };
 /* clang-format off */

@@ -20,4 +20,7 @@ int resolve_problem(struct invocation *invocation, const char *text, char ret[RE
 /* Whether the text is the id of a problem, or a prefix of one. A job with this name comes before a prefix. */
 bool names_a_problem(struct invocation *invocation, const char *text);
 
+/* Replaces the short ids in the arguments by whole ones, which the object `kept` owns. Returns an exit code. */
+int resolve_short_ids(struct invocation *invocation, cJSON *kept);
+
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -70,6 +71,26 @@ int rest_json(struct invocation *invocation, const char *prefix, const struct re
         memcpy(ret_etag, response.etag, sizeof response.etag);
     response_deinit(&response);
     return code;
+}
+
+cJSON *rest_try(struct invocation *invocation, const struct request *request)
+{
+    struct response response;
+    struct error ignored;
+    if (client_call(invocation->client, request, &response, &ignored) != STATUS_OK)
+        return NULL;
+
+    replace_nul(&response.body);
+    cJSON *json = response.status == 200 ? cJSON_ParseWithLength(response.body.data, response.body.size) : NULL;
+    response_deinit(&response);
+    return json;
+}
+
+cJSON *rest_peek(struct invocation *invocation, const char *collection, const char *segment, const char *tail)
+{
+    auto_buffer struct buffer path = {.data = NULL};
+    api_path(&path, collection, segment, tail);
+    return rest_try(invocation, &(struct request){.method = "GET", .path = path.data});
 }
 
 void api_path(struct buffer *path, const char *collection, const char *segment, const char *tail)

@@ -1,4 +1,4 @@
-/* Sends requests and reports errors. All functions return an exit code. */
+/* Sends requests and reports errors. Most functions return an exit code. */
 #ifndef CHRONOS_CTL_CLIENT_REST_H
 #define CHRONOS_CTL_CLIENT_REST_H
 
@@ -16,6 +16,10 @@ int rest_json(struct invocation *invocation, const char *prefix, const struct re
               char ret_etag[128]);
 /* Parses a response of client_call as JSON. */
 int rest_parse(struct invocation *invocation, const char *prefix, struct response *response, cJSON **ret);
+
+/* For details that a command can do without: the JSON of a response 200, or NULL. They report no failed request. */
+cJSON *rest_try(struct invocation *invocation, const struct request *request);
+cJSON *rest_peek(struct invocation *invocation, const char *collection, const char *segment, const char *tail);
 
 /* Reads all pages of a list, at most `limit` rows (0: all): {"<member>": [...], "next_cursor": ...}. The cursor belongs
  * to the row after the last one. `path` must have no limit and no cursor. */

@@ -53,7 +53,7 @@ extern const struct command command_status, command_top, command_login, command_
     command_completion;
 
 extern const struct command command_job_logs, command_job_pause, command_job_resume, command_job_rename,
-    command_job_clone;
+    command_job_clone, command_job_restore;
 
 extern const struct flag wide_flags[]; /* only --wide */
 extern const struct flag backfill_flags[];

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "ctl/commands/round/inputs.h"
+#include "ctl/commands/run_view.h"
 #include "ctl/terminal/result.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
@@ -18,15 +19,12 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/steps.h"
-#include "ctl/terminal/screen.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/output.h"
 #include "lib/base/json_get.h"
-
-enum { COLUMNS_WITH_IDS = 100 };
 
 enum {
     LIST_DEFAULT = 50,
@@ -273,22 +271,12 @@ static void cell_scheduled(struct cell *cell)
         buffer_appendf(cell->text, ", began %s", began);
 }
 
-static void cell_trigger(struct cell *cell)
+void cell_trigger(struct cell *cell)
 {
     const char *key = json_get_string(json_get(cell->object, "call"), "key");
     cell_string(cell);
     if (key != NULL && json_has_string(cell->object, cell->member, "call"))
         buffer_appendf(cell->text, " %s", key);
-}
-
-/* The screen of --watch cuts long lines. An ID takes 33 columns, and the other cells say more. */
-static bool lacks_room_for_ids(const struct invocation *invocation)
-{
-    unsigned rows, columns;
-    if (!invocation->is_captured || !invocation->out_is_terminal)
-        return false;
-    screen_measure(&rows, &columns);
-    return columns < COLUMNS_WITH_IDS;
 }
 
 static bool differ_in_values(const cJSON *runs)
@@ -318,7 +306,7 @@ static void cell_result_and_values(struct cell *cell)
 int show_executions(struct invocation *invocation, const cJSON *rows)
 {
     static const struct column columns[] = {
-        {"ID", .member = "id", .shown = SHOWN_IF_WANTED},
+        {"ID", .member = "id"},
         {"JOB", .member = "job_name"},
         {"SCHEDULED", .member = "scheduled_time", .write = cell_scheduled},
         {"TRIGGER", .member = "trigger", .write = cell_trigger},
@@ -331,10 +319,10 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
         {"RESULT", .write = cell_result_and_values},
         END_OF_COLUMNS,
     };
-    const bool has_ids = arguments_has(&invocation->arguments, "wide") || !lacks_room_for_ids(invocation);
     const bool shows_values = differ_in_values(rows);
-    const struct layout layout = {
-        .columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_ids, .arg = &shows_values};
+    if (invocation->for_people)
+        return run_view_list(invocation, rows, shows_values);
+    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .arg = &shows_values};
     return listing_show(invocation, layout, rows);
 }
 
@@ -404,8 +392,7 @@ static void note_deleted_runs(const cJSON *answer)
     const bool is_reached = json_get_time(oldest, "scheduled_time", &oldest_ms) && oldest_ms < since_ms;
     time_format(since_ms, time);
     if (is_reached || json_get_string(answer, "next_cursor") == NULL)
-        complain(NULL, "the list is complete only from %.10s %.8s UTC on; retention has deleted earlier runs", time,
-                 time + 11);
+        inform("the list is complete only from %.10s %.8s UTC on; retention has deleted earlier runs", time, time + 11);
 }
 
 static int run_execution_list(struct invocation *invocation)
@@ -436,7 +423,7 @@ static int run_execution_list(struct invocation *invocation)
             append_id(invocation, row);
     if (!limited && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
         json_get_string(answer, "next_cursor") != NULL)
-        complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
+        inform("these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
     if (invocation->format == FORMAT_TABLE)
         note_deleted_runs(answer);
     if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&
@@ -449,13 +436,21 @@ static int run_execution_list(struct invocation *invocation)
 
 /* --- one --- */
 
+static void cell_attempt_time(struct cell *cell)
+{
+    if (cell->invocation->for_people)
+        cell_time(cell);
+    else
+        cell_string(cell);
+}
+
 static void append_attempts(struct invocation *invocation, const cJSON *attempts)
 {
     static const struct column columns[] = {
         {"ATTEMPT", .member = "attempt", .write = cell_count},
         {"NODE", .member = "node_id"},
-        {"STARTED", .member = "started_at"},
-        {"COMPLETED", .member = "completed_at"},
+        {"STARTED", .member = "started_at", .write = cell_attempt_time},
+        {"COMPLETED", .member = "completed_at", .write = cell_attempt_time},
         {"OUTCOME", .member = "outcome", .write = cell_status},
         {"RESULT", .write = cell_result},
         END_OF_COLUMNS,
@@ -506,7 +501,12 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
 {
     const cJSON *member, *attempts = json_get(execution, "attempts");
     const char *output = json_get_string(execution, "output");
-    cJSON_ArrayForEach(member, execution)
+    struct card card;
+    if (invocation->for_people)
+        run_view_begin(invocation, &card, execution);
+    cJSON_ArrayForEach(member, execution) {
+        if (invocation->for_people && run_view_covers(member->string))
+            continue;
         if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0 ||
             strcmp(member->string, "config") == 0)
             append_values(invocation, member, NULL);
@@ -514,15 +514,20 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
                  !says_nothing(execution, member) && strcmp(member->string, "absent_nodes") != 0 &&
                  strcmp(member->string, "variables") != 0) /* the inputs have them */
             append_member(invocation, member);
+    }
     append_values(invocation, run_inputs(execution), execution);
-    append_result_line(invocation, execution);
-    if (cJSON_GetArraySize(attempts) > 0) {
+    if (invocation->for_people)
+        card_end(invocation);
+    else
+        append_result_line(invocation, execution);
+    const bool card_has_attempt = invocation->for_people && is_terminal(execution) && cJSON_GetArraySize(attempts) == 1;
+    if (cJSON_GetArraySize(attempts) > 0 && !card_has_attempt) {
         buffer_append_char(&invocation->out, '\n');
         append_attempts(invocation, attempts);
     }
     if (output == NULL || *output == '\0')
         return;
-    buffer_append_string(&invocation->out, "\noutput:\n");
+    buffer_append_string(&invocation->out, invocation->for_people ? "\nOutput:\n" : "\noutput:\n");
     output_append(&invocation->out, output, strlen(output), invocation->colour);
     if (output[strlen(output) - 1] != '\n')
         buffer_append_char(&invocation->out, '\n');
@@ -563,6 +568,10 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
     struct buffer line;
     if (invocation->format != FORMAT_TABLE)
         return show_execution(invocation, execution);
+    if (invocation->for_people) {
+        run_view_change(invocation, execution, what);
+        return EXIT_CODE_OK;
+    }
     buffer_init(&line, BODY_MAX);
     buffer_appendf(&line, "run %s of job \"%s\" %s: %s", id != NULL ? id : "?", job != NULL ? job : "?", what,
                    status != NULL ? status : "?");

@@ -5,12 +5,15 @@
 #include "ctl/client/invocation.h"
 #include "ctl/client/listing.h"
 
+#define RUNS_IN_SERIES "runs_in_series" /* job history adds this number to a run that stands for several */
+
 bool is_terminal(const cJSON *execution); /* also true for an unknown status, because waiting could never end */
 int get_execution(struct invocation *invocation, const char *id, cJSON **ret);
 int show_executions(struct invocation *invocation, const cJSON *rows); /* a table */
 /* Writers for a run or a host run. */
 void cell_elapsed(struct cell *cell); /* its duration so far */
 void cell_result(struct cell *cell);  /* the most useful part of its result, such as "exit 3" */
+void cell_trigger(struct cell *cell); /* with the key of a call */
 void cell_machine(struct cell *cell); /* its host or its node */
 /* Appends ", " and the error of a run, behind its status: without "cancelled: " if that is the status. */
 void append_run_error(const char *error, const char *status, struct buffer *out);
@@ -35,6 +38,8 @@ enum status follow_output(struct invocation *invocation, const char *id, int64_t
                           bool (*piece)(void *arg, const char *data, size_t size), void *arg);
 /* Prints the output as it comes, until the run has ended. */
 int print_live_output(struct invocation *invocation, const char *id);
+/* The same for one attempt, and ends the last line. It reports failures, and returns the bytes that it has read. */
+int64_t print_attempt_output(struct invocation *invocation, const char *id, int64_t attempt);
 /* Prints the lines of an attempt (0: the newest) with their times. */
 int print_output_lines(struct invocation *invocation, const char *execution, int64_t attempt);
 /* Sleeps a little longer than the last time (`last_ms` 0: the first time); returns the duration. */

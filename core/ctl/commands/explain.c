@@ -9,8 +9,10 @@
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
@@ -202,10 +204,12 @@ static int add_held_calls(struct invocation *invocation, const char *reference, 
 
 static void append_line(struct invocation *invocation, const char *label, const struct buffer *text)
 {
+    const size_t begin = invocation->out.size;
     if (*label != '\0')
         buffer_appendf(&invocation->out, "  %-10s ", label);
     text_append_safe(&invocation->out, text->data != NULL ? text->data : "", text->size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
+    say_wrap(invocation, &invocation->out, begin);
 }
 
 /* Says so if a calendar or a pause leaves out the time `at`. */
@@ -230,7 +234,8 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     buffer_init(&text, TEXT_MAX);
     append_job_time(invocation, answer, member, timezone, &text);
     mark_left_out(invocation, job, json_get_string(answer, member), &text);
-    append_line(invocation, member, &text);
+    const char *label = strcmp(member, "before") == 0 ? "due before" : "due next";
+    append_line(invocation, invocation->for_people ? label : member, &text);
     buffer_deinit(&text);
 }
 
@@ -252,15 +257,11 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
         buffer_append_string(&text, ": ");
     }
     buffer_append_string(&text, words);
-    if (reason != NULL)
+    if (reason != NULL && (!invocation->for_people || detail == NULL))
         buffer_appendf(&text, " (%s)", reason);
     append_line(invocation, "", &text);
-    buffer_clear(&text);
-    buffer_append_string(&text, detail != NULL ? detail : "");
-    if (text.size > 0) {
-        buffer_append_string(&invocation->out, "  ");
-        append_line(invocation, "", &text);
-    }
+    if (detail != NULL && *detail != '\0')
+        say_line(invocation, "  %s", detail);
     buffer_clear(&text);
     cJSON_ArrayForEach(run, runs)
         if (cJSON_IsString(run))
@@ -332,13 +333,32 @@ static void describe_near(struct invocation *invocation, const char *job, const 
     cJSON_Delete(near);
 }
 
-static int show_answer(struct invocation *invocation, const cJSON *answer)
+/* The answer is about the present moment, because there is no earlier due time. False: it is about something else. */
+static bool describe_never_due(struct invocation *invocation, const cJSON *answer)
+{
+    const cJSON *first = cJSON_GetArrayItem(json_get(answer, "answers"), 0);
+    const bool is_before_first = json_has_string(first, "result", "not_a_slot") &&
+                                 json_get_string(first, "before") == NULL && json_get_string(first, "after") != NULL;
+    if (!is_before_first)
+        return false;
+
+    auto_buffer struct buffer time = {.limit = TEXT_MAX};
+    append_job_time(invocation, first, "after", json_get_string(answer, "timezone"), &time);
+    mark_left_out(invocation, json_get_string(answer, "job_id"), json_get_string(first, "after"), &time);
+    say_line(invocation, "%s has not been due yet on its present schedule.", json_get_text(answer, "job_name"));
+    say_line(invocation, "First due: %s", time.size > 0 ? time.data : "");
+    return true;
+}
+
+static int show_answer(struct invocation *invocation, const cJSON *answer, bool is_latest)
 {
     const cJSON *one;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
     const cJSON *answers = json_get(answer, "answers");
     const char *job = json_get_string(answer, "job_id"), *timezone = json_get_string(answer, "timezone");
+    if (invocation->for_people && is_latest && describe_never_due(invocation, answer))
+        answers = NULL;
     cJSON_ArrayForEach(one, answers) {
         describe(invocation, one, timezone);
         append_neighbour(invocation, one == answers->child ? job : NULL, one, "before", timezone);
@@ -399,7 +419,7 @@ static int run_job_explain(struct invocation *invocation)
     if (code == EXIT_CODE_OK && text == NULL)
         code = add_held_calls(invocation, reference, answer);
     if (code == EXIT_CODE_OK)
-        code = show_answer(invocation, answer);
+        code = show_answer(invocation, answer, text == NULL);
     if (code == EXIT_CODE_OK && text == NULL && invocation->format == FORMAT_TABLE &&
         !arguments_has(&invocation->arguments, "host"))
         code = describe_newest_failure(invocation, reference, answer);

@@ -5,8 +5,13 @@
 #include <string.h>
 
 #include "ctl/commands/problem/causes.h"
+#include "ctl/commands/resources.h"
+#include "ctl/terminal/card.h"
+#include "ctl/terminal/wrap.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/warnings.h"
 #include "lib/base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
@@ -16,7 +21,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
-enum { WAITING_MAX = 1000, LINE_MAX = 4096, UNUSUAL_SHOWN = 5 };
+enum { WAITING_MAX = 1000, LINE_MAX = 4096, UNUSUAL_SHOWN = 5, LABEL_WIDTH = 10 };
 #define MINUTE_MS INT64_C(60000)
 
 /* --- reading --- */
@@ -184,15 +189,50 @@ static void append_line(const struct invocation *invocation, struct buffer *out,
     struct buffer safe;
     buffer_init(&safe, LINE_MAX);
     text_append_safe(&safe, text->data, text->size, TEXT_ONE_LINE);
-    buffer_appendf(out, "%-9s ", name);
-    style_append(out, style, invocation->colour, safe.data != NULL ? safe.data : "", safe.size);
-    buffer_append_char(out, '\n');
+    if (invocation->for_people) {
+        style_append(out, style, invocation->colour, name, strlen(name));
+        buffer_appendf(out, "%*s", LABEL_WIDTH - (int)strlen(name), "");
+        wrap_append(out, buffer_bytes(&safe), LABEL_WIDTH, LABEL_WIDTH, people_width());
+    } else {
+        buffer_appendf(out, "%-9s ", name);
+        style_append(out, style, invocation->colour, safe.data != NULL ? safe.data : "", safe.size);
+        buffer_append_char(out, '\n');
+    }
     buffer_deinit(&safe);
 }
 
-static void append_cluster(const struct invocation *invocation, const cJSON *cluster, struct buffer *out)
+/* The node's warning has only the id of a pause. False: the warning is about something else, or cannot be improved. */
+static bool append_pause(struct invocation *invocation, const struct warning *warning, struct buffer *out)
 {
-    const cJSON *nodes = json_get(cluster, "nodes"), *node, *warning;
+    if (!invocation->for_people || strcmp(warning->code, "pause_in_force") != 0 || warning->subject.name == NULL)
+        return false;
+    auto_json cJSON *pause = rest_peek(invocation, "pauses", warning->subject.name, NULL);
+    auto_buffer struct buffer text = {.limit = LINE_MAX};
+    pause_append_scope(&text, pause);
+    if (pause == NULL || text.failed != STATUS_OK)
+        return false;
+
+    buffer_append_string(&text, strcmp(text.data, "all") == 0 ? " jobs, until " : ", until ");
+    if (json_get_string(pause, "until") != NULL)
+        append_exact_time(invocation, json_get_string(pause, "until"), &text);
+    else
+        buffer_appendf(&text, "you end the pause: chronosctl pause delete %s", warning->subject.name);
+    append_line(invocation, out, "Paused:", CELL_BUSY, &text);
+    return true;
+}
+
+static bool is_cluster_whole(const cJSON *cluster)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(cluster, "nodes"))
+        if (!json_has_true(node, "reachable"))
+            return false;
+    return json_get_string(cluster, "leader_id") != NULL && !json_has_true(cluster, "removed");
+}
+
+static void append_cluster(struct invocation *invocation, const cJSON *cluster, struct buffer *out)
+{
+    const cJSON *nodes = json_get(cluster, "nodes"), *node;
     const char *leader = json_get_string(cluster, "leader_id");
     int reachable = 0;
     struct buffer text;
@@ -209,11 +249,14 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
     cJSON_ArrayForEach(node, nodes)
         if (!json_has_true(node, "reachable") && json_get_string(node, "id") != NULL)
             buffer_appendf(&text, ", not %s", json_get_string(node, "id"));
-    append_line(invocation, out,
-                "Cluster:", leader == NULL || reachable < cJSON_GetArraySize(nodes) ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(warning, json_get(cluster, "warnings")) {
+    if (!invocation->for_people || !is_cluster_whole(cluster))
+        append_line(invocation, out,
+                    "Cluster:", leader == NULL || reachable < cJSON_GetArraySize(nodes) ? CELL_BAD : CELL_PLAIN, &text);
+    for (struct warning_reader reader = warnings_of(cluster); warnings_next(&reader);) {
+        if (append_pause(invocation, &reader.warning, out))
+            continue;
         buffer_clear(&text);
-        buffer_append_string(&text, cJSON_IsString(warning) ? warning->valuestring : "");
+        buffer_append_string(&text, reader.text);
         append_line(invocation, out, "Warning:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);
@@ -457,7 +500,7 @@ static void append_counts(const struct invocation *invocation, const struct over
     const int64_t problems = overview_count_problems(overview);
     struct buffer text;
     buffer_init(&text, LINE_MAX);
-    if (overview->starts_per_second >= 0)
+    if (overview->starts_per_second >= 0 && !invocation->for_people)
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
     if (cJSON_HasObjectItem(counts, "open_runs"))
         append_open_runs(json_get(counts, "open_runs"), &text);
@@ -466,7 +509,9 @@ static void append_counts(const struct invocation *invocation, const struct over
     buffer_appendf(&text, ", %" PRId64 " late", overview->late);
     if (overview->late_jobs[0] != '\0')
         buffer_appendf(&text, ": %s", overview->late_jobs);
-    append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
+    const bool has_waiting_runs = cJSON_HasObjectItem(counts, "open_runs") || overview->late > 0;
+    if (!invocation->for_people || has_waiting_runs)
+        append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_clear(&text);
     buffer_appendf(&text, "%" PRId64, jobs);
     if (disabled > 0)
@@ -481,12 +526,56 @@ static void append_counts(const struct invocation *invocation, const struct over
                        problems == 1 ? "problem needs" : "problems need");
     else if (cannot_start == 0)
         buffer_append_string(&text, jobs > 0 ? "; none needs attention" : ""); /* scripts look for these words */
-    append_line(invocation, out, "Jobs:", problems + cannot_start > 0 ? CELL_BAD : CELL_PLAIN, &text);
+
+    /* People have these counts in the headline. */
+    if (!invocation->for_people)
+        append_line(invocation, out, "Jobs:", problems + cannot_start > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
+}
+
+/* "1 problem needs attention (3 jobs, none running, 1 node)" */
+static void append_headline(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
+{
+    static const char *const idle_states[] = {"disabled", "paused"};
+    const cJSON *counts = json_get(overview->attention, "counts"), *open_runs = json_get(counts, "open_runs");
+    const int64_t problems = overview_count_problems(overview), jobs = json_get_int(counts, "jobs", 0);
+    const int64_t running = json_get_int(open_runs != NULL ? open_runs : counts, "running", 0);
+    const int64_t cannot_start = json_get_int(json_get(counts, "shown"), "cannot_start", 0);
+    const int nodes = cJSON_GetArraySize(json_get(overview->cluster, "nodes"));
+    const size_t begin = out->size;
+
+    auto_buffer struct buffer verdict = {.limit = LINE_MAX};
+    if (problems > 0)
+        buffer_appendf(&verdict, "%" PRId64 " %s attention", problems,
+                       problems == 1 ? "problem needs" : "problems need");
+    else if (!is_cluster_whole(overview->cluster))
+        buffer_append_string(&verdict, "The cluster needs attention");
+    if (cannot_start > 0)
+        buffer_appendf(&verdict, "%s%" PRId64 " job%s cannot start", verdict.size > 0 ? "; " : "", cannot_start,
+                       cannot_start == 1 ? "" : "s");
+    if (verdict.size > 0)
+        style_append(out, CELL_BAD, invocation->colour, verdict.data, verdict.size);
+    else
+        buffer_append_string(out, "No problems"); /* not green, because warnings may follow */
+
+    buffer_appendf(out, " (%" PRId64 " job%s, ", jobs, jobs == 1 ? "" : "s");
+    for (size_t i = 0; i < sizeof idle_states / sizeof *idle_states; i++) {
+        const int64_t count = json_get_int(json_get(counts, "health"), idle_states[i], 0);
+        if (count > 0)
+            buffer_appendf(out, "%" PRId64 " %s, ", count, idle_states[i]);
+    }
+    if (running > 0)
+        buffer_append_int(out, running);
+    else
+        buffer_append_string(out, "none");
+    buffer_appendf(out, " running, %d node%s)\n", nodes, nodes == 1 ? "" : "s");
+    say_wrap(invocation, out, begin);
 }
 
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
+    if (invocation->for_people)
+        append_headline(invocation, overview, out);
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
     append_copies(invocation, overview->attention, out);

@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/rollout.h"
+#include "ctl/terminal/people.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/output.h"
 #include "ctl/client/newest_run.h"
@@ -21,15 +22,16 @@ enum { CHUNK_LIMIT = 4 << 20 };
 
 struct following {
     char id[REFERENCE_SIZE];
-    int64_t attempt;     /* 0: the newest one */
-    int64_t offset;      /* position in the output of this attempt */
-    bool complete;       /* the output is complete */
-    bool is_in_line;     /* the last byte was no line end */
-    bool is_polling;     /* the server cannot keep an answer open */
-    bool takes_excerpt;  /* if the node with the output is down */
-    bool is_excerpt;     /* that has happened */
-    int code;            /* of the last print */
-    struct buffer *kept; /* gets the output in place of standard output; NULL: none */
+    int64_t attempt;       /* 0: the newest one */
+    int64_t offset;        /* position in the output of this attempt */
+    bool complete;         /* the output is complete */
+    bool is_in_line;       /* the last byte was no line end */
+    bool is_polling;       /* the server cannot keep an answer open */
+    bool takes_excerpt;    /* if the node with the output is down */
+    bool stops_at_outcome; /* of the attempt, even if its node is lost and the run goes on */
+    bool is_excerpt;       /* that has happened */
+    int code;              /* of the last print */
+    struct buffer *kept;   /* gets the output in place of standard output; NULL: none */
     struct invocation *invocation;
     struct output_filter filter;
 };
@@ -87,6 +89,7 @@ static int print_excerpt(struct invocation *invocation, struct following *follow
 
     following->complete = true;
     following->is_excerpt = true;
+    following->offset = (int64_t)strlen(excerpt);
     return print_piece(invocation, following, excerpt, strlen(excerpt));
 }
 
@@ -183,7 +186,7 @@ static void next_attempt(struct invocation *invocation, struct following *follow
 {
     output_filter_end(&following->filter, &invocation->out);
     if (following->attempt > 0)
-        complain(NULL, "attempt %" PRId64 " begins", attempt);
+        inform("attempt %" PRId64 " begins", attempt);
     following->attempt = attempt;
     following->offset = 0;
     following->complete = false;
@@ -233,6 +236,9 @@ static int follow_step(struct invocation *invocation, struct following *followin
         return code;
     bool ended = is_terminal(execution);
     int64_t newest = newest_attempt(execution);
+    const cJSON *attempts = json_get(execution, "attempts");
+    if (following->stops_at_outcome)
+        ended |= json_get_string(cJSON_GetArrayItem(attempts, cJSON_GetArraySize(attempts) - 1), "outcome") != NULL;
     cJSON_Delete(execution);
     *ret_any = false;
     if (!only_this && newest > following->attempt) {
@@ -274,6 +280,18 @@ int print_live_output(struct invocation *invocation, const char *id)
     return code;
 }
 
+int64_t print_attempt_output(struct invocation *invocation, const char *id, int64_t attempt)
+{
+    struct following following = {
+        .attempt = attempt, .takes_excerpt = true, .stops_at_outcome = true, .filter.colour = invocation->colour};
+    (void)snprintf(following.id, sizeof following.id, "%s", id);
+    (void)follow(invocation, &following); /* it reports its error */
+    output_filter_end(&following.filter, &invocation->out);
+    if (following.is_in_line)
+        buffer_append_char(&invocation->out, '\n');
+    return following.offset;
+}
+
 /* The user has named a job, and does not know which run this is. */
 static void say_which_run(const char *id, const cJSON *run)
 {
@@ -284,7 +302,7 @@ static void say_which_run(const char *id, const cJSON *run)
     int64_t at_ms;
     status = status != NULL ? status : "?";
     buffer_init(&line, CELL_TEXT_MAX);
-    buffer_appendf(&line, "run %s", id);
+    buffer_appendf(&line, "run %s", complain_is_for_people() ? people_short_id(id) : id);
     if ((json_has_string(run, "trigger", "backfill") || json_has_string(run, "trigger", "replay")) &&
         json_get_string(run, "scheduled_time") != NULL)
         buffer_appendf(&line, " (%s, due %.19sZ)", json_get_string(run, "trigger"),
@@ -302,7 +320,7 @@ static void say_which_run(const char *id, const cJSON *run)
         buffer_appendf(&line, "; %s", json_get_string(run, "placement_note"));
     else if (json_get_string(run, "reason") != NULL)
         buffer_appendf(&line, " (%s)", json_get_string(run, "reason"));
-    complain(NULL, "%s", line.data != NULL ? line.data : id);
+    inform("%s", line.data != NULL ? line.data : id);
     buffer_deinit(&line);
 }
 

@@ -13,6 +13,7 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/locks.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
@@ -82,7 +83,7 @@ static void cell_last_date(struct cell *cell)
 }
 
 /* "nightly, report", "tag team=backend", "all" */
-static void append_scope(struct buffer *out, const cJSON *pause)
+void pause_append_scope(struct buffer *out, const cJSON *pause)
 {
     const cJSON *jobs = json_get(pause, "jobs");
     const cJSON *tags = json_get(pause, "tags");
@@ -99,7 +100,7 @@ static void append_scope(struct buffer *out, const cJSON *pause)
 
 static void cell_pause_scope(struct cell *cell)
 {
-    append_scope(cell->text, cell->object);
+    pause_append_scope(cell->text, cell->object);
 }
 
 static void cell_pause_state(struct cell *cell)
@@ -369,6 +370,9 @@ static int delete_one(struct invocation *invocation, enum kind kind, const char 
     response_deinit(&response);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", name);
+    else if (invocation->for_people)
+        say_line(invocation, "%s %s %s", kind == KIND_PAUSE ? "Ended" : "Deleted", kinds[kind].noun,
+                 people_short_id(name));
     else if (invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "%s \"%s\" %s\n", kinds[kind].noun, name, what);
     return EXIT_CODE_OK;
@@ -540,9 +544,11 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
         return show_one(invocation, pause);
     buffer_init(&line, CELL_TEXT_MAX);
     buffer_init(&scope, CELL_TEXT_MAX);
-    append_scope(&scope, pause);
-    buffer_appendf(&line, "pause %s %s: %s%s", id != NULL ? id : "?", what, scope.data,
-                   strcmp(scope.data, "all") == 0 ? " jobs" : "");
+    if (invocation->for_people)
+        id = people_short_id(id);
+    pause_append_scope(&scope, pause);
+    buffer_appendf(&line, "%s %s %s: %s%s", invocation->for_people ? "Pause" : "pause", id != NULL ? id : "?", what,
+                   scope.data, strcmp(scope.data, "all") == 0 ? " jobs" : "");
     if (state != NULL && strcmp(state, "planned") == 0) {
         buffer_append_string(&line, ", from ");
         append_exact_time(invocation, json_get_string(pause, "from"), &line);
@@ -554,8 +560,7 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
         buffer_appendf(&line, "`chronosctl job resume %s` ends it", scope.data);
     else
         buffer_append_string(&line, "`chronosctl pause delete` ends it");
-    text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
-    buffer_append_char(&invocation->out, '\n');
+    say_line(invocation, "%s", line.size > 0 ? line.data : "");
     buffer_deinit(&scope);
     buffer_deinit(&line);
     return EXIT_CODE_OK;

@@ -1,5 +1,6 @@
 /* status: whether anything is wrong. */
 #include "ctl/client/listing.h"
+#include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
@@ -7,19 +8,6 @@
 #include "ctl/commands/problem/mute.h"
 
 enum { STATUS_PROBLEMS = 10 };
-
-/* NULL: no answer, as from an older server. */
-static cJSON *read_drift(struct invocation *invocation)
-{
-    struct response response;
-    struct error ignored;
-    if (client_call(invocation->client, &(struct request){.method = "GET", .path = "/api/v1/drift"}, &response,
-                    &ignored))
-        return NULL;
-    cJSON *answer = response.status == 200 ? cJSON_ParseWithLength(response.body.data, response.body.size) : NULL;
-    response_deinit(&response);
-    return answer;
-}
 
 static void append_drift(struct invocation *invocation, const cJSON *answer)
 {
@@ -83,7 +71,7 @@ static int run_status(struct invocation *invocation)
     int code = overview_read(invocation, STATUS_PROBLEMS, &overview, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON *drift = read_drift(invocation);
+    cJSON *drift = rest_peek(invocation, "drift", NULL, NULL);
     if (invocation->format == FORMAT_TABLE) {
         overview_append(invocation, &overview, &invocation->out);
         mutes_append(invocation, NULL);

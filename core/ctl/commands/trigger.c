@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/commands/run_view.h"
 #include "lib/base/json.h"
 #include "ctl/commands/round/steps.h"
 #include "lib/base/json_get.h"
@@ -289,6 +290,8 @@ static int show_runs(struct invocation *invocation, const cJSON *runs, const cha
 static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *what)
 {
     const cJSON *run;
+    if (invocation->for_people)
+        return run_follow_all(invocation, runs);
     if (invocation->format == FORMAT_TABLE)
         (void)show_runs(invocation, runs, what, false);
     int code = invocation_print(invocation);
@@ -460,7 +463,8 @@ const struct command command_job_trigger = {
                 "chronosctl job trigger nightly --wait && echo done\n"
                 "chronosctl job trigger nightly --config '{\"command\": \"make report FORCE=1\"}'\n",
     .details =
-        "--wait prints the result, then the output, or its beginning and end if it exceeds 64 KiB. With -o, it\n"
+        "On a terminal, --wait names the machine, shows the output as it comes, and ends with the result.\n"
+        "In a pipe, it prints the result, then the output, or its beginning and end if it exceeds 64 KiB. With -o, it\n"
         "prints only the run or its id. For a run on all hosts, it prints equal outputs together. A job with\n"
         "parameter sets (--each) runs once for each set, unless -p selects some sets. --wait then waits for all\n"
         "these runs, and -o prints a list.\n",

@@ -1,5 +1,6 @@
 #include "ctl/terminal/problem.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +9,10 @@
 #include "ctl/client/token_file.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/flags.h"
+#include "ctl/terminal/people.h"
 #include "ctl/terminal/repeats.h"
 #include "ctl/terminal/text.h"
+#include "ctl/terminal/wrap.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
@@ -30,6 +33,17 @@ static void begin(struct buffer *out, const char *prefix)
 }
 
 static struct buffer *captured;
+static bool is_for_people;
+
+void complain_for_people(bool is_wanted)
+{
+    is_for_people = is_wanted;
+}
+
+bool complain_is_for_people(void)
+{
+    return is_for_people;
+}
 
 void complain_into(struct buffer *sink)
 {
@@ -39,6 +53,8 @@ void complain_into(struct buffer *sink)
 static void print(struct buffer *out)
 {
     (void)fflush(stdout); /* keeps the order of standard output and standard error */
+    if (is_for_people)
+        wrap_lines(out, 0, people_width());
     if (captured != NULL)
         buffer_append(captured, out->data, out->size);
     else if (out->failed == STATUS_OK)
@@ -81,6 +97,24 @@ void complain(const char *prefix, const char *format, ...)
     va_start(args, format);
     vcomplain(prefix, format, args);
     va_end(args);
+}
+
+void inform(const char *format, ...)
+{
+    auto_buffer struct buffer text = {.limit = PROBLEM_TEXT_MAX};
+    va_list args;
+    va_start(args, format);
+    buffer_vappendf(&text, format, args);
+    va_end(args);
+
+    struct buffer out = {.limit = 8 * PROBLEM_TEXT_MAX};
+    if (!is_for_people)
+        begin(&out, NULL);
+    else if (text.size > 0)
+        text.data[0] = (char)toupper((unsigned char)text.data[0]);
+    text_append_safe(&out, text.data, text.size, TEXT_ONE_LINE);
+    buffer_append_char(&out, '\n');
+    print(&out);
 }
 
 void complain_lines(const struct buffer *lines)
@@ -328,7 +362,8 @@ void problem_text(const struct arguments *arguments, const char *prefix, const c
     else
         append_strange(out, server, response);
     cJSON_Delete(problem);
-    if (response->status != 401)
+    const bool needs_no_token = arguments != NULL && arguments->command == &command_login;
+    if (response->status != 401 || needs_no_token)
         return;
     append_hint(out, response->withheld);
     if (response->is_of_session)

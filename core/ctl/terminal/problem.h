@@ -19,6 +19,11 @@ enum exit_code {
 /* `prefix` (NULL: none) names the object: "jobs.yaml:3: job \"x\"". Escapes control characters. */
 void complain(const char *prefix, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void complain_lines(const struct buffer *lines); /* as complain for each line; they must be escaped already */
+/* A remark that is neither an error nor a warning. People get it without "chronosctl:". */
+void inform(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Whether standard error has the layout for people, in which messages are wrapped. */
+void complain_for_people(bool is_wanted);
+bool complain_is_for_people(void);
 /* Until it gets NULL, all messages are appended to `sink` instead. */
 void complain_into(struct buffer *sink);
 int complain_error(const char *prefix, const struct error *err); /* returns the matching exit code */

@@ -17,6 +17,17 @@ static void append_words(const cJSON *run, bool has_label, struct buffer *out)
     buffer_append_string(out, has_label ? words.text : words.detail);
 }
 
+const char *result_label(const cJSON *run)
+{
+    const char *supplied = json_get_string(json_get(run, RESULT_DESCRIPTION), "label");
+    if (supplied != NULL)
+        return supplied;
+
+    struct result_words words;
+    result_describe(run, &words);
+    return words.label;
+}
+
 void result_append_text(const cJSON *run, struct buffer *out)
 {
     append_words(run, true, out);

@@ -4,6 +4,7 @@
 
 #include "lib/base/json.h"
 
+const char *result_label(const cJSON *run); /* "timed out"; it may borrow from `run` */
 /* "skipped: the job was paused" */
 void result_append_text(const cJSON *run, struct buffer *out);
 /* For a place that already shows the status: "the job was paused", "waits for approval", or nothing. */

@@ -5,12 +5,21 @@
 #include <string.h>
 
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { INDENT = 2, SCALAR_MAX = 64 << 20 };
 
 static const int64_t second_ms = 1000, minute_ms = 60000, hour_ms = 3600000, day_ms = 86400000;
+
+bool show_read_time(const char *text, int64_t *ret_ms)
+{
+    struct error ignored;
+    if (text == NULL)
+        return false;
+    return time_parse(text, strlen(text), ret_ms, &ignored) == STATUS_OK;
+}
 
 static void largest_unit(int64_t ms, char out[RELATIVE_TEXT_SIZE])
 {

@@ -10,6 +10,8 @@
 #include "ctl/terminal/table.h"
 #include "lib/base/buffer.h"
 
+bool show_read_time(const char *text, int64_t *ret_ms); /* RFC 3339; false also for NULL */
+
 enum { RELATIVE_TEXT_SIZE = 24 };
 /* "in 3m", "2h ago", "now": rounded down to the largest unit of which there are at least two. */
 void show_relative(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE]);

@@ -21,7 +21,8 @@ struct table {
     const char *const *headers;
     size_t column_count;
     size_t widths[TABLE_COLUMNS_MAX];
-    struct buffer text; /* text of all cells */
+    const char *usual[TABLE_COLUMNS_MAX]; /* table_print_fitted drops a column that has only this text; may be NULL */
+    struct buffer text;                   /* text of all cells */
     struct table_cell *cells;
     uint32_t cell_count, cell_capacity;
     size_t cell_width_max; /* longer cells are cut; 0: no limit */
@@ -35,6 +36,10 @@ void table_cell(struct table *table, enum cell_style style, const char *text);
 void table_cellf(struct table *table, enum cell_style style, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void table_print(const struct table *table, bool colour, struct buffer *out);
+/* For people: within `width` columns, so a row may take several lines. fit.c has the rules. */
+void table_print_fitted(const struct table *table, size_t width, bool colour, struct buffer *out);
+/* Likewise a table of labels and values, without its headers. */
+void table_print_card(const struct table *table, size_t width, bool colour, struct buffer *out);
 
 /* Appends text in the colour of a cell, for output without a table. */
 void style_append(struct buffer *out, enum cell_style style, bool colour, const char *text, size_t size);

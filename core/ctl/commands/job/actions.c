@@ -10,6 +10,7 @@
 #include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/selection.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -23,6 +24,14 @@ static int for_each_job(struct invocation *invocation, int (*one)(struct invocat
         code = code == EXIT_CODE_OK ? one_code : code;
     }
     return code;
+}
+
+static void say_deleted(struct invocation *invocation, const char *reference, const cJSON *job)
+{
+    const char *name = json_get_string(job, "name") != NULL ? json_get_text(job, "name") : reference;
+    say_line(invocation, "Deleted %s", name);
+    if (!job_is_of_crontab(job))
+        say_line(invocation, "  An administrator can restore it from the audit log: chronosctl job restore %s", name);
 }
 
 static int delete_job(struct invocation *invocation, const char *text)
@@ -48,9 +57,11 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (code == EXIT_CODE_OK && !cancels)
         open_runs_tell_of_deletion(invocation, job, runs);
     show_warnings(reference, json_get(answer, "warnings"));
+    if (code == EXIT_CODE_OK && invocation->for_people)
+        say_deleted(invocation, reference, job);
     cJSON_Delete(runs);
     cJSON_Delete(job);
-    if (code != EXIT_CODE_OK)
+    if (code != EXIT_CODE_OK || invocation->for_people)
         return code;
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", reference);
@@ -211,7 +222,8 @@ const struct command command_job_delete = {
     .examples = "chronosctl job delete nightly ping\n",
     .details =
         "Active runs continue, unless you add --cancel. Waiting runs are cancelled, and a rollout starts no further host.\n"
-        "If a job was adopted from a crontab line, cron runs that line again.\n",
+        "If a job was adopted from a crontab line, cron runs that line again. An administrator can bring other jobs back\n"
+        "with job restore.\n",
 };
 
 const struct command command_job_enable = {

@@ -9,6 +9,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/migrate/jobs.h"
 #include "ctl/plan/plan.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -361,6 +362,7 @@ static int show_result(struct invocation *invocation, const cJSON *result)
     bool can_start = json_has_true(result, "can_start"), is_table = invocation->format == FORMAT_TABLE;
     if (!is_table && (invocation->format != FORMAT_NAME || can_start))
         return EXIT_CODE_OK;
+    const size_t begin = invocation->out.size;
     buffer_append_string(&invocation->out, is_table ? "job \"" : "");
     text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
     buffer_append_string(&invocation->out, !is_table ? "\n"
@@ -374,6 +376,7 @@ static int show_result(struct invocation *invocation, const cJSON *result)
         show_lines(&invocation->out, can_start ? "  " : "  unknown ", json_get(result, "unknown"));
         show_lines(&invocation->out, "  warning: ", json_get(result, "warnings"));
     }
+    say_wrap(invocation, &invocation->out, begin);
     return invocation_print(invocation);
 }
 

@@ -3,6 +3,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/flag_advice.h"
 #include "ctl/commands/job/secret_urls.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/commands/locks.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
@@ -26,53 +27,46 @@ static void write_schedule_request(const cJSON *job, struct buffer *out)
     buffer_append_char(out, '}');
 }
 
-void show_schedule_in_words(struct invocation *invocation, const char *prefix, const cJSON *job)
+/* NULL: the schedule needs no words, or the request has failed. */
+static cJSON *describe_schedule(struct invocation *invocation, const cJSON *job)
 {
     if (invocation->format != FORMAT_TABLE || json_has_string(job, "schedule", "@manually"))
-        return;
+        return NULL;
 
     auto_buffer struct buffer body = {.limit = JOB_DOCUMENT_MAX};
     write_schedule_request(job, &body);
     if (body.failed != STATUS_OK)
-        return;
+        return NULL;
 
     const struct request request = {.method = "POST", .path = "/api/v1/schedules/validate", .body = body.data};
-    struct response response;
-    struct error ignored;
-    if (client_call(invocation->client, &request, &response, &ignored) != STATUS_OK)
-        return;
-    auto_json cJSON *result = cJSON_ParseWithLength(response.body.data, response.body.size);
-    response_deinit(&response);
-
-    const char *words = json_get_string(result, "description");
-    if (words != NULL)
-        complain(prefix, "schedule: %s (%s)", words, json_get_text(job, "timezone"));
+    return rest_try(invocation, &request);
 }
 
-void show_job_summary(struct invocation *invocation, const cJSON *job)
+int show_job_with_schedule(struct invocation *invocation, const char *prefix, const cJSON *job, const char *what,
+                           const cJSON *overview)
 {
-    if (invocation->format != FORMAT_TABLE || arguments_switch(&invocation->arguments, "dry-run", false))
-        return;
+    auto_json cJSON *schedule = describe_schedule(invocation, job);
+    const char *words = json_get_string(schedule, "description");
+    if (invocation->for_people)
+        job_view_change(invocation, job, what, words, overview, SHOWS_PING_URL);
+    if (complain_is_for_people())
+        return EXIT_CODE_OK;
 
-    auto_buffer struct buffer path = {.data = NULL};
-    api_path(&path, "jobs", json_get_text(job, "name"), "?overview=true&consistent=true");
-    struct response response;
-    struct error ignored;
-    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &ignored) !=
-        STATUS_OK)
-        return;
-    auto_json cJSON *overview = cJSON_ParseWithLength(response.body.data, response.body.size);
-    response_deinit(&response);
-
+    if (words != NULL)
+        complain(prefix, "schedule: %s (%s)", words, json_get_text(job, "timezone"));
     const cJSON *sentence;
     cJSON_ArrayForEach(sentence, json_get(overview, "summary"))
         if (cJSON_IsString(sentence))
             complain(NULL, "summary: %s", sentence->valuestring);
     if (json_get_string(overview, "sandbox_summary") != NULL)
         complain(NULL, "summary: %s", json_get_string(overview, "sandbox_summary"));
+
+    if (invocation->for_people)
+        return EXIT_CODE_OK;
+    return show_job_done(invocation, job, what);
 }
 
-int create_job(struct invocation *invocation, const char *prefix, const cJSON *job)
+int create_job(struct invocation *invocation, const char *prefix, const cJSON *job, bool is_alone)
 {
     const bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
     const struct request request = {.method = "POST",
@@ -80,7 +74,7 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
                                     .repeatable = dry_run,
                                     .once = !dry_run};
     auto_json cJSON *created = NULL;
-    const int code = send_job(invocation, prefix, &request, job, &created, NULL);
+    int code = send_job(invocation, prefix, &request, job, &created, NULL);
     if (code != EXIT_CODE_OK)
         return code;
 
@@ -90,9 +84,14 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
     else
         show_warnings_as_flags(created);
     locks_warn_of_typos(invocation, created);
-    show_schedule_in_words(invocation, prefix, created);
-    if (!is_from_file)
-        show_job_summary(invocation, created);
-    return show_job_done_with_urls(invocation, created, dry_run ? "is valid and would be created" : "created",
-                                   SHOWS_PING_URL);
+
+    auto_json cJSON *overview = NULL;
+    const bool has_summary = is_alone && !dry_run && invocation->format == FORMAT_TABLE;
+    if (has_summary)
+        overview = rest_peek(invocation, "jobs", json_get_text(created, "name"), "?overview=true&consistent=true");
+    code = show_job_with_schedule(invocation, prefix, created, dry_run ? "is valid and would be created" : "created",
+                                  overview);
+    if (is_alone)
+        job_view_check_start(invocation, created);
+    return code;
 }

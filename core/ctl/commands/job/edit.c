@@ -13,6 +13,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/times.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/commands/locks.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
@@ -68,9 +69,7 @@ static int create_from_files(struct invocation *invocation)
             "%s: job create takes only jobs; job apply and job import also take calendars, locks and notifiers",
             manifest.items[0].label);
     for (size_t i = 0; i < manifest.count && code != EXIT_CODE_UNREACHABLE && code != EXIT_CODE_USAGE; i++) {
-        int one = create_job(invocation, manifest.items[i].label, manifest.items[i].json);
-        if (one == EXIT_CODE_OK && manifest.count == 1)
-            show_job_summary(invocation, manifest.items[i].json);
+        int one = create_job(invocation, manifest.items[i].label, manifest.items[i].json, manifest.count == 1);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
     }
     manifest_deinit(&manifest);
@@ -159,6 +158,8 @@ static int place_at(struct invocation *invocation, const char *reference, const 
     const char *text = schedule->valuestring + strlen(macro);
     if (time_parse(text, strlen(text), &when.at_ms, &ignored) == STATUS_OK)
         return EXIT_CODE_OK;
+    if (strcmp(text, "now") == 0)
+        complain(NULL, "warning: \"now\" has passed when the node gets the job; write --schedule '@at in 1m'");
     int code = open_zone(invocation, reference, job, &zone);
     if (code != EXIT_CODE_OK)
         return code;
@@ -220,7 +221,7 @@ static int create_from_flags(struct invocation *invocation)
     }
     code = place_times(invocation, NULL, job);
     if (code == EXIT_CODE_OK && add_executor(job, &executor)) {
-        code = create_job(invocation, NULL, job);
+        code = create_job(invocation, NULL, job, true);
     } else if (code == EXIT_CODE_OK)
         code = complain_no_memory();
     executor_flags_deinit(&executor);
@@ -382,12 +383,15 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     show_warnings_as_flags(answer);
     job_flags_hint_at_items(&invocation->arguments, answer);
     locks_warn_of_typos(invocation, answer);
-    if (json_get(patch, "schedule") != NULL)
-        show_schedule_in_words(invocation, NULL, answer);
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
         code = force_handover(invocation, reference, answer);
-    if (code == EXIT_CODE_OK)
-        code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
+    const char *what = dry_run ? "is valid and would be updated" : "updated";
+    if (code == EXIT_CODE_OK && json_get(patch, "schedule") != NULL)
+        code = show_job_with_schedule(invocation, NULL, answer, what, NULL);
+    else if (code == EXIT_CODE_OK)
+        code = show_job_done(invocation, answer, what);
+    if (arguments_has(&invocation->arguments, "command"))
+        job_view_check_start(invocation, answer);
     if (cJSON_HasObjectItem(answer, "handover"))
         complain(
             NULL,

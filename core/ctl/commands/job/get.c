@@ -7,6 +7,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/secret_urls.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/text.h"
@@ -16,13 +17,25 @@
 #include "model/describe/defaults.h"
 #include "model/fields.h"
 
+/* A line below a heading, which begins with two spaces. A card has the heading as the label of the first line. */
+static void append_indented(struct invocation *invocation, const char *label, const struct buffer *line)
+{
+    if (invocation->card != NULL && line->size >= 2) {
+        card_add(invocation, label, CELL_PLAIN, line->data + 2);
+        return;
+    }
+    text_append_safe(&invocation->out, line->data, line->size, TEXT_ONE_LINE);
+    buffer_append_char(&invocation->out, '\n');
+}
+
 /* A line for each: "  limit            number; min 1; default 10; Rows to load" */
 static void append_params(struct invocation *invocation, const cJSON *params)
 {
     const cJSON *param, *rule;
     struct buffer line;
     buffer_init(&line, OUT_BYTES_MAX);
-    buffer_append_string(&invocation->out, "params:\n");
+    if (invocation->card == NULL)
+        buffer_append_string(&invocation->out, "params:\n");
     cJSON_ArrayForEach(param, params) {
         buffer_clear(&line);
         buffer_appendf(&line, "  %-*s %s", MEMBER_NAME_WIDTH - 2, param->string,
@@ -36,8 +49,7 @@ static void append_params(struct invocation *invocation, const cJSON *params)
             else
                 json_print(&line, rule);
         }
-        text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
+        append_indented(invocation, param == params->child ? "params" : "", &line);
     }
     buffer_deinit(&line);
 }
@@ -49,17 +61,29 @@ static void append_sets(struct invocation *invocation, const cJSON *sets)
     const cJSON *set = sets->child;
     struct buffer line;
     buffer_init(&line, OUT_BYTES_MAX);
-    buffer_appendf(&invocation->out, "%-*s %d set%s\n", MEMBER_NAME_WIDTH, "each:", count, count == 1 ? "" : "s");
+    buffer_appendf(&line, "%d set%s", count, count == 1 ? "" : "s");
+    append_member_line(invocation, (char[]){"each"}, true, line.data);
     for (int i = 0; i < SETS_SHOWN && set != NULL; i++, set = set->next) {
         buffer_clear(&line);
         buffer_append_string(&line, set->child != NULL ? "  " : "  the defaults");
         step_values_append(set, &line);
-        text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
+        append_indented(invocation, "", &line);
     }
-    if (count > SETS_SHOWN)
-        buffer_appendf(&invocation->out, "  ... and %d more; -o yaml shows all\n", count - SETS_SHOWN);
+    if (count > SETS_SHOWN) {
+        buffer_clear(&line);
+        buffer_appendf(&line, "  ... and %d more; -o yaml shows all", count - SETS_SHOWN);
+        append_indented(invocation, "", &line);
+    }
     buffer_deinit(&line);
+}
+
+static void add_text_to_card(const struct invocation *invocation, const cJSON *member)
+{
+    auto_free char *copy = strdup(member->valuestring);
+    for (char *rest = copy; rest != NULL && *rest != '\0';) {
+        const char *line = strsep(&rest, "\n");
+        card_add(invocation, line == copy ? member->string : "", CELL_PLAIN, *line != '\0' ? line : " ");
+    }
 }
 
 /* A script keeps its lines. */
@@ -67,6 +91,10 @@ static void append_text(struct invocation *invocation, const cJSON *member)
 {
     struct buffer *out = &invocation->out;
     const char *line = member->valuestring;
+    if (invocation->card != NULL) {
+        add_text_to_card(invocation, member);
+        return;
+    }
     text_append_safe(out, member->string, strlen(member->string), TEXT_ONE_LINE);
     const size_t name_size = strlen(member->string);
     buffer_appendf(out, ":%*s", name_size < MEMBER_NAME_WIDTH ? (int)(MEMBER_NAME_WIDTH - name_size) : 1, "");
@@ -199,7 +227,7 @@ static void append_sandbox(struct invocation *invocation, char *sentence)
 {
     if (sentence == NULL)
         return;
-    if (invocation->out_is_terminal)
+    if (complain_is_for_people())
         append_member_line(invocation, (char[]){"summary"}, false, sentence);
     else
         complain(NULL, "summary: %s", sentence);
@@ -245,7 +273,16 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     const bool has_placement_map = cJSON_IsObject(json_get(job, "placement"));
     const bool has_waiting = cJSON_HasObjectItem(job, "open_runs"); /* `running` includes some of them */
     const cJSON *member;
+    struct card card;
+    if (invocation->for_people) {
+        job_view_begin(invocation, &card, job);
+        cJSON_ArrayForEach(member, json_get(job, "config"))
+            append_setting(invocation, member, NULL);
+        job_view_add_overview(invocation, job, overview);
+    }
     cJSON_ArrayForEach(member, job) {
+        if (invocation->for_people && job_view_covers(member->string))
+            continue;
         if (!is_wide && says_nothing(job, member, non_default))
             continue;
         if (has_waiting && strcmp(member->string, "running") == 0)
@@ -257,13 +294,18 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     }
     if (!has_placement_map && json_get(overview, "home") != NULL)
         append_wording(invocation, (char[]){"runs_on"}, json_get(overview, "placement_description"));
-    if (json_get(overview, "summary") != NULL)
+    if (!invocation->for_people && json_get(overview, "summary") != NULL)
         append_items(invocation, json_get(overview, "summary"), NULL);
-    append_sandbox(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
+    if (!invocation->for_people)
+        append_sandbox(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
     append_wording(invocation, (char[]){"skipped"}, json_get(json_get(overview, "recent_skips"), "text"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));
 
+    if (invocation->for_people) {
+        card_end(invocation);
+        return EXIT_CODE_OK;
+    }
     return json_has_true(job, "enabled") ? append_upcoming(invocation, reference) : EXIT_CODE_OK;
 }
 
@@ -309,7 +351,7 @@ const struct command command_job_get = {
     .operands_max = 1,
     .flags = get_flags,
     .run = run_job_get,
-    .summary = "Show a job and its next five due times",
+    .summary = "Show a job and its next due times",
     .examples = "chronosctl job get nightly\n"
                 "chronosctl job get nightly -o yaml > nightly.yaml\n",
 };

@@ -29,6 +29,9 @@ static bool fold_series(cJSON *runs, cJSON *run)
     if (count == 1)
         return true;
 
+    if (cJSON_AddNumberToObject(run, RUNS_IN_SERIES, count) == NULL)
+        return false;
+
     char text[128];
     (void)snprintf(text, sizeof text, "%d runs in a row: %s", count, json_get_text(run, "reason"));
     cJSON_DeleteItemFromObjectCaseSensitive(run, "error");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/commands/job/secret_urls.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
@@ -17,6 +18,10 @@ void append_exact_time(struct invocation *invocation, const char *text, struct b
     struct error err;
     if (text == NULL || time_parse(text, strlen(text), &at_ms, &err) != STATUS_OK) {
         buffer_append_string(out, text != NULL ? text : "-");
+        return;
+    }
+    if (invocation->for_people) {
+        say_time(invocation, at_ms, NULL, out);
         return;
     }
     time_format(at_ms, exact);
@@ -47,6 +52,11 @@ const cJSON *job_hosts(const cJSON *job)
 {
     const cJSON *hosts = json_get(json_get(job, "placement"), "hosts");
     return cJSON_IsArray(hosts) ? hosts : NULL;
+}
+
+bool job_is_of_crontab(const cJSON *job)
+{
+    return json_has_true(job, "watched") || json_get_given(job, "cron_entry") != NULL;
 }
 
 void cell_tags(struct cell *cell)
@@ -91,6 +101,11 @@ static int show_done(struct invocation *invocation, enum kind kind, const cJSON 
     struct buffer line;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return show_document(invocation, item, shown);
+    if (invocation->for_people && kind == KIND_JOB) {
+        job_view_change(invocation, item, what, NULL, NULL, shown);
+        return EXIT_CODE_OK;
+    }
+    const size_t begin = invocation->out.size;
     buffer_init(&line, CELL_TEXT_MAX);
     if (invocation->format == FORMAT_NAME) {
         buffer_append_string(&line, name != NULL ? name : "?");
@@ -112,6 +127,7 @@ static int show_done(struct invocation *invocation, enum kind kind, const cJSON 
     }
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
+    say_wrap(invocation, &invocation->out, begin);
     buffer_deinit(&line);
     return EXIT_CODE_OK;
 }

@@ -53,6 +53,7 @@ void cell_causes(struct cell *cell);
 void append_tags(const cJSON *tags, struct buffer *out);
 /* The list placement.hosts of a job as the server shows it; NULL: the job runs on nodes. */
 const cJSON *job_hosts(const cJSON *job);
-void cell_tags(struct cell *cell); /* the column's member as "role=web,dc=2" */
+bool job_is_of_crontab(const cJSON *job); /* it was adopted from a line, or watches one */
+void cell_tags(struct cell *cell);        /* the column's member as "role=web,dc=2" */
 
 #endif

@@ -7,6 +7,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/job/shown.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -80,9 +81,14 @@ static void cell_last_run(struct cell *cell)
 
 static void cell_health(struct cell *cell)
 {
-    const struct shown_health shown =
-        shown_health_of(json_get(cell->object, "health"), cell->invocation->out_is_terminal);
+    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"), complain_is_for_people());
     cell_put(cell, shown.style, shown.word);
+}
+
+static void cell_command(struct cell *cell)
+{
+    const char *command = json_get_string(cell->object, "command");
+    cell_put(cell, CELL_PLAIN, command != NULL ? command : json_get_string(cell->object, "url"));
 }
 
 static int job_table(struct invocation *invocation, const cJSON *rows)
@@ -95,17 +101,20 @@ static int job_table(struct invocation *invocation, const cJSON *rows)
         {"NEXT RUN", .member = "next_run", .write = cell_time},
         {"LAST RUN", .member = "last_run", .write = cell_last_run},
         {"LAST STATUS", .member = "last_status", .write = cell_status},
-        {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WANTED},
+        {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WIDE},
         {"CONCURRENCY", .member = "concurrency", .shown = SHOWN_IF_WIDE},
         {"TAGS", .member = "tags", .write = cell_tags, .shown = SHOWN_IF_WIDE},
         {"VERSION", .member = "version", .write = cell_count, .shown = SHOWN_IF_WIDE},
         {"ID", .member = "id", .shown = SHOWN_IF_WIDE},
         {"HEALTH", .write = cell_health},
+        {"COMMAND", .within = "config", .write = cell_command, .shown = SHOWN_IF_WANTED},
         END_OF_COLUMNS,
     };
-    /* Scripts count the columns, so a pipe gets the time zone only with --wide. */
-    const bool shows_zone = invocation->out_is_terminal || arguments_has(&invocation->arguments, "wide");
-    const struct layout layout = {.columns = columns, .cell_width_max = 60, .wants_optional = shows_zone};
+    if (invocation->for_people)
+        return job_view_list(invocation, rows);
+
+    /* Scripts count the columns, so only people get the command, with --wide. */
+    const struct layout layout = {.columns = columns, .cell_width_max = 60, .wants_optional = complain_is_for_people()};
     return listing_show(invocation, layout, rows);
 }
 
@@ -139,8 +148,7 @@ static int run_job_list(struct invocation *invocation)
     else
         code = invocation_show(invocation, answer);
     if (limit == 0 && invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) > LONG_LIST)
-        complain(NULL, "these are %d jobs; --limit, --name-prefix or --tag shortens the list",
-                 cJSON_GetArraySize(rows));
+        inform("these are %d jobs; --limit, --name-prefix or --tag shortens the list", cJSON_GetArraySize(rows));
     cJSON_Delete(answer);
     return code;
 }

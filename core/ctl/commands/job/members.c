@@ -7,8 +7,10 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/shown.h"
 #include "ctl/commands/round/steps.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "ctl/terminal/wrap.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -148,8 +150,6 @@ void append_member(struct invocation *invocation, const cJSON *member)
     size_t name_size = strlen(member->string);
     bool is_status = strcmp(member->string, "last_status") == 0 || strcmp(member->string, "status") == 0;
     buffer_init(&text, OUT_BYTES_MAX);
-    text_append_safe(out, member->string, name_size, TEXT_ONE_LINE);
-    buffer_appendf(out, ":%*s", name_size < MEMBER_NAME_WIDTH ? (int)(MEMBER_NAME_WIDTH - name_size) : 1, "");
     if (is_time(member->string))
         append_exact_time(invocation, string, &text);
     else if (strcmp(member->string, "schedule") == 0)
@@ -159,7 +159,7 @@ void append_member(struct invocation *invocation, const cJSON *member)
     else if (strcmp(member->string, "hosts") == 0 && cJSON_HasObjectItem(member, "total"))
         rollout_append_counts(member, &text);
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
-        append_health(member, invocation->out_is_terminal, &text);
+        append_health(member, complain_is_for_people(), &text);
     else if (strcmp(member->string, "open_runs") == 0)
         append_open_runs(member, &text);
     else if (strcmp(member->string, "copies") == 0)
@@ -185,11 +185,23 @@ void append_member(struct invocation *invocation, const cJSON *member)
         json_print(&text, member);
     if (text.size == 0)
         buffer_append_char(&text, '-');
+    if (invocation->card != NULL) {
+        card_add(invocation, member->string, CELL_PLAIN, text.data);
+        buffer_deinit(&text);
+        return;
+    }
+    const size_t begin = out->size;
+    text_append_safe(out, member->string, name_size, TEXT_ONE_LINE);
+    buffer_appendf(out, ":%*s", name_size < MEMBER_NAME_WIDTH ? (int)(MEMBER_NAME_WIDTH - name_size) : 1, "");
     struct buffer safe;
     buffer_init(&safe, OUT_BYTES_MAX);
     text_append_safe(&safe, text.data, text.size, TEXT_ONE_LINE);
-    style_append(out, is_status ? show_status_style(string) : CELL_PLAIN, invocation->colour, safe.data, safe.size);
-    buffer_append_char(out, '\n');
+    if (invocation->for_people && !is_status) {
+        wrap_append(out, buffer_bytes(&safe), out->size - begin, MEMBER_NAME_WIDTH + 1, people_width());
+    } else {
+        style_append(out, is_status ? show_status_style(string) : CELL_PLAIN, invocation->colour, safe.data, safe.size);
+        buffer_append_char(out, '\n');
+    }
     buffer_deinit(&safe);
     buffer_deinit(&text);
 }
@@ -199,6 +211,6 @@ void append_member_line(struct invocation *invocation, char *name, bool is_first
     char no_name[] = "";
     const size_t begin = invocation->out.size;
     append_member(invocation, &(cJSON){.type = cJSON_String, .valuestring = text, .string = is_first ? name : no_name});
-    if (!is_first && invocation->out.failed == STATUS_OK)
+    if (!is_first && invocation->out.size > begin)
         invocation->out.data[begin] = ' '; /* in place of the colon */
 }

@@ -40,7 +40,7 @@ const struct command command_job_rename = {
 static int check_original(const cJSON *job)
 {
     const char *name = json_get_text(job, "name");
-    if (json_has_true(job, "watched") || json_get_given(job, "cron_entry") != NULL) {
+    if (job_is_of_crontab(job)) {
         complain(NULL, "job \"%s\" belongs to a line of a crontab, and a line has only one job; use job create", name);
         return EXIT_CODE_REFUSED;
     }
@@ -95,10 +95,18 @@ static int check_secrets(const cJSON *job)
         return EXIT_CODE_OK;
 
     complain(NULL,
-             "job \"%s\" has a secret that the server does not show (%s); give the copy a value: repeat the command "
+             "job \"%s\" has a secret that the server does not show (%s); give it a value: repeat the command "
              "with --env NAME=VALUE, --header 'NAME: VALUE', --webhook URL or --config JSON",
              json_get_text(job, "name"), places.size > 0 ? places.data : "config");
     return EXIT_CODE_REFUSED;
+}
+
+int job_fill_secrets(const struct arguments *arguments, cJSON *job)
+{
+    const int code = apply_flags(arguments, job);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return check_secrets(job);
 }
 
 static int create_copy(struct invocation *invocation, cJSON *job)
@@ -115,11 +123,10 @@ static int create_copy(struct invocation *invocation, cJSON *job)
     if (cJSON_AddBoolToObject(job, "enabled", is_enabled) == NULL)
         return complain_no_memory();
 
-    const int code = create_job(invocation, NULL, job);
+    const int code = create_job(invocation, NULL, job, true);
     if (code == EXIT_CODE_OK && !is_enabled)
-        complain(NULL,
-                 "the copy is disabled, so that the work does not run twice; to start it: chronosctl job enable %s",
-                 name);
+        inform("the copy is disabled, so that the work does not run twice; to start it: chronosctl job enable %s",
+               name);
     return code;
 }
 
@@ -139,11 +146,7 @@ static int run_job_clone(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
 
-    code = apply_flags(&invocation->arguments, job);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    code = check_secrets(job);
+    code = job_fill_secrets(&invocation->arguments, job);
     if (code != EXIT_CODE_OK)
         return code;
 

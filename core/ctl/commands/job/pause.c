@@ -3,7 +3,9 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/host.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
+#include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
@@ -61,7 +63,9 @@ static int take_out(struct invocation *invocation, const char *id, const char *n
         return code;
     response_deinit(&response);
 
-    if (invocation->format == FORMAT_TABLE)
+    if (invocation->for_people)
+        say_line(invocation, "Took %s out of pause %s; its other jobs stay paused", name, people_short_id(id));
+    else if (invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "job \"%s\" taken out of pause \"%s\"; its other jobs stay paused\n", name,
                        id);
     return EXIT_CODE_OK;
@@ -78,6 +82,17 @@ static int end_pause(struct invocation *invocation, const cJSON *pause, const ch
     complain(NULL, "job \"%s\" stays in a pause that can hold other jobs, too; to end it: chronosctl pause delete %s",
              name, id);
     return EXIT_CODE_REFUSED;
+}
+
+/* The list lacks a pause that also names jobs outside the token's scope. A listed pause that has just ended may still
+ * show on a node whose clock is behind. */
+static bool is_in_unlisted_pause(const cJSON *job, const cJSON *pauses)
+{
+    const cJSON *health = json_get(job, "health"), *pause;
+    cJSON_ArrayForEach(pause, pauses)
+        if (json_has_string(health, "pause", json_get_text(pause, "id")))
+            return false;
+    return json_has_string(health, "state", "paused");
 }
 
 static int end_pauses(struct invocation *invocation, const cJSON *job, const cJSON *pauses)
@@ -99,8 +114,22 @@ static int end_pauses(struct invocation *invocation, const cJSON *job, const cJS
         complain(NULL, "job \"%s\" is disabled; to start it: chronosctl job enable %s", name, name);
         return EXIT_CODE_REFUSED;
     }
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    auto_json cJSON *after = rest_peek(invocation, "jobs", name, "?consistent=true");
+    if (is_in_unlisted_pause(after, pauses)) {
+        complain(
+            NULL,
+            "job \"%s\" stays in a pause that you cannot end; ask an administrator to run: chronosctl job resume %s",
+            name, name);
+        return EXIT_CODE_REFUSED;
+    }
+
     if (!was_paused)
-        complain(NULL, "job \"%s\" is not paused", name);
+        inform("job \"%s\" is not paused", name);
+    else if (invocation->for_people)
+        code = show_job_done(invocation, after != NULL ? after : job, "resumed");
     return code;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/client/rest.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
@@ -58,6 +59,12 @@ void append_instants(struct invocation *invocation, const cJSON *answer, const c
         if (!cJSON_IsString(instant) ||
             time_parse(instant->valuestring, strlen(instant->valuestring), &at_ms, &err) != STATUS_OK)
             continue;
+        if (invocation->for_people) {
+            buffer_clear(&line);
+            say_time(invocation, at_ms, zone, &line);
+            say_line(invocation, "  %s", line.size > 0 ? line.data : "");
+            continue;
+        }
         time_format(at_ms, exact);
         show_relative(at_ms, invocation->now_ms, relative);
         buffer_clear(&line);
@@ -77,6 +84,10 @@ static void append_both(struct invocation *invocation, int64_t at_ms, const char
 {
     char exact[TIME_TEXT_SIZE], relative[RELATIVE_TEXT_SIZE];
     size_t before = out->size;
+    if (invocation->for_people) {
+        say_time(invocation, at_ms, zone != NULL ? zone : "UTC", out);
+        return;
+    }
     append_local(out, local, zone);
     time_format(at_ms, exact);
     if (out->size == before)

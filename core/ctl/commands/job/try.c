@@ -139,9 +139,9 @@ static int watch_runs(struct invocation *invocation, const cJSON *first)
 {
     const char *id = json_get_text(first, "id");
     if (json_has_string(first, "reason", "approval"))
-        complain(NULL, "the trial waits for approval: chronosctl run approve %s", id);
+        inform("the trial waits for approval: chronosctl run approve %s", id);
     else
-        complain(NULL, "to stop the trial: chronosctl run cancel %s", id);
+        inform("to stop the trial: chronosctl run cancel %s", id);
 
     int worst = EXIT_CODE_OK;
     const cJSON *run;
@@ -176,7 +176,7 @@ static int try_item(struct invocation *invocation, const struct manifest *manife
         return ask_for_values(buffer_bytes(&needs));
 
     const bool leaves_out = json_has_true(preview, "has_all") && !arguments_switch(arguments, "all", false);
-    complain(NULL, "%s%s", json_get_text(preview, "summary"), leaves_out ? " With --all, it runs on all of them." : "");
+    inform("%s%s", json_get_text(preview, "summary"), leaves_out ? " With --all, it runs on all of them." : "");
     if (arguments_switch(arguments, "dry-run", false))
         return EXIT_CODE_OK;
     code = confirm(invocation, preview);

@@ -37,7 +37,10 @@ static void append_excluded(struct invocation *invocation, const cJSON *answer)
     cJSON_ArrayForEach(item, list) {
         const char *time = json_get_string(item, "time"), *calendar = json_get_string(item, "calendar");
         buffer_append_string(&invocation->out, "  ");
-        append_exact_time(invocation, time, &invocation->out);
+        if (invocation->for_people)
+            append_job_time(invocation, item, "time", json_get_string(answer, "timezone"), &invocation->out);
+        else
+            append_exact_time(invocation, time, &invocation->out);
         buffer_append_string(&invocation->out, calendar != NULL ? "  calendar " : "  paused");
         if (calendar != NULL)
             text_append_safe(&invocation->out, calendar, strlen(calendar), TEXT_ONE_LINE);
@@ -85,12 +88,12 @@ static int run_job_upcoming(struct invocation *invocation)
         code = invocation_show(invocation, answer);
     } else {
         if (cJSON_IsFalse(json_get(answer, "enabled")))
-            complain(NULL, "the job is disabled: this is when it would run");
+            inform("the job is disabled: this is when it would run");
         if (cJSON_GetArraySize(instants) == 0 && json_get(answer, "excluded") == NULL &&
             json_get(answer, "after_run") == NULL)
-            complain(NULL, json_has_true(answer, "at_boot")
-                               ? "the job runs at each boot of its hosts, and when it is triggered"
-                               : "the job has no further due times; it runs only when it is triggered");
+            inform(json_has_true(answer, "at_boot")
+                       ? "the job runs at each boot of its hosts, and when it is triggered"
+                       : "the job has no further due times; it runs only when it is triggered");
         append_instants(invocation, answer, "upcoming");
         append_after_run(invocation, answer);
         append_excluded(invocation, answer);

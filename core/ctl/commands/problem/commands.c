@@ -53,7 +53,7 @@ static int run_list(struct invocation *invocation)
 {
     static const struct column columns[] = {
         {"ID", .member = "id"},
-        {"KIND", .member = "kind"},
+        {"KIND", .member = "kind", .usual = "work"},
         {"SINCE", .member = "since", .write = cell_time},
         {"COUNT", .member = "count", .write = cell_number, .shown = SHOWN_IF_WIDE},
         {"RUN", .member = "execution", .shown = SHOWN_IF_WIDE},

@@ -6,6 +6,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/problem/causes.h"
 #include "ctl/commands/problem/problems.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/output.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -71,26 +72,33 @@ static void write_blocks(const cJSON *blocks, struct buffer *facts)
         buffer_append_string(facts, " and more");
 }
 
+static void append_age(const struct invocation *invocation, const char *words, int64_t at_ms, struct buffer *facts)
+{
+    char plain[RELATIVE_TEXT_SIZE];
+    show_relative(at_ms, invocation->now_ms, plain);
+    begin_fact(facts);
+    buffer_append_string(facts, words);
+    if (invocation->for_people)
+        people_append_distance(facts, at_ms, invocation->now_ms);
+    else
+        buffer_append_string(facts, plain);
+}
+
 /* "prob_...; began 3h ago; the job is paused; blocks load, report" */
 static void append_facts(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
 {
-    char since[RELATIVE_TEXT_SIZE];
     struct buffer facts;
     int64_t since_ms;
     buffer_init(&facts, TEXT_MAX);
     buffer_append_string(&facts, json_get_text(problem, "id"));
     /* The due times of a backfill can be much older than their failure. */
     const bool has_old_times = json_get(problem, "due_times") != NULL || json_has_string(problem, "kind", "backfill");
-    if (json_get_time(problem, has_old_times ? "opened_at" : "since", &since_ms)) {
-        show_relative(since_ms, invocation->now_ms, since);
-        begin_fact(&facts);
-        buffer_appendf(&facts, "began %s", since);
-    }
-    if (json_get_time(problem, "edited_at", &since_ms)) {
-        show_relative(since_ms, invocation->now_ms, since);
-        begin_fact(&facts);
-        buffer_appendf(&facts, "no success since the edit %s", since);
-    }
+    if (json_get_time(problem, has_old_times ? "opened_at" : "since", &since_ms))
+        append_age(invocation, "began ", since_ms, &facts);
+    if (json_get_time(problem, "edited_at", &since_ms))
+        append_age(invocation,
+                   invocation->for_people ? "no success since the job was edited " : "no success since the edit ",
+                   since_ms, &facts);
     if (json_get_string(problem, "job_state") != NULL) {
         begin_fact(&facts);
         buffer_appendf(&facts, "the job is %s", json_get_text(problem, "job_state"));
@@ -156,8 +164,10 @@ static void append_each(const struct invocation *invocation, const cJSON *proble
 
 void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out)
 {
+    const size_t begin = out->size;
     append_each(invocation, json_get(page, "problems"), out);
     append_rest(invocation, page, job, out);
+    say_wrap(invocation, out, begin);
 }
 
 static void append_group(const struct invocation *invocation, const cJSON *group, struct buffer *out)
@@ -189,6 +199,7 @@ static void append_group(const struct invocation *invocation, const cJSON *group
 
 void problems_append_by_cause(const struct invocation *invocation, const cJSON *page, struct buffer *out)
 {
+    const size_t begin = out->size;
     auto_json cJSON *groups = problems_by_cause(json_get(page, "problems"));
     if (groups == NULL)
         append_each(invocation, json_get(page, "problems"), out);
@@ -203,6 +214,7 @@ void problems_append_by_cause(const struct invocation *invocation, const cJSON *
             append_each(invocation, group, out);
     }
     append_rest(invocation, page, NULL, out);
+    say_wrap(invocation, out, begin);
 }
 
 /* Returns NULL if the node has no list. */
@@ -229,7 +241,8 @@ void problems_append_of_job(struct invocation *invocation, const char *job)
     mutes_append(invocation, job);
     cJSON *page = read_page(invocation, job, "?limit=10");
     if (json_get_int(page, "total", 0) > 0) {
-        buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));
+        if (!invocation->for_people)
+            buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));
         problems_append(invocation, page, job, &invocation->out);
     }
     cJSON_Delete(page);

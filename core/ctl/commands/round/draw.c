@@ -88,7 +88,9 @@ static void append_times(struct canvas *c, const cJSON *round)
     char text[RELATIVE_TEXT_SIZE];
     const int64_t duration_ms = json_get_int(round, "duration_ms", -1), resumes = json_get_int(round, "resumes", 0);
     int64_t at_ms;
-    if (json_get_time(round, "scheduled_time", &at_ms)) {
+    if (c->how->due != NULL) {
+        buffer_appendf(&c->text, ", due %s", c->how->due);
+    } else if (json_get_time(round, "scheduled_time", &at_ms)) {
         show_relative(at_ms, c->how->now_ms, text);
         buffer_appendf(&c->text, ", due %s (%s)", text_of(round, "scheduled_time"), text);
     }

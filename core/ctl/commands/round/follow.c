@@ -8,9 +8,11 @@
 #include "ctl/commands/round/draw.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/screen.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
@@ -33,6 +35,12 @@ static void draw(const struct invocation *invocation, const cJSON *round, bool i
     struct winsize size;
     if (invocation->out_is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
         how.columns = size.ws_col;
+
+    auto_buffer struct buffer due = {.limit = CELL_TEXT_MAX};
+    int64_t due_ms;
+    if (invocation->for_people && json_get_time(round, "scheduled_time", &due_ms))
+        say_time(invocation, due_ms, NULL, &due);
+    how.due = due.data;
     round_draw(round, &how, out);
 }
 

@@ -11,7 +11,7 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
-#include "ctl/terminal/text.h"
+#include "ctl/commands/run_view.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
@@ -25,9 +25,7 @@ void round_show_plan(struct invocation *invocation, const cJSON *answer)
     cJSON_ArrayForEach(line, json_get(answer, "plan")) {
         if (invocation->format != FORMAT_TABLE || !cJSON_IsString(line))
             continue;
-        buffer_append_string(&invocation->out, "  ");
-        text_append_safe(&invocation->out, line->valuestring, strlen(line->valuestring), TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
+        say_line(invocation, "  %s", line->valuestring);
     }
 }
 
@@ -216,13 +214,59 @@ static int worse_of(int code, int next)
     return next == EXIT_CODE_OK ? code : next;
 }
 
+/* The id of the only run of a round; NULL: it has several steps. */
+static const char *find_only_run(const cJSON *round)
+{
+    const cJSON *steps = json_get(round, "steps");
+    return cJSON_GetArraySize(steps) == 1 ? json_get_string(steps->child, "execution_id") : NULL;
+}
+
+/* A step gets its new run a moment after the retry. NULL: the round cannot be read. */
+static cJSON *read_begun_round(struct invocation *invocation, const char *id)
+{
+    for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
+        cJSON *round = rest_peek(invocation, "rounds", id, NULL);
+        const bool lacks_run = cJSON_GetArraySize(json_get(round, "steps")) == 1 && find_only_run(round) == NULL;
+        if (!lacks_run || is_terminal(round))
+            return round;
+        cJSON_Delete(round);
+    }
+}
+
+/* People get the output of a single job, and no picture of its round. */
+static int follow_retry(struct invocation *invocation, const char *id)
+{
+    auto_json cJSON *before = NULL;
+    if (invocation->for_people)
+        before = read_begun_round(invocation, id);
+    if (find_only_run(before) == NULL)
+        return round_follow(invocation, id);
+
+    const int code = run_follow(invocation, find_only_run(before));
+    if (code != EXIT_CODE_OK && code != EXIT_CODE_RUN_FAILED)
+        return code;
+
+    /* The round ends a moment after its run, or later if the step has runs on other nodes, too. */
+    for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
+        auto_json cJSON *after = rest_peek(invocation, "rounds", id, NULL);
+        if (find_only_run(after) == NULL)
+            break;
+        if (!is_terminal(after))
+            continue;
+        if (json_has_string(after, "status", "success") != (code == EXIT_CODE_OK))
+            break;
+        return code;
+    }
+    return round_follow(invocation, id);
+}
+
 int retry_wait(struct invocation *invocation, const cJSON *answer)
 {
     const cJSON *item, *keys = json_get(answer, "call_keys");
     int code = invocation_print(invocation);
     cJSON_ArrayForEach(item, json_get(answer, "rounds"))
         if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) && cJSON_IsString(item))
-            code = worse_of(code, round_follow(invocation, item->valuestring));
+            code = worse_of(code, follow_retry(invocation, item->valuestring));
     cJSON_ArrayForEach(item, keys)
         if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) && cJSON_IsString(item))
             code = worse_of(code, wait_for_call(invocation, json_get_text(answer, "job_name"), item->valuestring));

@@ -2,6 +2,9 @@
 
 #include "../check.h"
 #include "ctl/terminal/output.h"
+#include "ctl/terminal/wrap.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/id.h"
 
 static void test_width(void **state)
 {
@@ -165,12 +168,54 @@ static void test_output(void **state)
     assert_output(endless, false, "x");
 }
 
+static size_t count_in(const struct buffer *text, const char *part)
+{
+    size_t count = 0;
+    for (const char *at = strstr(text->data, part); at != NULL; at = strstr(at + 1, part))
+        count++;
+    return count;
+}
+
+/* Each line fits, and each name, quotation and command stays whole. */
+static void test_fitted_tables_lose_nothing(void **state)
+{
+    static const char *const headers[] = {"A", "BB", "CCCCCCCC", "D", "EEEE", "F", "GGGGGGGGG", "H", NULL};
+    static const char *const parts[] = {"word",        "\xe6\x97\xa5",          "a-long-name-of-thirty-letters",
+                                        "'0 4 * * *'", "chronosctl job get x;", "it's"};
+    enum { PARTS = sizeof parts / sizeof *parts };
+    (void)state;
+    for (uint64_t seed = 1; seed <= 300; seed++) {
+        struct random random;
+        struct table table;
+        random_seed(&random, seed);
+        table_init(&table, headers + random_below(&random, 8));
+        for (size_t cell = 0; cell < 3 * table.column_count; cell++) {
+            auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+            for (uint64_t left = random_below(&random, 5); left > 0; left--)
+                buffer_appendf(&text, "%s%s", parts[random_below(&random, PARTS)], left > 1 ? " " : "");
+            table_cell(&table, cell % 2 == 0 ? CELL_BAD : CELL_PLAIN, text.data);
+        }
+
+        const size_t width = 40 + random_below(&random, 80);
+        auto_buffer struct buffer out = {.limit = CELL_TEXT_MAX};
+        table_print_fitted(&table, width, true, &out);
+        for (size_t i = 0; i < PARTS; i++)
+            if (count_in(&out, parts[i]) != count_in(&table.text, parts[i]))
+                fail_msg("seed %d breaks %s:\n%s", (int)seed, parts[i], out.data);
+        for (const char *line = out.data; *line != '\0'; line += strcspn(line, "\n") + 1)
+            if (wrap_width((struct bytes){line, strcspn(line, "\n")}) > width)
+                fail_msg("seed %d exceeds %zu columns:\n%s", (int)seed, width, out.data);
+        table_deinit(&table);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_output),  cmocka_unit_test(test_width), cmocka_unit_test(test_safe),
-        cmocka_unit_test(test_filter),  cmocka_unit_test(test_table), cmocka_unit_test(test_cut),
-        cmocka_unit_test(test_no_rows),
+        cmocka_unit_test(test_output),  cmocka_unit_test(test_width),
+        cmocka_unit_test(test_safe),    cmocka_unit_test(test_filter),
+        cmocka_unit_test(test_table),   cmocka_unit_test(test_cut),
+        cmocka_unit_test(test_no_rows), cmocka_unit_test(test_fitted_tables_lose_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,272 @@
+#include "ctl/commands/job/view.h"
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/shown.h"
+#include "ctl/manifest/job_match.h"
+#include "ctl/terminal/result.h"
+#include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/json_get.h"
+
+enum { LATER_TIMES_SHOWN = 2, PLACES_SHOWN = 3 };
+
+/* --- the list --- */
+
+static void cell_state(struct cell *cell)
+{
+    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"), true);
+    cell_put(cell, shown.style, shown.word);
+}
+
+static bool has_clock(const cJSON *job)
+{
+    return json_get_given(job, "schedule") != NULL && !json_has_string(job, "schedule", "@manually");
+}
+
+static void cell_schedule(struct cell *cell)
+{
+    cell_causes(cell);
+    if (has_clock(cell->object))
+        buffer_appendf(cell->text, " (%s)", json_get_text(cell->object, "timezone"));
+}
+
+static void append_last_result(const cJSON *job, struct buffer *out)
+{
+    const bool is_success = json_has_string(job, "last_status", "success");
+    auto_json cJSON *run = cJSON_CreateObject();
+    if (is_success && json_has_true(json_get(job, "health"), "declined"))
+        buffer_append_string(out, "declined");
+    else if (cJSON_AddStringToObject(run, "status", json_get_text(job, "last_status")) != NULL)
+        buffer_append_string(out, result_label(run));
+}
+
+static void cell_last(struct cell *cell)
+{
+    int64_t at_ms;
+    if (shown_activity_of(cell->object) != NULL) {
+        cell->style = CELL_BUSY;
+        buffer_appendf(cell->text, "%s now", shown_activity_of(cell->object));
+    } else if (json_get_time(cell->object, "last_run", &at_ms)) {
+        append_last_result(cell->object, cell->text);
+        buffer_append_char(cell->text, ' ');
+        people_append_distance(cell->text, at_ms, cell->invocation->now_ms);
+    }
+}
+
+static void cell_next(struct cell *cell)
+{
+    if (cJSON_IsFalse(json_get(cell->object, "enabled")))
+        cell_put(cell, CELL_FAINT, "disabled");
+    else
+        cell_time(cell);
+}
+
+int job_view_list(struct invocation *invocation, const cJSON *jobs)
+{
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"HEALTH", .write = cell_state},
+        {"SCHEDULE", .write = cell_schedule},
+        {"LAST RUN", .write = cell_last},
+        {"NEXT", .member = "next_run", .write = cell_next},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = 60}, jobs);
+}
+
+/* --- lines of a card --- */
+
+/* The label says "Runs", and the card names the time zone elsewhere. A sentence in another form stays whole. */
+static void add_place(const struct invocation *invocation, const char *sentence, const char *timezone)
+{
+    static const char verb[] = "runs ";
+    if (strncmp(sentence, verb, strlen(verb)) == 0)
+        sentence += strlen(verb);
+
+    auto_buffer struct buffer zone = {.limit = CELL_TEXT_MAX};
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&zone, "; its time zone is %s", timezone);
+    const char *repeated = zone.size > 0 ? strstr(sentence, zone.data) : NULL;
+    if (repeated != NULL)
+        buffer_appendf(&text, "%.*s%s", (int)(repeated - sentence), sentence, repeated + zone.size);
+    card_add(invocation, "runs", CELL_PLAIN, text.size > 0 ? text.data : sentence);
+}
+
+/* The first sentence is about the place, and the last one about alerts. */
+static void add_summary(const struct invocation *invocation, const cJSON *overview)
+{
+    const cJSON *summary = json_get(overview, "summary"), *sentence;
+    cJSON_ArrayForEach(sentence, summary) {
+        if (!cJSON_IsString(sentence))
+            continue;
+        if (sentence == summary->child)
+            add_place(invocation, sentence->valuestring, json_get_text(overview, "timezone"));
+        else
+            card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, sentence->valuestring);
+    }
+    card_add(invocation, "sandbox", CELL_PLAIN, json_get_string(overview, "sandbox_summary"));
+}
+
+static void add_last(const struct invocation *invocation, const cJSON *job)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    int64_t at_ms;
+    if (!json_get_time(job, "last_run", &at_ms))
+        return;
+
+    append_last_result(job, &text);
+    buffer_append_string(&text, "; due ");
+    say_time(invocation, at_ms, NULL, &text);
+    card_add(invocation, "last_run", CELL_PLAIN, text.data);
+}
+
+/* `upcoming` may be NULL. */
+static void add_next(const struct invocation *invocation, const cJSON *job, const cJSON *upcoming)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    int64_t next_ms = INT64_MAX, at_ms;
+    if (json_get_time(job, "next_run", &next_ms))
+        say_time(invocation, next_ms, NULL, &text);
+
+    const cJSON *time;
+    int shown = 0;
+    cJSON_ArrayForEach(time, json_get(upcoming, "upcoming")) {
+        if (!show_read_time(cJSON_GetStringValue(time), &at_ms))
+            continue;
+        if (at_ms <= next_ms || shown == LATER_TIMES_SHOWN)
+            continue;
+        buffer_append_string(&text, shown++ == 0 ? "; then " : ", ");
+        people_append_clock(&text, at_ms, invocation->now_ms, invocation->card->zone.zone);
+    }
+
+    const char *delay = json_get_string(upcoming, "after_run");
+    if (delay != NULL)
+        buffer_appendf(&text, "%s%s after the end of each run", text.size > 0 ? "; then " : "", delay);
+    card_add(invocation, "next", CELL_PLAIN, text.data);
+}
+
+static void add_left_out(const struct invocation *invocation, const cJSON *excluded)
+{
+    const cJSON *first = cJSON_GetArrayItem(excluded, 0);
+    int64_t at_ms;
+    if (!json_get_time(first, "time", &at_ms))
+        return;
+
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    say_time(invocation, at_ms, NULL, &text);
+    if (json_get_string(first, "calendar") != NULL)
+        buffer_appendf(&text, " (calendar %s)", json_get_text(first, "calendar"));
+    else
+        buffer_append_string(&text, " (paused)");
+    if (first->next != NULL)
+        buffer_append_string(&text, ", and later times");
+    card_add(invocation, "will_skip", CELL_PLAIN, text.data);
+}
+
+/* --- one job --- */
+
+void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job)
+{
+    const struct shown_health shown = shown_health_of(json_get(job, "health"), true);
+    auto_buffer struct buffer name = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&name, "%s: ", json_get_text(job, "name"));
+    say_state(invocation, name.size > 0 ? name.data : "", shown.style, shown.word, NULL);
+
+    card_begin(invocation, card, json_get_string(job, "timezone"));
+    if (shown.reason[0] != '\0')
+        card_add(invocation, "why", CELL_PLAIN, shown.reason);
+}
+
+void job_view_add_overview(struct invocation *invocation, const cJSON *job, const cJSON *overview)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    cell_schedule(&(struct cell){.invocation = invocation, .object = job, .text = &text});
+    card_add(invocation, "schedule", CELL_PLAIN, text.data);
+    invocation->card->has_named_zone = has_clock(job);
+
+    auto_json cJSON *upcoming = NULL;
+    if (json_has_true(job, "enabled"))
+        upcoming = rest_peek(invocation, "jobs", json_get_text(job, "id"), "/upcoming?count=5");
+    add_last(invocation, job);
+    add_next(invocation, job, upcoming);
+    add_left_out(invocation, json_get(upcoming, "excluded"));
+    add_summary(invocation, overview);
+}
+
+bool job_view_covers(const char *member)
+{
+    static const char *const covered[] = {"name",        "schedule", "timezone",   "health",     "last_run", "next_run",
+                                          "last_status", "version",  "updated_at", "updated_by", "config"};
+    for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
+        if (strcmp(member, covered[i]) == 0)
+            return true;
+    return false;
+}
+
+/* --- changes --- */
+
+void job_view_change(struct invocation *invocation, const cJSON *job, const char *what, const char *schedule,
+                     const cJSON *overview, enum shown_urls shown)
+{
+    const char *name = json_get_text(job, "name"), *url = job_file_url(job);
+    const bool is_verb = strchr(what, ' ') == NULL; /* "Created backup", but "Job backup is unchanged" */
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&text, " %s", name);
+    if (!is_verb)
+        buffer_appendf(&text, " %s", what);
+    if (schedule != NULL && strncmp(json_get_text(job, "schedule"), "@at ", strlen("@at ")) == 0)
+        schedule = "once"; /* The node's words have the time in UTC, and the next line has it in the job's zone. */
+    if (schedule != NULL)
+        buffer_appendf(&text, ": %s (%s)", schedule, json_get_text(job, "timezone"));
+    say_state(invocation, "", CELL_PLAIN, is_verb ? what : "job", text.data);
+
+    struct card card;
+    card_begin(invocation, &card, json_get_string(job, "timezone"));
+    card.has_named_zone = schedule != NULL;
+    add_next(invocation, job, NULL);
+    add_summary(invocation, overview);
+    if (url != NULL) {
+        buffer_clear(&text);
+        secret_url_append(invocation, name, url, shown, &text);
+        card_add(invocation, json_get(job, "hook_url") != NULL ? "hook URL" : "ping URL", CELL_PLAIN, text.data);
+    }
+    card_add(invocation, "note", CELL_PLAIN, json_get_string(job, "remark"));
+    card_end(invocation);
+}
+
+void job_view_check_start(struct invocation *invocation, const cJSON *job)
+{
+    /* The checks of other executors connect to the job's target, which the user has not asked for. */
+    const bool is_saved = !arguments_switch(&invocation->arguments, "dry-run", false);
+    const bool is_wanted = complain_is_for_people() && is_saved && json_has_string(job, "executor", "shell");
+    if (!is_wanted)
+        return;
+
+    /* The check can take seconds, so the confirmation comes first. */
+    if (invocation_print(invocation) != EXIT_CODE_OK)
+        return;
+
+    auto_json cJSON *document = cJSON_Duplicate(job, true);
+    if (document == NULL)
+        return;
+    job_strip(document);
+    auto_buffer struct buffer body = {.limit = OUT_BYTES_MAX};
+    json_print(&body, document);
+    const struct request request = {.method = "POST", .path = "/api/v1/jobs:check", .body = body.data};
+    auto_json cJSON *check = rest_try(invocation, &request);
+
+    const char *name = json_get_text(job, "name");
+    const cJSON *place;
+    int count = 0;
+    cJSON_ArrayForEach(place, json_get(check, "places")) {
+        if (!json_has_string(place, "result", "cannot_start") || json_has_true(place, "avoided"))
+            continue;
+        if (count++ < PLACES_SHOWN)
+            complain(NULL, "warning: %s cannot start on %s: %s", name, json_get_text(place, "name"),
+                     json_get_text(place, "message"));
+    }
+    if (count > PLACES_SHOWN)
+        complain(NULL, "warning: it cannot start on further machines; see chronosctl job check %s", name);
+}

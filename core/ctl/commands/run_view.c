@@ -1,0 +1,259 @@
+#include "ctl/commands/run_view.h"
+
+#include <stdio.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/host/rollout.h"
+#include "ctl/commands/round/steps.h"
+#include "ctl/terminal/result.h"
+#include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+
+enum { HEADER_SIZE = 96, MUCH_LATER_MS = 600000 };
+
+/* --- results --- */
+
+/* Appends a fact, unless the text has it already. `fact` may be NULL. */
+static void add_fact(struct buffer *text, const char *label, const char *fact)
+{
+    if (fact == NULL)
+        return;
+    if (text->size == 0 || strstr(text->data, fact) == NULL)
+        buffer_appendf(text, "; %s%s", label, fact);
+}
+
+/* The facts that a status does not tell. */
+static void append_remarks(const cJSON *run, struct buffer *text)
+{
+    const cJSON *deadline = json_get(run, "deadline");
+    add_fact(text, "unusual: ", json_get_string(run, "unusual"));
+    add_fact(text, "warning: ", json_get_string(run, "warning"));
+    add_fact(text, "", json_get_string(run, "placement_note"));
+    add_fact(text, "behind run ", people_short_id(json_get_string(run, "waits_behind")));
+    if (json_has_string(deadline, "state", "missed"))
+        add_fact(text, "", "deadline missed");
+    if (json_has_string(deadline, "state", "at_risk"))
+        add_fact(text, "", "deadline at risk");
+    if (json_has_true(run, "output_lost"))
+        add_fact(text, "", "output lost");
+}
+
+static enum cell_style style_of(const cJSON *run)
+{
+    const bool is_doubtful = json_get_string(run, "unusual") != NULL || json_get_string(run, "warning") != NULL ||
+                             json_has_string(json_get(run, "deadline"), "state", "missed") || rollout_was_missed(run);
+    if (json_has_string(run, "reason", "declined"))
+        return CELL_PLAIN;
+    if (is_doubtful && json_has_string(run, "status", "success"))
+        return CELL_WARNING;
+    return show_status_style(json_get_string(run, json_get(run, "status") != NULL ? "status" : "outcome"));
+}
+
+/* The error often has the cause and its remedy, so it replaces the short detail. */
+static void append_detail(const cJSON *run, struct buffer *text)
+{
+    const char *label = result_label(run), *error = json_get_string(run, "error");
+    auto_buffer struct buffer words = {.limit = CELL_TEXT_MAX};
+    if (error != NULL && is_terminal(run))
+        buffer_append_string(&words, error);
+    else
+        result_append_text(run, &words);
+    if (words.size == 0)
+        return;
+
+    /* Words such as "timed out after 1s" continue the label, and leave no place for a duration. */
+    const bool has_label = strncmp(words.data, label, strlen(label)) == 0;
+    const char *rest = words.data + (has_label ? strlen(label) : 0);
+    const int64_t duration_ms = json_get_int(run, "duration_ms", -1);
+    if (duration_ms >= 0 && *rest != ' ') {
+        char duration[RELATIVE_TEXT_SIZE];
+        show_elapsed(duration_ms, duration);
+        buffer_appendf(text, " after %s", duration);
+    }
+    buffer_appendf(text, "%s%s", has_label ? "" : ": ", rest);
+
+    const char *reason = json_get_string(run, "reason");
+    const bool hides_reason = error != NULL && reason != NULL && !json_has_string(run, "status", reason);
+    if (hides_reason && is_terminal(run)) {
+        buffer_clear(&words);
+        result_append_detail(run, &words);
+        add_fact(text, "", words.data);
+    }
+}
+
+void run_view_result(struct invocation *invocation, const char *before, const cJSON *run)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    append_detail(run, &text);
+    append_remarks(run, &text);
+    say_state(invocation, before, style_of(run), result_label(run), text.data);
+}
+
+void run_view_change(struct invocation *invocation, const cJSON *run, const char *what)
+{
+    say_line(invocation, "Run %s of %s %s", people_short_id(json_get_text(run, "id")), json_get_text(run, "job_name"),
+             what);
+
+    const bool has_news = is_terminal(run) || json_get_string(run, "reason") != NULL ||
+                          json_get(run, "placement_note") != NULL || json_get(run, "waiting_for") != NULL;
+    if (has_news)
+        run_view_result(invocation, "  ", run);
+}
+
+/* --- the list --- */
+
+struct list_context {
+    cJSON *zone_names; /* by the id of the job */
+    struct when_zone zones;
+    bool has_one_zone, shows_values;
+};
+
+static bool are_of_one_job(const cJSON *runs)
+{
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs)
+        if (!json_has_string(run, "job_id", json_get_text(runs->child, "job_id")))
+            return false;
+    return cJSON_GetArraySize(runs) > 0;
+}
+
+/* It sends one request. The runs of deleted jobs, and of jobs beyond the first page, are shown in UTC. */
+static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
+{
+    const bool is_one = are_of_one_job(runs);
+    auto_json cJSON *response = NULL;
+    if (is_one)
+        response = rest_peek(invocation, "jobs", json_get_text(runs->child, "job_id"), "?fields=id,timezone");
+    else
+        response = rest_peek(invocation, "jobs", NULL, "?fields=id,timezone&limit=1000");
+
+    cJSON *names = cJSON_CreateObject();
+    const cJSON *job = is_one ? response : cJSON_GetArrayItem(json_get(response, "jobs"), 0);
+    for (; job != NULL; job = job->next)
+        (void)cJSON_AddStringToObject(names, json_get_text(job, "id"), json_get_text(job, "timezone"));
+    return names;
+}
+
+/* NULL: UTC. */
+static const struct zone *zone_of(const struct list_context *context, const cJSON *run)
+{
+    const char *name = json_get_string(context->zone_names, json_get_text(run, "job_id"));
+    if (name == NULL || context->zones.table == NULL)
+        return NULL;
+
+    const struct zone *zone = NULL;
+    struct error ignored;
+    const enum status status = zone_table_get(context->zones.table, name, &zone, &ignored);
+    return status == STATUS_OK ? zone : NULL;
+}
+
+static const char *name_of(const struct zone *zone)
+{
+    return zone != NULL ? zone_name(zone) : "UTC";
+}
+
+static void cell_due(struct cell *cell)
+{
+    const struct list_context *context = cell->arg;
+    const struct zone *zone = zone_of(context, cell->object);
+    int64_t due_ms, began_ms;
+    if (!json_get_time(cell->object, "scheduled_time", &due_ms))
+        return;
+
+    people_append_clock(cell->text, due_ms, cell->invocation->now_ms, zone);
+    const char *slash = strrchr(name_of(zone), '/');
+    if (!context->has_one_zone)
+        buffer_appendf(cell->text, " %s", slash != NULL ? slash + 1 : name_of(zone));
+
+    if (json_get_time(cell->object, "started_at", &began_ms) && began_ms - due_ms >= MUCH_LATER_MS) {
+        buffer_append_string(cell->text, ", began ");
+        people_append_distance(cell->text, began_ms, cell->invocation->now_ms);
+    }
+}
+
+static void cell_job(struct cell *cell)
+{
+    const struct list_context *context = cell->arg;
+    cell_string(cell);
+    if (context->shows_values && json_get(cell->object, "params") != NULL) {
+        buffer_append_char(cell->text, ' ');
+        step_values_append(json_get(cell->object, "params"), cell->text);
+    }
+}
+
+static void cell_words(struct cell *cell)
+{
+    const int64_t series = json_get_int(cell->object, RUNS_IN_SERIES, 1);
+    cell->style = style_of(cell->object);
+    result_append_text(cell->object, cell->text);
+    if (series > 1)
+        buffer_appendf(cell->text, " (%lld runs in a row)", (long long)series);
+    append_remarks(cell->object, cell->text);
+}
+
+int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_values)
+{
+    struct list_context context = {.has_one_zone = true, .shows_values = shows_values};
+    context.zone_names = read_zone_names(invocation, runs);
+    when_zone_open("UTC", &context.zones);
+
+    const char *first = name_of(zone_of(&context, cJSON_GetArrayItem(runs, 0)));
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs)
+        context.has_one_zone &= strcmp(name_of(zone_of(&context, run)), first) == 0;
+    char due[HEADER_SIZE] = "DUE";
+    if (context.has_one_zone)
+        (void)snprintf(due, sizeof due, "DUE (%s)", first);
+
+    const struct column columns[] = {
+        {"JOB", .member = "job_name", .write = cell_job},
+        {"RESULT", .write = cell_words},
+        {due, .write = cell_due},
+        {"TRIGGER", .member = "trigger", .write = cell_trigger, .usual = "schedule"},
+        {"TOOK", .write = cell_elapsed},
+        {"RUN", .member = "id"},
+        END_OF_COLUMNS,
+    };
+    const int code = listing_show(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
+    when_zone_close(&context.zones);
+    cJSON_Delete(context.zone_names);
+    return code;
+}
+
+/* --- one run --- */
+
+void run_view_begin(struct invocation *invocation, struct card *card, const cJSON *run)
+{
+    static const char *const times[][2] = {{"scheduled_time", "due"}, {"started_at", "started"}};
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&text, "%s: ", json_get_text(run, "job_name"));
+    run_view_result(invocation, text.size > 0 ? text.data : "", run);
+
+    auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=timezone");
+    card_begin(invocation, card, json_get_string(job, "timezone"));
+    card_add(invocation, "run", CELL_PLAIN, json_get_string(run, "id"));
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        int64_t at_ms;
+        if (!json_get_time(run, times[i][0], &at_ms))
+            continue;
+        buffer_clear(&text);
+        say_time(invocation, at_ms, NULL, &text);
+        card_add(invocation, times[i][1], CELL_PLAIN, text.data);
+    }
+    card_add(invocation, "node", CELL_PLAIN, json_get_string(run, "node_id"));
+    if (!is_terminal(run))
+        card_add(invocation, "error", CELL_PLAIN, json_get_string(run, "error"));
+}
+
+bool run_view_covers(const char *member)
+{
+    static const char *const covered[] = {"id",           "job_name",    "scheduled_time", "started_at",  "status",
+                                          "reason",       "node_id",     "error",          "unusual",     "warning",
+                                          "completed_at", "duration_ms", "placement_note", "output_bytes"};
+    for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
+        if (strcmp(member, covered[i]) == 0)
+            return true;
+    return false;
+}

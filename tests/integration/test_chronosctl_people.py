@@ -1,0 +1,180 @@
+"""The daily commands on a terminal of 80 columns, and job restore. released_client.py compares the output of pipes."""
+# ctest: once
+import json
+import os
+import re
+import subprocess
+import unittest
+
+from ctl import CTL, DONE, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
+from harness import Receiver, wait_for
+from members import Cluster
+from terminal import Terminal, run_on_terminal, width
+
+LONG = "export-of-all-invoices-and-orders-for-the-tax-office"
+WIDE = "データベースのバックアップ" * 5
+DAY = r"(today|Mon|Tue|Wed|Thu|Fri|Sat|Sun|\d{4}-\d\d-\d\d)"
+
+
+class People(CtlCase):
+    def variables(self, **more):
+        return {"TERM": "xterm", "TZ": "UTC", "CHRONOSCTL_SERVER": self.server, **more,
+                **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
+
+    def seen(self, *words, code=DONE, **variables):
+        """What a person sees. Each line fits, and has neither milliseconds nor control characters."""
+        done = run_on_terminal([CTL, *words], env=self.variables(**variables))
+        self.assertEqual(done.returncode, code, done)
+        self.assertLessEqual(max(map(width, done.stdout.split("\n"))), 80, done.stdout)
+        self.assertNotRegex(done.stdout, r":\d\d\.\d{3}|[\x00-\x09\x0b-\x1f\x7f-\x9f\u202e]")
+        return done.stdout
+
+    def follow(self, text, **more):
+        """Runs the advice as it is printed."""
+        return self.seen(*re.findall(r"chronosctl (.*)", text)[-1].split(), **more)
+
+    def test_a_day_with_one_job(self):
+        created = self.seen("job", "create", "backup", "--schedule", "0 4 29 2 *", "--timezone", "Europe/Berlin", "--command", "echo done")
+        self.assertRegex(created, rf"^Created backup: at 04:00.*\(Europe/Berlin\)\n  Next +{DAY} 04:00, in \w+\n  Runs +on ")
+        self.assertRegex(created, r"\n  Alerts +.*nobody")
+        self.assertEqual((created.count("Berlin"), created.count("chronosctl:")), (1, 0))
+        self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has not been due.*\nFirst due: {DAY} 04:00 Europe/Berlin, in ")
+        self.assertRegex(self.seen("job", "trigger", "backup", "--wait"), r"^Started backup on node-1 \(run \w{8}\)\ndone\nSucceeded after \S+\n$")
+        self.assertRegex(self.seen("job", "get", "backup"), r"(?s)^backup: ok\n  Command +echo done\n.*Last run +succeeded")
+        self.assertRegex(self.seen("job", "list"), r"\nbackup +ok +0 4 29 2 \* \(Europe/Berlin\) +succeeded ")
+        self.assertRegex(self.seen("run", "list", "backup"), rf"DUE \(Europe/Berlin\).*\nbackup +succeeded +{DAY} \d\d:\d\d")
+        self.assertEqual(self.seen("status"), "No problems (1 job, none running, 1 node)\n")
+
+        self.seen("job", "pause", "backup")
+        self.assertRegex(self.seen("status"), "Paused: +backup, ")
+        self.follow(self.seen("status"))
+        self.seen("job", "pause", "backup", "--for", "2h")
+        self.assertIn("Resumed backup\n", self.seen("job", "resume", "backup"))
+
+    def test_long_names_wide_characters_and_control_characters(self):
+        self.node.create(name=LONG, schedule="0 4 29 2 *", timezone="America/Argentina/Buenos_Aires", description=WIDE + "\x1b[2J\u202e",
+                         tags={"team": WIDE[:20]}, command=f"echo {WIDE[:30]}\nexit 3", params={"region": {"default": WIDE}})
+        self.node.create(name="a", schedule="@manually", command="true", params={"region": {"default": "eu"}})
+        self.seen("job", "trigger", "a", "--wait")
+        self.seen("job", "trigger", LONG, "--wait", code=RUN_FAILED)
+        self.seen("job", "pause", LONG, "--comment", WIDE)
+        for command in "job list", "run list", "problem list", "pause list", "status", f"job get {LONG}", f"run get {LONG}":
+            with self.subTest(command):
+                self.assertIn(LONG, self.seen(*command.split()))
+        for verb in "logs", "explain", "history", "upcoming", "resume", "disable":
+            self.seen("job", verb, LONG)
+        self.assertIn(WIDE + r"\x1b[2J\u{202e}", "".join(self.seen("job", "get", LONG).split()))
+        self.assertIn(r"\x1b[2J", self.seen("job", "list", "--\x1b[2J", code=USAGE))
+
+    def test_names_and_errors_of_a_server_stay_text(self):
+        """A node accepts no such names."""
+        name, error = "日本語\x1b[2J", "one\ntwo\x1b]0;x\x07"
+        run = {"id": "exec_" + "0" * 25 + "1", "job_name": name, "status": "failed", "error": error}
+        body = json.dumps({**run, "jobs": [{"name": name, "health": {"state": "ok"}}], "executions": [run]}).encode()
+        with Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, body)) as server:
+            head, row = self.seen("-s", server.url, "job", "list").splitlines()
+            self.assertEqual(width(row.partition("ok")[0]), head.index("HEALTH"))
+            for words in ["list"], ["get", run["id"]]:
+                self.assertRegex(self.seen("-s", server.url, "run", *words), r"日本語\\x1b\[2J.*one\\ntwo\\x1b")
+
+    def test_a_wait_shows_the_output_before_the_end_and_each_attempt(self):
+        gate = self.node.work / "gate"
+        self.node.create(name="sync", schedule="@manually", command=f"printf begun; until [ -e {gate} ]; do sleep 0.05; done; exit 3",
+                         retry_policy={"max_attempts": 2, "initial_interval": "1s"})
+        with Terminal([CTL, "job", "trigger", "sync", "--wait"], env=self.variables()) as terminal:
+            terminal.until("begun")
+            gate.touch()
+            self.assertEqual(terminal.end().returncode, RUN_FAILED)
+        self.assertRegex(terminal.text, r"^Started .*\nbegun\nAttempt 1 failed.*3\n(.*waits.*\n)*Started .*attempt 2\)\nbegun\nFailed after .*3\n$")
+
+        self.seen("job", "update", "sync", "--command", "echo mended")
+        self.assertRegex(self.seen("retry", "sync", "--wait"), r"\nStarted sync .*\nmended\nSucceeded after \S+\n$")
+
+    def test_short_ids(self):
+        self.node.create(name="sets", schedule="@manually", command="exit 1", params={"n": {}}, each=[{"n": "a"}, {"n": "b"}])
+        self.assertTrue(self.seen("job", "trigger", "sets", "--wait", code=RUN_FAILED).endswith("\n0 of 2 runs succeeded\n"))
+        listed, ids = self.seen("run", "list", "sets").split(), self.out("run", "list", "sets", "-o", "name").split()
+        self.assertEqual(len(ids), 2)
+        for whole in ids:
+            self.assertIn(whole[-8:], listed)
+            self.assertEqual(self.out("run", "get", whole[-8:], "-o", "name").strip(), whole)
+        self.seen("pause", "delete", self.seen("job", "pause", "sets").split()[1])
+
+        self.err("run", "get", "zzzzzzzz", code=NOT_FOUND)
+        self.node.create(name=whole[-8:], schedule="@manually", command="true")
+        self.assertIn("has no run", self.err("run", "get", whole[-8:], code=NOT_FOUND))
+
+    def test_a_missing_program(self):
+        said = self.seen("job", "create", "gone", "--schedule", "@manually", "--command", "/no/such/program")
+        self.assertIn("warning: gone cannot start on node-1: /no/such/program does not exist", " ".join(said.split()))
+        self.assertEqual(self.seen("job", "update", "gone", "--command", "true"), "Updated gone\n")
+
+    def test_the_variable_chooses_only_the_layout(self):
+        people = {"CHRONOSCTL_LAYOUT": "people"}
+        self.assertNotIn("/hook/", self.out("job", "create", "a", "--hook", "--command", "true", environment=people))
+        self.assertEqual(self.out("job", "list", environment=people), self.seen("job", "list"))
+        for words, variables in ([], {"CHRONOSCTL_LAYOUT": "plain"}), (["-o", "table"], {}):
+            self.assertEqual(run_on_terminal([CTL, "job", "list", *words], env=self.variables(**variables)).stdout, self.out("job", "list"))
+        self.assertRegex(run_on_terminal([CTL, "job", "list", "--wide"], env=self.variables()).stdout, "COMMAND\n.* true\n")
+        self.assertIn("use people or plain", self.seen("status", code=USAGE, CHRONOSCTL_LAYOUT="nice"))
+
+        with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
+            self.assertRegex(terminal.end().stdout, "^Updated a")
+            self.assertRegex(terminal.process.communicate()[1], b"chronosctl: schedule: ")
+
+    def test_help_and_hints(self):
+        for verb in "create", "update":
+            brief, whole = self.seen("job", verb, "--help"), self.out("job", verb, "--help")
+            self.assertLessEqual(brief.count("\n"), 30)
+            self.assertIn("--node NODE", brief)
+            self.assertLessEqual(set(re.findall(r"--[\w-]+", brief)), set(re.findall(r"--[\w-]+", whole)))
+        self.assertNotIn("--ca-file", self.seen("job", "list", "--help"))
+        self.assertIn("chronosctl job update", self.seen("edit", "a", "--schedule", "@daily", code=USAGE))
+        self.seen("notifier", "delete", "none", "--yes", code=NOT_FOUND)
+
+        create = ["job", "create", "once", "--command", "true", "--schedule"]
+        self.seen(*create, re.search("'(@at .*)'", self.err(*create, "@at now", code=REFUSED))[1])
+
+    def test_restore(self):
+        self.node.create(name="report", schedule="@yearly", command="true", timeout="7m", tags={"team": "a"})
+        exported = self.out("job", "export")
+        self.assertIn("exists", self.seen("job", "restore", "report", code=REFUSED))
+        self.follow(self.seen("job", "delete", "report"))
+        self.assertEqual(self.out("job", "export"), exported)
+        self.follow(self.seen("job", "undelete", "never", code=NOT_FOUND))
+
+        self.node.create(name="secret", schedule="@manually", command={"command": "true", "env": {"API_TOKEN": "abcdefghijk"}})
+        self.node.create(name="large", schedule="@manually", command="true " + "x" * 5000)
+        self.node.create(name="pinged", ping={"every": "1d"})
+        self.out("job", "delete", "secret", "large", "pinged")
+        self.assertIn("API_TOKEN", self.err("job", "restore", "secret", code=REFUSED))
+        self.out("job", "restore", "secret", "--env", "API_TOKEN=abcdefghijk")
+        self.assertIn("lacks the config", self.err("job", "restore", "large", code=REFUSED))
+        self.assertIn("new ping URL", self.ctl("job", "restore", "pinged")[1])
+
+    def test_a_node_outside_the_team(self):
+        self.out("team", "set", "east", "--tag", "team=east", "--node-tag", "zone=east")
+        said = self.ctl("job", "create", "a", "--schedule", "@manually", "--command", "true", "--tag", "team=east", "--node", "node-1")[1]
+        self.assertIn('lacks the node_tags of the team "east"', said)
+
+    def test_a_substitute_and_a_node_without_a_leader(self):
+        with Cluster() as cluster:
+            leader = cluster.settle()
+            self.server = leader.address()
+            leader.create(name="dump", schedule="@manually", command="true")
+            home = re.search(r"Started dump on (\S+)", self.seen("job", "trigger", "dump", "--wait"))[1]
+            self.out("node", "drain", home, "--wait")
+            self.assertRegex(self.seen("job", "trigger", "dump", "--wait"), rf"(?m)^Started dump on (\S+) .*\n  Note: it \w+ on \1, because {home} ")
+            self.assertNotIn("outdated", self.seen("job", "list"))
+            self.seen("node", "list")
+
+            for node in cluster.nodes:
+                node.kill9()
+            leader.spawn()  # start() would wait for a leader
+            leader.port = int(wait_for(leader._port, "the node to listen")[1])
+            self.assertIn("has no leader, so the list may be outdated", self.seen("-s", leader.address(), "job", "list"))
+            self.assertNotIn("No problems", self.seen("-s", leader.address(), "status"))
+
+
+if __name__ == "__main__":
+    unittest.main()
