@@ -3,6 +3,8 @@
 #
 # It needs apt or dnf, and root or sudo for the installation. build-service/ then has the packages for further nodes, and its directory more/
 # has the others. In a clone it builds HEAD; otherwise it builds the files as they are.
+#
+# With `build` or `install` it does only that step, so that an upgrade drains the node only for the installation.
 set -eu
 umask 022
 export PATH="$PATH:/usr/sbin:/sbin"
@@ -106,22 +108,34 @@ The packages for SQL, container, Kubernetes and MQTT jobs are in $out/more.
 END
 }
 
-[ $# -eq 0 ] || fail "usage: sh packaging/install-service.sh" 2
+only=$*
+case $only in
+"" | build | install) ;;
+*) fail "usage: sh packaging/install-service.sh [build | install]" 2 ;;
+esac
 [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null || fail "the installation needs root, and sudo is not installed; run this as root"
 [ ! -s /var/lib/chronos-installed ] ||
     fail "install.sh has installed Chronos on this machine; upgrade it with the install.sh of a release, or uninstall it first"
 kind=rpm
 [ ! -e /etc/debian_version ] || kind=deb
 
-say "1. Install what the build needs"
-sh packaging/install-dependencies.sh service
 out=$(sh packaging/private-directory.sh build-service)
+if [ "$only" != install ]; then
+    say "1. Install what the build needs"
+    sh packaging/install-dependencies.sh service
 
-say "2. Build the packages"
-rm -rf "$out/more" "$out/git" "$out"/*."$kind"
-build_packages
-rm -rf "$out/git"
-choose_packages
+    say "2. Build the packages"
+    rm -rf "$out/more" "$out/git" "$out"/*."$kind"
+    build_packages
+    rm -rf "$out/git"
+    choose_packages
+fi
+if [ "$only" = build ]; then
+    say "The packages are in $out. To install them, run: sh packaging/install-service.sh install"
+    exit
+fi
+set -- "$out"/*."$kind"
+[ -e "$1" ] || fail "$out has no packages; first run: sh packaging/install-service.sh build"
 
 say "3. Install them"
 is_upgrade=""

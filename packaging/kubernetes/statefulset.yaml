@@ -58,6 +58,9 @@ spec:
             # A node without data asks these nodes to admit it. Pods beyond the first three ask the same ones.
             - name: CHRONOS_CLUSTER_RAFT_PEERS
               value: chronos-0.chronos-nodes:7000,chronos-1.chronos-nodes:7000,chronos-2.chronos-nodes:7000
+            # All pods have the same image, so a command need not wait for its pod. Version 0.6.0 would refuse this key in the file.
+            - name: CHRONOS_SCHEDULER_FAILOVER_AFTER
+              value: 0s
           ports:
             - name: http
               containerPort: 8080

@@ -73,6 +73,22 @@ class ConsentTest(ServiceCase):
         for node in self.cluster.nodes:
             self.assertEqual(self.place_of(run(self.first, node.name)), ("chronos-1", "root", "outside"))
 
+    def test_a_due_time_waits_for_the_only_node_with_the_consent(self):
+        self.third.consent.write("root")
+        create(self.third, "old", WHERE, user="root")
+        run(self.third, "old")
+        self.drain(self.third)
+        due = {"schedule": "@every 1s", "max_runs": 1}
+        self.assertEqual(self.third.patch("/api/v1/jobs/old", due).status, 200)
+        create(self.third, "new", WHERE, user="root", **due)
+        self.first.get("/api/v1/jobs?consistent=true")
+
+        def waiting():
+            return [one for job in ("old", "new") for one in self.first.executions(job) if one.get("awaited_node") == "chronos-3"]
+        runs = wait_for(lambda: len(waiting()) == 2 and waiting(), "both runs to wait")
+        self.drain(self.third, False)
+        self.assertEqual({self.place_of(self.first.ended(one["id"])) for one in runs}, {("chronos-3", "root", "outside")})
+
     def ctl(self, node, *words, code=0, stdin=""):
         node.get("/api/v1/jobs?consistent=true")
         done = subprocess.run([BUILD / "bin/chronosctl", "--server", f"http://{node.address()}", *words], input=stdin, capture_output=True, text=True, timeout=DEADLINE_S)
@@ -90,7 +106,9 @@ class ConsentTest(ServiceCase):
             self.assertRegex(text, "can start on chronos-1, and cannot fail over to chronos-[23], chronos-[23]")
         self.assertRegex(check_file(daily + ", placement: all", 1), "(?s)chronos-2 cannot run it.*chronos-3 cannot run it")
         check_file(daily + ", placement: {node: chronos-3}", 1)
-        check_file("depends_on: [job], command: id", 1)
+        check_file("depends_on: [job], command: id", 0)
+        create(self.first, "elsewhere", placement={"node": "chronos-3"})
+        self.assertIn("on chronos-3:", check_file("depends_on: [elsewhere], command: id", 1))
         self.assertNotIn("on chronos-3:", check_file("schedule: '@daily', command: /no/program", 1))
 
         self.drain(self.first)

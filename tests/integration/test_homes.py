@@ -54,15 +54,14 @@ class HomeTest(TestCase):
         return wait_for(has_happened, what)
 
     def test_a_job_moves_only_while_its_home_is_away(self):
-        create(self.leader, "older")  # the substitute of the second job is the leader, which misses no roll call
         create_at(self.leader, "job", "chronos-2")
         self.assertEqual({run(self.leader, "job")["node_id"] for _ in range(4)}, {"chronos-2"})
         self.assertEqual(self.leader.get("/api/v1/jobs/job?overview=true").json["home"], "chronos-2")
         self.assertNotIn(b"chronos-2", self.leader.get("/api/v1/jobs:export").body)
 
         self.drain(self.second)
-        for _ in range(2):
-            self.assertEqual(run(self.leader, "job")["placement_note"], "ran on chronos-1, because chronos-2 was drained")
+        first, second = run(self.leader, "job"), run(self.leader, "job")
+        self.assertEqual(second["placement_note"], f"ran on {first['node_id']}, because chronos-2 was drained")
         self.drain(self.second, False)
 
         self.second.stop()
@@ -74,6 +73,19 @@ class HomeTest(TestCase):
 
         place(self.leader, "job", "spread")
         self.assertGreater(len({run(self.leader, "job")["node_id"] for _ in range(6)}), 1)
+
+    def test_a_missed_roll_call_does_not_change_the_substitute(self):
+        create_at(self.leader, "job", "chronos-2")
+        create(self.leader, "witness", placement="leader")
+        self.drain(self.second)
+        self.assertEqual(run(self.leader, "job")["node_id"], "chronos-3")
+
+        self.third.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.third.process.send_signal, signal.SIGCONT)
+        waiting, witness = self.leader.trigger("job"), self.leader.trigger("witness")
+        wait_for(lambda: self.leader.execution(witness["id"])["node_id"], "the end of the roll call")
+        self.third.process.send_signal(signal.SIGCONT)
+        self.assertEqual(self.leader.ended(waiting["id"])["node_id"], "chronos-3")
 
     def test_a_frozen_node_gets_no_run(self):
         create_at(self.leader, "job", "chronos-3")

@@ -35,7 +35,7 @@ class Rights(Case):
         path = f"{JOBS}/as-user"
         self.must(self.root, "PATCH", path, {"user": USER})
         for change in ({"config": {"user": None, "command": "env"}}, {"config": {"user": None}}, {"webhook": "http://127.0.0.1:1/"},
-                       {"placement": "all"}, {"placement": {"tags": {"zone": "b"}}}):
+                       {"failover_after": "0s"}, {"placement": "all"}, {"placement": {"tags": {"zone": "b"}}}):
             self.refused(self.a, "PATCH", path, change)
         self.refused(self.a, "PUT", path, job("as-user"))
         self.refused(self.a, "PUT", path, {"name": "as-user", "schedule": "@daily", "ping": {}, "tags": {"team": "a"}})

@@ -201,6 +201,8 @@ TABLE = {
     "on_node_loss": row(LOST, any_host=LOST.but(beside={"placement": ANY}), **dict.fromkeys(("one_host", "all_hosts", "autonomous"), Told("warned", "retry"))),
     "on_lease_loss": row(LEASE, node=Elsewhere("integration/test_leases.py", "def test_a_run_that_goes_on_without_a_lease"),
                          all_nodes=RUNNER_HEEDS_LEASE, call=RUNNER_HEEDS_LEASE, step=RUNNER_HEEDS_LEASE),
+    "failover_after": row(Told("warned", "1m"), call=Told("call warned", "1m"),
+                          **dict.fromkeys(("node", "all_nodes", "step"), Elsewhere("integration/test_failover_wait.py", "def test_a_reboot_moves_nothing"))),
     "tags": row(Effect({"is": "paused"}, starts, [])),
     "placement": row(PLACED, rest=PLACED.but(value={"hosts": ["one"]}, sees=["one"]),
                      node=PLACED.but(value={"tags": {"no": "node"}}, sees=[]), all_nodes=PLACED.but(value={"tags": {"no": "node"}, "all": True}, sees=[]),

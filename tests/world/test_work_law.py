@@ -40,7 +40,7 @@ class WorkLaw(unittest.TestCase):
         first = os.environ.get("CHRONOS_TEST_SEED")
         seeds = range(int(first or 1), int(first or 1) + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS)))
         for seed in (*seeds, *(() if first else (*KEPT_SEEDS, *SEEDS_WITH_SETS, *MOVES_SEEDS, *after.SEEDS[:8], *quiet.SEEDS[:8], *trials.SEEDS[:8], *trials.KEPT_SEEDS, *repairs.SEEDS[:16],
-                                                *operations.SHARED_PAUSE_SEEDS[:16]))):
+                                                *operations.SHARED_PAUSE_SEEDS[:16], *operations.NODE_DRAIN_SEEDS[:8]))):
             if failure := failure_of(seed):
                 self.fail(failure)
         print(f"seeds {seeds.start} to {seeds.stop - 1}: {dict(operations.performed.most_common())}")

@@ -198,6 +198,9 @@ static void append_outcome(const cJSON *execution, struct buffer *out)
         buffer_appendf(out, "waiting for the earlier run %s", json_get_text(execution, "waits_behind"));
     else if (json_has_true(execution, "detached"))
         buffer_appendf(out, "detached: %s", why != NULL ? why : "waits for a node to attach");
+    else if (json_get_string(execution, "awaited_node") != NULL)
+        buffer_appendf(out, "%s; waits %s", json_get_text(execution, "reason"),
+                       json_get_text(execution, "waiting_for"));
     else if (why != NULL)
         buffer_appendf(out, "waits: %s", why);
     else if (cause != NULL)

@@ -1,6 +1,10 @@
 #include "lib/schedule/interval.h"
 
+#include <stdlib.h>
+
 #include "lib/schedule/schedule_internal.h"
+
+#define MINUTE_MS INT64_C(60000)
 
 static bool cron_repeats_within(const struct cron *cron, int minutes)
 {
@@ -19,19 +23,38 @@ static bool cron_repeats_within(const struct cron *cron, int minutes)
     return false;
 }
 
-bool schedule_text_repeats_within(const char *text, const struct id *job, int minutes)
+static bool member_repeats_within(const union member *member, int minutes)
 {
-    union member member = {.cron = {.kind = MEMBER_MANUAL}};
-    struct error ignored; /* such a job is held, and says why */
-    if (schedule_parse_member(text, 0, (struct schedule_options){.job = job}, &member, &ignored) != STATUS_OK)
-        return false;
-
-    const int64_t limit_ms = minutes * INT64_C(60000);
-    if (member.kind == MEMBER_EVERY || member.kind == MEMBER_AFTER)
-        return member.every.interval_ms <= limit_ms;
-    if (member.kind == MEMBER_REPEAT) {
-        const bool counts_days = member.repeat.months != 0 || member.repeat.days != 0;
-        return member.repeat.count != 1 && !counts_days && member.repeat.elapsed_ms <= limit_ms;
+    if (member->kind == MEMBER_EVERY || member->kind == MEMBER_AFTER)
+        return member->every.interval_ms <= minutes * MINUTE_MS;
+    if (member->kind == MEMBER_REPEAT) {
+        const bool has_short_period =
+            member->repeat.months == 0 && member->repeat.days == 0 && member->repeat.elapsed_ms <= minutes * MINUTE_MS;
+        return member->repeat.count != 1 && has_short_period;
     }
-    return member.kind == MEMBER_CRON && cron_repeats_within(&member.cron, minutes);
+    return member->kind == MEMBER_CRON && cron_repeats_within(&member->cron, minutes);
+}
+
+bool schedule_texts_repeat_within(const char *const *texts, uint32_t count, const struct id *job, int minutes)
+{
+    int64_t instants[JOB_SCHEDULES_MAX];
+    uint32_t instant_count = 0;
+    for (uint32_t i = 0; i < count && i < JOB_SCHEDULES_MAX; i++) {
+        union member member = {.cron = {.kind = MEMBER_MANUAL}};
+        struct error ignored; /* such a job is held, and says why */
+        if (schedule_parse_member(texts[i], 0, (struct schedule_options){.job = job}, &member, &ignored) != STATUS_OK)
+            continue;
+        if (member_repeats_within(&member, minutes))
+            return true;
+        if (member.kind != MEMBER_AT)
+            continue;
+
+        for (uint32_t other = 0; other < instant_count; other++) {
+            const int64_t gap_ms = llabs(instants[other] - member.at.at_ms);
+            if (gap_ms > 0 && gap_ms <= minutes * MINUTE_MS)
+                return true;
+        }
+        instants[instant_count++] = member.at.at_ms;
+    }
+    return false;
 }

@@ -5,8 +5,8 @@
 
 #include "lib/base/id.h"
 
-/* Whether two due times of this text are at most so many `minutes` apart, which are 1 to 59. H picks the values of
- * `job`. False for an invalid text. */
-bool schedule_text_repeats_within(const char *text, const struct id *job, int minutes);
+/* Whether two due times of one text, or two texts with @at, are at most so many `minutes` apart, which are 1 to 59. H
+ * picks the values of `job`. An invalid text has no due times. */
+bool schedule_texts_repeat_within(const char *const *texts, uint32_t count, const struct id *job, int minutes);
 
 #endif

@@ -6,9 +6,11 @@
 #include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "model/fields.h"
+#include "state/homes/failover.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
+#include "state/trials/names.h"
 
 /* A stored job has a value for each field with a default, so only another value counts as set. */
 struct setting {
@@ -89,6 +91,10 @@ void unused_warn(const cJSON *input, const cJSON *stored, const struct scheduler
     if (job_runs_on_hosts(&job->spec.rules))
         warn_on_hosts(input, stored, job);
     warn_of_partners(input, settings, has_schedule, job);
+    if (job->spec.rules.failover_after.is_set && !job_waits_for_machine(&job->spec) &&
+        !job_name_is_trial(job->spec.name))
+        warnings_add(&job->warnings, "no_effect", "/failover_after",
+                     "has no effect, because only a command with a home or with placement \"all\" waits for a node");
 }
 
 /* --- calls --- */
@@ -116,7 +122,8 @@ void unused_warn_of_calls(const struct scheduler_settings *settings, const struc
                      {"/disable_on_failure", rules->disable_on_failure != 0}, {"/jitter", rules->jitter_ms != 0},
                      {"/exclude", rules->exclude.size > 0}, {"/only", rules->only.size > 0},
                      {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0},
-                     {"/every_run_counts", rules->every_run_counts != 0}, {"/each", rules->set_count > 0}),
+                     {"/every_run_counts", rules->every_run_counts != 0}, {"/each", rules->set_count > 0},
+                     {"/failover_after", rules->failover_after.is_set != 0}),
             "does not apply to calls", warnings);
     if (spec_counts_from_end(spec))
         warnings_add(warnings, "calls_delay_schedule", "/schedule",

@@ -17,6 +17,7 @@
 #include "node/runner/runner.h"
 #include "replication/cluster/cluster.h"
 #include "replication/cluster/members.h"
+#include "state/scheduler/nodes/absences.h"
 #include "state/scheduler/scheduler.h"
 
 enum { LOCAL_AGENTS_MAX = 64, URL_SIZE = ADDRESS_HOST_SIZE + 32 };
@@ -164,6 +165,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
     enum status status = scheduler_new(&scheduler, &node->scheduler, err);
     if (status != STATUS_OK)
         return status;
+    scheduler_set_failover_after(node->scheduler, config->scheduler.failover_after_ms);
     scheduler_loading_start(&node->scheduler_loading, node->scheduler, cluster_state(node->cluster));
     node->leader = (struct leader){.scheduler = node->scheduler,
                                    .cluster = node->cluster,

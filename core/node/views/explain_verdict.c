@@ -322,7 +322,9 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         if (reason != REASON_NONE)
             verdict_judge_reason(verdict, EXPLAIN_RAN, reason);
     }
-    if (json_get_string(execution, "waiting_for") != NULL)
+    if (json_get_string(execution, "awaited_node") != NULL)
+        verdict_say(verdict, "It waits %s.", json_get_text(execution, "waiting_for"));
+    else if (json_get_string(execution, "waiting_for") != NULL)
         verdict_say(verdict, "It waits: %s.", json_get_string(execution, "waiting_for"));
     say_hosts(verdict, json_get(execution, "hosts"));
     if (status == STATUS_OK && reason == REASON_RESTORED)

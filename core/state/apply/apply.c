@@ -119,6 +119,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     a->item_count = 0;
     a->event_count = 0;
     a->down_nodes[0] = '\0';
+    a->unready_nodes[0] = '\0';
     a->origin.principal[0] = '\0';
     a->origin.audit.action.size = 0;
     a->origin.deployment.size = 0;

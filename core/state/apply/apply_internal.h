@@ -50,7 +50,8 @@ struct apply {
     struct lane lanes[COMMAND_NODES_MAX];
     struct run_in_front front; /* of the current job, all nodes together */
     const char *dismissal;     /* level 5, in DISMISS: who has dismissed the problem, and why; otherwise NULL */
-    char down_nodes[COMMAND_NODES_MAX * NODE_TEXT_SIZE + 1]; /* that the command lists without a session */
+    char down_nodes[COMMAND_NODES_MAX * NODE_TEXT_SIZE + 1];    /* that the command lists without a session */
+    char unready_nodes[COMMAND_NODES_MAX * NODE_TEXT_SIZE + 1]; /* ... with SESSION_OF_UNREADY_NODE */
     /* Texts that runs borrow (state/homes/apply/homes_internal.h). */
     char parent_node[NODE_TEXT_SIZE], moved_from[2 * NODE_TEXT_SIZE], left_out[2 * COMMAND_NODES_MAX * NODE_TEXT_SIZE];
 };

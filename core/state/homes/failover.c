@@ -18,10 +18,7 @@ bool job_waits_for_machine(const struct job_spec *spec)
 
 bool job_is_frequent(const struct job_spec *spec)
 {
-    for (uint32_t i = 0; i < spec->schedule_count; i++)
-        if (schedule_text_repeats_within(spec->schedules[i], &spec->id, FAILOVER_DEFAULT_MS / 60000))
-            return true;
-    return false;
+    return schedule_texts_repeat_within(spec->schedules, spec->schedule_count, &spec->id, FAILOVER_DEFAULT_MS / 60000);
 }
 
 static int32_t limited(int64_t ms)
@@ -88,7 +85,7 @@ void await_node_encode(const struct awaited_node *items, uint32_t count, struct 
     for (uint32_t i = 0; i < count; i++) {
         put_id(out, &items[i].execution);
         put_string(out, items[i].node);
-        put_u8(out, items[i].is_drained);
+        put_string(out, items[i].why);
         put_i64(out, items[i].until_ms);
     }
     fields_end(out, fields_begin(out));

@@ -5,12 +5,14 @@
 #ifndef CHRONOS_STATE_HOMES_FAILOVER_H
 #define CHRONOS_STATE_HOMES_FAILOVER_H
 
+#include "lib/base/json.h"
 #include "state/rows/record.h"
 
 enum {
     FAILOVER_DEFAULT_MS = 5 * 60 * 1000,
     FAILOVER_MAX_MS = 7 * 24 * 3600 * 1000,
     FAILOVER_LEASE_MIN_MS = 30 * 1000, /* whoever sets a shorter lease wants a quick failover */
+    BACKLOG_LATE_MS = 10 * 1000, /* a due time that has waited less is only late, so a quick restart misses none */
 };
 
 bool job_waits_for_machine(const struct job_spec *spec); /* a command with a home, or with `placement: all` */
@@ -30,6 +32,19 @@ int64_t patience_wait_ms(int32_t patience, struct failover_after setting, int64_
  * feature level, and that `home` is the run's own node. */
 int64_t failover_wait_ms(const struct job_spec *spec, const struct open_run *run, const struct node_row *home);
 
+/* The schedule or a parent has started the run, and no person. */
+static inline bool trigger_is_automatic(enum run_trigger trigger)
+{
+    return trigger == TRIGGER_SCHEDULE || trigger == TRIGGER_CATCHUP || trigger == TRIGGER_DEPENDENCY;
+}
+
+/* In the nodes of a command, this session marks a node that responds, but cannot follow the log. */
+#define SESSION_OF_UNREADY_NODE UINT64_MAX
+
+/* Appends what follows "waits": "until 2027-01-15T03:05:00Z for b, which is down; then it moves". */
+void awaited_node_describe(const struct open_run *run, struct buffer *out);
+void awaited_node_write(struct json_writer *w, const struct open_run *run); /* the fields of such a run in the API */
+
 /* The command NODE_ABSENCE. It has no effect once the node has another session. */
 struct node_absence {
     char node[NODE_TEXT_SIZE];
@@ -43,7 +58,7 @@ void node_absence_encode(const struct node_absence *absence, struct buffer *out)
 struct awaited_node {
     struct id execution;
     const char *node; /* "": the run waits for no absent node any more */
-    bool is_drained;
+    const char *why;  /* ABSENT_... of state/homes/homes.h; without a node, the name of the run's new reason */
     int64_t until_ms; /* as in struct run_wait */
 };
 void await_node_encode(const struct awaited_node *items, uint32_t count, struct buffer *out);

@@ -49,6 +49,7 @@ void unfit_node_encode(uint64_t job, const char *node, const char *cause, struct
 
 /* Reasons; they are on disk and in the API. */
 #define ABSENT_DOWN "down"
+#define ABSENT_UNREADY "unready" /* level 7: it responds, but its disk is full or it is far behind */
 #define ABSENT_DRAINED "drained"
 #define ABSENT_REMOVED "removed"
 #define ABSENT_NO_EXECUTOR "no_executor"

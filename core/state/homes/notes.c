@@ -21,6 +21,8 @@ static void append_reason(const char *reason, struct buffer *out)
         buffer_append_string(out, "lacked the executor");
     else if (strcmp(reason, ABSENT_NO_KEY) == 0)
         buffer_append_string(out, "lacked the key of a secret");
+    else if (strcmp(reason, ABSENT_UNREADY) == 0)
+        buffer_append_string(out, "had a full disk or was far behind");
     else
         buffer_appendf(out, "was %s", reason);
 }

@@ -19,6 +19,10 @@ void run_move(struct open_run *run, enum run_phase phase, enum reason reason)
     invariant_of_move(moves, run->phase, phase);
     run->phase = phase;
     run->reason = reason;
+    if (phase == PHASE_ASSIGNED || phase == PHASE_RUNNING) {
+        run->extras.wait.node = (struct bytes){NULL, 0};
+        run->extras.wait.until_ms = 0;
+    }
 }
 
 void host_run_move(struct host_run *run, enum host_phase phase, enum reason reason)

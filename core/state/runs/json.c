@@ -4,6 +4,7 @@
 
 #include "lib/base/json.h"
 #include "state/calls/calls.h"
+#include "state/homes/failover.h"
 #include "state/homes/homes.h"
 #include "state/hosts/rollout.h"
 #include "state/rounds/values.h"
@@ -251,6 +252,8 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
         json_member_bool(&w, "detached", true);
     if (run->extras.attachment.waiting_for.size > 0)
         json_member_string(&w, "waiting_for", run->extras.attachment.waiting_for.data);
+    else if (run->extras.wait.node.size > 0)
+        awaited_node_write(&w, run);
     write_attempts(&w, run, attempt_is_open(run));
     write_result_code(&w, run);
     write_reported(&w, &run->extras);

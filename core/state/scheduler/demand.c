@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "state/consent/consent.h"
+#include "state/homes/failover.h"
 #include "state/homes/homes.h"
 #include "state/nodes/match.h"
 #include "state/runs/inputs.h"
@@ -153,6 +154,9 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job *job, 
                                       .has_left_sandbox = spec->rules.has_left_sandbox != 0,
                                       .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0,
                                       .is_on_hosts = spec->rules.hosts.size > 0};
+    parts.head.patience = job_patience(spec);
+    parts.head.may_await_node = job_is_checked_on_nodes(spec) && !parts.head.is_internal && spec->rules.set_count == 0;
+    parts.head.needs_fit_node = parts.head.may_await_node && executor_uses_node_files(spec->executor);
     parts.team = membership.team;
     parts.executor = spec->executor;
     parts.user = spec->rules.user;
@@ -200,6 +204,12 @@ static struct demand *demand_with_job(struct scheduler *s, const struct job *job
     parts.head.is_on_hosts = own->head.is_on_hosts;
     parts.head.is_bound = own->head.is_bound;
     parts.head.home_source = own->head.home_source;
+    parts.head.is_in_hurry = own->head.is_in_hurry;
+    parts.head.is_manual = own->head.is_manual;
+    if (own->head.home_source == HOME_OF_NOBODY) { /* a call */
+        parts.head.patience = 0;
+        parts.head.may_await_node = parts.head.needs_fit_node = false;
+    }
     parts.executor = own->executor;
     parts.node = own->node;
     if (own->head.home_source != HOME_OF_JOB)
@@ -233,6 +243,10 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const s
     struct demand_parts own = parts_of(NULL);
     own.head.is_on_hosts = row->extras.on_hosts != 0;
     own.head.home_source = home_source_of(row);
+    /* Only where it matters, because runs with different demands have different queues. */
+    const bool is_command = executor_uses_node_files(row->executor);
+    own.head.is_in_hurry = is_command && run_is_in_hurry(row);
+    own.head.is_manual = is_command && row->trigger == TRIGGER_MANUAL;
     own.executor = row->executor;
     if (row->pinned)
         own.node = row->node;
@@ -519,6 +533,7 @@ void run_enqueue(struct scheduler *s, struct run *run)
     if (run->is_of_set && run->phase == PHASE_WAITING && run->turn_ms == 0)
         run->turn_ms = s->wall_ms;
     run->roll_call = s->roll.begun;
+    wait_watch(s, run);
     if (gate_holds(s, run)) {
         gate_push(s, run);
     } else {

@@ -119,6 +119,9 @@ static void item_clear_in_flight(struct scheduler *s, enum command_type type, co
     case COMMAND_BACKFILL:
         backfill_clear_in_flight(s, &item->execution);
         break;
+    case COMMAND_AWAIT_NODE:
+        wait_clear_in_flight(s, &item->execution);
+        break;
     default:
         run_clear_in_flight(s, &item->execution);
         break;
@@ -128,6 +131,7 @@ static void item_clear_in_flight(struct scheduler *s, enum command_type type, co
 void flight_free(struct scheduler *s, struct flight *flight)
 {
     s->rewinds -= flight->type == COMMAND_REWIND;
+    s->waits.absences_in_flight -= flight->type == COMMAND_NODE_ABSENCE;
     s->deciding -= flight->type == COMMAND_DECIDE ? flight->count : 0;
     if (flight->type == COMMAND_HOST_PRESENCE)
         losses_clear_in_flight(s);

@@ -158,6 +158,8 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
         return true;
     if (rules != NULL && rules->hosts.size > 0)
         return hosts_find_hold(s, job->rules, is_held, why);
+    if (job_waits_in_vain(s, job, why))
+        return true;
     if (!lacks_node(s, job, with_keys, is_held, why))
         find_left_out_node(s, job, why);
     return true;
@@ -187,7 +189,11 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     struct job *job = scheduler_job(s, watched->serial);
     struct hold *hold = &holding->items[holding->count];
     watched->is_undecided = false;
-    if (job == NULL || (!job->enabled && watched->hold == 0))
+    if (job == NULL)
+        return false;
+    const bool awaits_last_run = job->disabled_itself && job_waits_in_vain(s, job, hold->why);
+    const bool may_be_held = job->enabled || watched->hold != 0 || awaits_last_run;
+    if (!may_be_held)
         return false;
     hold->why[0] = '\0';
     if (job->enabled || job->disabled_itself || s->now.feature_level < LEVEL_POLICY)

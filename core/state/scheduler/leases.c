@@ -21,7 +21,7 @@ bool run_is_stranded(const struct scheduler *s, const struct run *run)
 {
     if (!run->pinned || run_is_under_way(run) || run->phase == PHASE_APPROVAL) /* the node may be back by then */
         return false;
-    return run->home_gone || (run->node >= 0 && s->nodes[run->node].health == NODE_LOST);
+    return run->home_gone || (run->node >= 0 && run_is_left_out(s, run));
 }
 
 void leases_begin(struct scheduler *s)

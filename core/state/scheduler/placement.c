@@ -2,6 +2,7 @@
  * and has free capacity. */
 #include <string.h>
 
+#include "state/homes/failover.h"
 #include "state/scheduler/scheduler_internal.h"
 
 int node_find(const struct scheduler *s, const char *name)
@@ -142,6 +143,7 @@ void node_changed(struct scheduler *s, const struct node_row *row)
     memcpy(node->name, row->name, sizeof node->name);
     node->capacity = row->capacity;
     node->is_drained = row->drained_ms != 0;
+    absence_follow_row(node, row, new_session);
     memcpy(node->keys, row->keys, sizeof node->keys);
     memcpy(node->replaced, row->replaced, sizeof node->replaced);
     memcpy(node->users, row->users, sizeof node->users);
@@ -197,11 +199,19 @@ uint32_t nodes_restarting(struct scheduler *s, struct job *job)
     return nodes & demand_nodes(s, job->demand);
 }
 
+uint32_t nodes_awaited(struct scheduler *s, struct job *job)
+{
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        nodes |= (uint32_t)(absence_wait_end_ms(s, &s->nodes[i], &job->demand->head) > s->wall_ms) << i;
+    return nodes & demand_nodes(s, job->demand);
+}
+
 struct asking {
     struct demand *demand;
     const struct job *job;         /* NULL: deleted, or any job with this demand */
     const struct job_share *share; /* NULL: it has no place */
-    bool is_catchup, ignores_home;
+    bool is_catchup, ignores_home, is_manual;
     uint32_t nodes; /* bits of those to choose from, if they fit */
 };
 
@@ -248,7 +258,7 @@ uint32_t nodes_with_keys(const struct scheduler *s, const struct job *job, struc
 
 /* The nodes in each state, as bits. */
 struct node_states {
-    uint32_t down, drained, stopping;
+    uint32_t down, drained, stopping, leaving;
 };
 
 static struct node_states survey(const struct scheduler *s)
@@ -256,6 +266,7 @@ static struct node_states survey(const struct scheduler *s)
     struct node_states states = {.down = 0};
     for (uint32_t i = 0; i < s->node_count; i++) {
         states.down |= (uint32_t)node_is_down(&s->nodes[i]) << i;
+        states.leaving |= (uint32_t)node_is_leaving(&s->nodes[i]) << i;
         states.drained |= (uint32_t)s->nodes[i].is_drained << i;
         states.stopping |= (uint32_t)(s->nodes[i].capacity == 0) << i;
     }
@@ -283,7 +294,48 @@ struct candidates {
     bool is_narrowed;   /* the home or a check keeps it from nodes that fit */
 };
 
-/* If no node has the keys or passes the check, any node may take the run, which then fails and says why. */
+static bool waits_for_home(const struct scheduler *s, const struct asking *asking, uint32_t home)
+{
+    struct demand_head head = asking->demand->head;
+    head.is_in_hurry |= asking->is_manual;
+    return home != 0 && absence_wait_end_ms(s, &s->nodes[__builtin_ctz(home)], &head) > s->wall_ms;
+}
+
+/* A person who triggers a run gets the error of the unfit node at once. */
+static bool refuses_unfit_nodes(const struct scheduler *s, const struct asking *asking)
+{
+    const struct demand *demand = asking->demand;
+    const bool is_exempt =
+        asking->is_manual || demand->head.is_manual || asking->ignores_home || demand_is_for_all(demand);
+    const bool has_rule = demand->head.needs_fit_node && s->now.feature_level >= LEVEL_MACHINES;
+    return has_rule && !is_exempt;
+}
+
+/* For a run that has no home, or whose `home` is down or drained. */
+static struct candidates find_other_nodes(const struct scheduler *s, const struct asking *asking,
+                                          struct node_states states, uint32_t fitting, uint32_t home)
+{
+    const struct demand *demand = asking->demand;
+    const uint32_t open = fitting & ~states.drained;
+    const uint32_t able = open & ~states.down & ~demand->unfit;
+    const uint32_t may_return = (home | (fitting & ~demand->unfit)) & ~states.leaving;
+    const bool waits_for_fit_node = able == 0 && may_return != 0 && refuses_unfit_nodes(s, asking);
+    if (waits_for_fit_node || waits_for_home(s, asking, home))
+        return (struct candidates){.nodes = 0, .is_narrowed = (open & ~states.down) != 0};
+
+    /* A substitute that has missed a roll call gets the same seconds as a home. */
+    const uint32_t substitute = home != 0 ? substitute_among(able, asking->job) : 0;
+    const bool is_in_doubt = substitute != 0 && (substitute & (placeable_nodes(s) | states.stopping)) == 0;
+    if (is_in_doubt)
+        return (struct candidates){.nodes = substitute, .is_narrowed = true};
+
+    const bool avoids_nodes = able != 0 && (open & demand->unfit) != 0 && !demand_is_for_all(demand);
+    return (struct candidates){.nodes = avoids_nodes ? able : open,
+                               .preferred = home != 0 ? substitute : demand->saved_on,
+                               .is_narrowed = avoids_nodes};
+}
+
+/* If no member has the keys or passes the check, any node may take the run, which then fails and says why. */
 static struct candidates find_candidates(const struct scheduler *s, const struct asking *asking,
                                          struct node_states states)
 {
@@ -309,12 +361,28 @@ static struct candidates find_candidates(const struct scheduler *s, const struct
     const uint32_t closed_homes = states.down | (demand->head.home_source == HOME_OF_PIPELINE ? 0 : states.drained);
     if ((home & ~closed_homes) != 0)
         return (struct candidates){.nodes = home, .is_narrowed = home != open};
+    return find_other_nodes(s, asking, states, fitting, home);
+}
 
-    const uint32_t able = open & ~states.down & ~demand->unfit;
-    const bool avoids_nodes = able != 0 && (open & demand->unfit) != 0 && !demand_is_for_all(demand);
-    return (struct candidates){.nodes = avoids_nodes ? able : open,
-                               .preferred = home != 0 ? substitute_among(able, asking->job) : demand->saved_on,
-                               .is_narrowed = avoids_nodes};
+int node_find_awaited(const struct scheduler *s, const struct run *run, bool *ret_can_move)
+{
+    uint32_t absent = 0;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        absent |= (uint32_t)node_is_absent(&s->nodes[i]) << i;
+
+    struct demand *demand = run->demand;
+    const struct asking asking = {.demand = demand, .job = run->job, .nodes = placeable_nodes(s)};
+    const struct node_states states = survey(s);
+    if ((find_candidates(s, &asking, states).nodes & ~absent) != 0)
+        return -1;
+
+    const uint32_t members = prefer(demand_nodes(s, demand), nodes_with_keys(s, run->job, demand)) & ~states.leaving;
+    const uint32_t away = absent | states.drained;
+    const uint32_t refused = refuses_unfit_nodes(s, &asking) ? demand->unfit : 0;
+    *ret_can_move = (members & ~away & ~refused) != 0;
+
+    const uint32_t awaited = prefer(prefer(members & away, demand->home), ~demand->unfit);
+    return awaited != 0 ? __builtin_ctz(awaited) : -1;
 }
 
 /* -1: all of them are full. */
@@ -430,7 +498,8 @@ uint32_t scheduler_moving_jobs(const struct scheduler *s, const char *name, uint
     uint32_t count = 0, cursor = 0;
     for (const struct job *job; node >= 0 && (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
         const uint32_t fitting = demand_nodes(s, job->demand);
-        const bool can_move = (job->demand->home & fitting) == 1U << node && fitting != 1U << node;
+        const uint32_t others = fitting & ~job->demand->unfit & ~(1U << node);
+        const bool can_move = (job->demand->home & fitting) == 1U << node && others != 0;
         const bool is_internal = job->demand->head.is_internal || job->is_trial;
         if (!can_move || !job->enabled || is_internal)
             continue;
@@ -448,6 +517,8 @@ void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_N
         memcpy(out[i].name, s->nodes[i].name, sizeof out[i].name);
         const bool is_down = s->now.feature_level >= LEVEL_REPAIRS && !is_placeable(&s->nodes[i]);
         out[i].session = is_down ? 0 : s->nodes[i].session;
+        if (s->now.feature_level >= LEVEL_MACHINES && node_is_unready(&s->nodes[i]))
+            out[i].session = SESSION_OF_UNREADY_NODE;
     }
 }
 
@@ -469,6 +540,7 @@ enum reason scheduler_waits_for(struct scheduler *s, uint64_t serial)
     enum reason reason = REASON_NONE;
     struct job *job = scheduler_job(s, serial);
     if (job != NULL)
-        (void)node_choose(s, job, false, &reason); /* only the reason is needed */
+        (void)choose_for_job(s, job, (struct asking){.is_manual = true, .nodes = placeable_nodes(s)},
+                             &reason); /* only the reason is needed */
     return reason;
 }

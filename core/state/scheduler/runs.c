@@ -147,6 +147,7 @@ void run_classify(struct scheduler *s, struct run *run)
     run_unlist(s, run);
     heap_remove(&s->retries, &run->retry);
     rollout_follow_pause(s, run);
+    wait_watch(s, run);
     if (run->in_flight)
         return;
     if (run->is_detached)
@@ -259,6 +260,13 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
     return true;
 }
 
+/* Until run_pass_turn. */
+static void set_aside(struct scheduler *s, struct run *run)
+{
+    run_unlist(s, run);
+    wait_watch(s, run);
+}
+
 /* False: it has left its queue. */
 static bool is_ready(struct scheduler *s, struct run *run)
 {
@@ -266,6 +274,8 @@ static bool is_ready(struct scheduler *s, struct run *run)
         run_classify(s, run); /* its job has another active run again */
     else if (run->phase == PHASE_READY && waits_for_start(s, run))
         run_unlist(s, run);
+    else if (run_awaits_turn(s, run))
+        set_aside(s, run);
     else
         (void)pause_pass_holds(s, run); /* then it has left its queue */
     return run->is_in_turn;
@@ -522,5 +532,6 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
         (void)assign_waiting(s, &assigning, true, INT64_MAX); /* nothing follows, so the result does not matter */
     flush_assignments(s, &assigning);
     team_waits_propose(s);
+    waits_propose(s);
     expiries_propose(s, now_ms);
 }

@@ -59,6 +59,7 @@ void scheduler_free(struct scheduler *s)
     if (s->zones != NULL)
         zone_table_free(s->zones);
     due_time_walk_deinit(&s->walk.due_times);
+    free(s->waits.to_review);
     free(s->due_times);
     free(s);
 }
@@ -78,6 +79,7 @@ void scheduler_lead(struct scheduler *s, bool leading)
     offers_forget(s);
     leases_begin(s);
     roll_call_reset(s);
+    absences_reset(s);
     passes_forget(s);
 }
 
@@ -95,6 +97,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
     if (!s->leading)
         return 0;
     roll_call_follow(s, passed_ms);
+    absences_follow(s);
     delays_follow_clock(s);
     pauses_follow(s, now_ms);
     if (s->must_extend)
@@ -166,6 +169,8 @@ int64_t scheduler_next_ms(const struct scheduler *s)
     if (s->again || s->walk.job != NULL)
         return INT64_MIN;
     next = roll_call_next_ms(s);
+    if (absences_next_ms(s) < next)
+        next = absences_next_ms(s);
     if (!s->roll.is_awaited && due_times_next_ms(s) < next)
         next = due_times_next_ms(s);
     if (retry != NULL && retry->key - s->now.stamp_ahead_ms < next)

@@ -85,6 +85,11 @@ struct demand_head {
     uint8_t is_internal : 1; /* of a notifier or the backups */
     uint8_t is_bound : 7;    /* placement and tags are those of an approval, and follow no edit */
     uint8_t is_on_hosts;     /* 1: it needs no node, so only its team can keep it waiting */
+    /* state/homes/failover.h. The struct is a key, so it has no padding. */
+    int32_t patience;
+    uint8_t may_await_node;         /* its runs say for which absent node they wait */
+    uint8_t needs_fit_node;         /* a command that waits rather than go to a node that cannot start it */
+    uint8_t is_in_hurry, is_manual; /* of a run */
 };
 
 /* What runs need from a node: an executor, a placement, and what their team allows. Equal demands are stored once,
@@ -193,6 +198,13 @@ struct rules {
     struct rules *next_notifier;
 };
 
+/* nodes/waits.c: the absent node for which a run waits. */
+struct node_wait {
+    int node;         /* -1: none */
+    const char *why;  /* ABSENT_... */
+    int64_t until_ms; /* as in struct run_wait */
+};
+
 enum run_work { WORK_NONE, WORK_READY, WORK_ORPHAN, WORK_BACKOFF };
 
 struct run {
@@ -235,6 +247,10 @@ struct run {
     bool is_step : 1;         /* another run has begun its round */
     bool is_bound : 1;        /* state/runs/binding.h */
     bool is_guest : 1;        /* a job outside of its team has, so it uses no share */
+    /* nodes/waits.c */
+    bool takes_turns : 1; /* as in struct run_wait */
+    bool is_to_review : 1, is_being_told : 1;
+    uint64_t told_wait; /* a hash of the wait in its row; 0: it has none */
     /* detached.c */
     bool is_detached : 1; /* no node has it; `node` is -1 unless it is pinned */
     bool has_handle : 1;
@@ -287,6 +303,24 @@ struct roll_call {
     bool is_awaited; /* work of this turn waits for a call */
 };
 
+/* nodes/absences.c. Times are by the wall clock; 0: none. */
+struct absence {
+    int64_t since_ms;              /* since when it takes no runs, for another reason than a drain */
+    int64_t stored_ms, drained_ms; /* as in its row */
+    struct failover_after setting; /* likewise */
+};
+
+/* nodes/absences.c and nodes/waits.c */
+struct waits {
+    struct failover_after setting; /* scheduler.failover_after */
+    uint32_t absences_in_flight;
+    bool has_absent_node;
+    uint64_t nodes_hash;  /* of all that the waits depend on; 0: each run needs a review */
+    int64_t review_ms;    /* when the next wait ends or becomes a problem */
+    struct id *to_review; /* runs */
+    uint32_t review_count, review_capacity;
+};
+
 struct node {
     char name[NODE_TEXT_SIZE];
     uint64_t session;
@@ -311,6 +345,7 @@ struct node {
     char replaced[NODE_REPLACED_SIZE];
     char users[NODE_USERS_SIZE];
     struct presence presence;
+    struct absence absence;
 };
 
 /* What a command in flight refers to. */
@@ -377,6 +412,7 @@ struct scheduler {
     struct node nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
     struct roll_call roll;
+    struct waits waits;
     struct run_list orphans;
     struct run_list recalls; /* runs of paused jobs that wait for a connection */
     struct job *attention;
@@ -858,6 +894,9 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
 /* Placement `all`: bits of the nodes that have their own run. */
 uint32_t nodes_of_all(struct scheduler *s, struct job *job);
 uint32_t nodes_restarting(struct scheduler *s, struct job *job); /* they get their run of a due time when they return */
+uint32_t nodes_awaited(struct scheduler *s, struct job *job);    /* likewise, if they return within failover_after */
+/* The absent or drained node that keeps the run waiting; -1: none. *ret_can_move: another node could take the run. */
+int node_find_awaited(const struct scheduler *s, const struct run *run, bool *ret_can_move);
 /* Why a job with this demand that has no place yet would get none; NONE: it would get one. */
 enum reason demand_waits_for(const struct scheduler *s, struct demand *demand, bool catchup);
 void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_NODES_MAX]);
@@ -872,7 +911,31 @@ int64_t roll_call_next_ms(const struct scheduler *s);
 bool roll_call_admits_time(struct scheduler *s, int64_t due_ms);
 bool roll_call_admits_run(struct scheduler *s, const struct run *run);
 bool node_responds(const struct node *node);
-bool node_is_down(const struct node *node); /* its jobs do not wait for it */
+bool node_is_down(const struct node *node); /* its jobs move once their wait has ended */
+
+/* nodes/absences.c */
+void absence_follow_row(struct node *node, const struct node_row *row, bool is_new_session);
+void absences_reset(struct scheduler *s);  /* leadership begins or ends */
+void absences_follow(struct scheduler *s); /* in each turn, after roll_call_follow */
+int64_t absences_next_ms(const struct scheduler *s);
+bool node_is_leaving(const struct node *node);
+bool node_is_unready(const struct node *node); /* ABSENT_UNREADY */
+bool node_is_absent(const struct node *node);  /* down or stopped, also by the word of an earlier leader */
+/* Since when the node has been closed for runs with this demand; now, if it is not. */
+int64_t absence_begin_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
+/* Until when they wait for it; 0: they do not. */
+int64_t absence_wait_end_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
+
+/* nodes/waits.c */
+void wait_follow_row(struct run *run, const struct open_run *row);
+void wait_watch(struct scheduler *s, struct run *run); /* what it waits for may have changed */
+void wait_clear_in_flight(struct scheduler *s, const struct id *execution);
+void waits_propose(struct scheduler *s); /* after the assignments of a turn */
+struct node_wait run_find_wait(const struct scheduler *s, const struct run *run);
+bool run_is_left_out(const struct scheduler *s, const struct run *run); /* pinned, and its node has had its time */
+bool job_waits_in_vain(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE]);
+bool run_awaits_turn(const struct scheduler *s, const struct run *run); /* behind another due time that has waited */
+void run_pass_turn(struct scheduler *s, const struct run *run);         /* it has changed or ended */
 
 /* expiry.c */
 /* The run waits only for a node; run_unlist ends that. */

@@ -71,6 +71,8 @@ static enum reason gated_waits_for(const struct scheduler *s, const struct run *
     const enum reason reason = demand_waits_for(s, run->demand, run->trigger == TRIGGER_CATCHUP);
     if (reason == REASON_NO_NODE)
         return demand_has_node(s, run->demand) ? REASON_NONE : reason;
+    if (run->told_wait != 0)
+        return REASON_NONE; /* its row names the absent node */
     const enum reason at_gate = job_needs_locks(run->job) ? REASON_LOCK : REASON_WAITING;
     return reason_is_team(reason) ? reason : run->lacks_place ? REASON_CAPACITY : at_gate;
 }

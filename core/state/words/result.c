@@ -14,8 +14,8 @@
 
 enum { HOLDERS_SHOWN = 3, SIGNAL_EXIT_BASE = 128, SIGNAL_COUNT = 32, DETAIL_BYTES_MAX = 1 << 16 };
 
-const char *const result_fields[] = {"status",    "outcome",     "reason",    "cause",       "error", "hosts",
-                                     "exit_code", "status_code", "waits_for", "waiting_for", NULL};
+const char *const result_fields[] = {"status",    "outcome",     "reason",    "cause",       "error",        "hosts",
+                                     "exit_code", "status_code", "waits_for", "waiting_for", "awaited_node", NULL};
 
 static const struct status_words {
     const char *status, *label, *verb;
@@ -257,6 +257,11 @@ static void describe_lock(struct description *d, const cJSON *wait)
 
 static void describe_pending(struct description *d)
 {
+    if (json_get_string(d->run, "awaited_node") != NULL) {
+        continue_label(d, json_get_text(d->run, "waiting_for"));
+        return;
+    }
+
     const cJSON *wait = json_get_given(d->run, "waits_for");
     if (wait != NULL)
         describe_lock(d, wait);

@@ -44,6 +44,7 @@ RECOVERY_S = 1.1 * LEASE_S + 4 * ELECTION_S + 5.0
 STOP_S = SPANNING_S  # a node that stops keeps its lease until its commands have ended
 MISFIRE_S = 10.0  # the default of scheduler.misfire_threshold
 CLOCK_TOLERANCE_S = 5.0  # the default of scheduler.clock_tolerance
+BACKLOG_LATE_S = 10  # a newer due time supersedes a run that has waited so long for its node
 LOSSES_RETRIED = 3  # with on_node_loss: retry
 EDGE_S = 0.2  # a slot this close to the disabling may have been decided or not
 HEARD_S = 0.5  # from the end of a command until the leader knows it, on a busy machine; half the time between two slots
@@ -356,6 +357,12 @@ class JobCheck:
             self.verdict.skipped[reason] += 1
             if not disturbed(unplanned(self.disturbances), run.slot - RECOVERY_S, run.slot):
                 self.verdict.untrue.append(f"{run} is skipped ({reason}), though no node was away")
+        elif status == "skipped" and reason in ("missed", "catchup_limit", "node_absent"):
+            self.verdict.skipped[reason] += 1
+            ended = instant(run.json["completed_at"])
+            has_waited = reason == "node_absent" or ended - run.slot > BACKLOG_LATE_S
+            if not has_waited or not disturbed(self.disturbances, ended - RECOVERY_S, ended):
+                self.verdict.untrue.append(f"{run} is skipped ({reason}), though it did not wait for a node that was away")
         elif (status, reason) in (("cancelled", "replaced"), ("skipped", "superseded")) and concurrency == "replace":
             self.verdict.skipped[reason] += 1
             self.check_replaced(run)

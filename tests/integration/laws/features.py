@@ -62,6 +62,11 @@ def draw_node(random, fields):
     return {"placement": placement} if placement and "ping" not in fields else {}
 
 
+def draw_wait(random, fields):
+    has_home = not fields.keys() & {"placement", "ping", "each"}
+    return {"failover_after": FEATURES["failover_after"].draw(random, [])} if has_home and random.random() < 0.5 else {}
+
+
 def make_autonomous(random, fields):
     kept = {name: value for name, value in fields.items() if name not in NEED_THE_CLUSTER}
     return {"schedule": "0 * * * *", **kept, "autonomous": True, "placement": random.choice((*ALL_MATCHING_HOSTS, {"hosts": [HOSTS[0]]}))}
@@ -110,6 +115,7 @@ def draw_parents(random, keys):
 @feature("observe_guards", 0, True)
 @feature("approval", 0)
 @feature("hook", 0)
+@feature("failover_after", 0, "0s", "2h", "2h")
 @feature("preflight", 0, False)
 @feature("ignore_advice", 0, ["pipe_hides_failure"])
 def judged_by_other_laws(world, job, value):

@@ -1,4 +1,6 @@
-"""Law 12: each node has its own files. So a command runs where its last success, or its parent, has left them, or its run says why not."""
+"""Law 12: each node has its own files. So a command runs where its last success, or its parent, has left them.
+
+No operation keeps a node away for five minutes, and no schedule is that frequent. So only a run without a wait may move, and it must say so."""
 from laws.commands import HOSTS
 
 
@@ -26,12 +28,19 @@ def check_job(world, attempts, job, run):
         yield f"{run['id']} ran on {nodes[-1]}, but the files of {job.name} are on {sorted(files)}"
 
 
+def may_move(job, run):
+    wait = job.fields.get("failover_after")
+    return wait == "0s" or (wait is None and run["trigger"] == "manual")
+
+
 def check_machines(world):
     attempts = world.commands.attempts()
     for job in world.unedited():
         if job.fields.keys() & {"placement", "each"}:
             continue
         for run in world.fresh(job.key):
+            if "placement_note" in run and not may_move(job, run):
+                yield f"{run['id']} did not wait for its node: it {run['placement_note']}"
             if "placement_note" in run or "call" in run:
                 continue
             yield from check_step(world, attempts, run) if job.parents else check_job(world, attempts, job, run)

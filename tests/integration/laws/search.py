@@ -12,7 +12,7 @@ from laws import host_operations  # noqa: F401 (it registers operations)
 from laws.alerts import NOTIFIERS, check_alerts
 from laws.detached import check_detached
 from laws.explain import check_explain
-from laws.features import check_fields, draw_node, draw_on_all_hosts, draw_options, make_autonomous
+from laws.features import check_fields, draw_node, draw_on_all_hosts, draw_options, draw_wait, make_autonomous
 from laws.files import check_apply, check_export
 from laws.health import check_health
 from laws.hosts import CHANGING_HOST
@@ -58,7 +58,9 @@ def draw_sequence(seed):
     if seed >= AGREEMENTS_FROM_SEED:
         steps.insert(-STEPS // 2, {"do": "allow_sandbox", "job": KEYS[0]})
     numbers = random.Random(f"nodes {seed}")
-    return [{**step, "fields": draw_node(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
+    steps = [{**step, "fields": draw_node(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
+    numbers = random.Random(f"waits {seed}")
+    return [{**step, "fields": draw_wait(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
 
 
 def draw_steps(seed):

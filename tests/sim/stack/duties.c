@@ -257,6 +257,8 @@ void duties_closed(struct sim *sim, const struct state_change *change)
 {
     struct duties *duties = &sim->model->duties;
     bool has_failed = change->status == RUN_FAILED || change->status == RUN_TIMEOUT || change->status == RUN_LOST;
+    if (change->reason == REASON_MISSED || change->reason == REASON_CATCHUP_LIMIT)
+        model_job_of(sim, change->serial)->counted--; /* it waited for its node in vain, and never ran */
     if (!sim->model->is_tagged || sim->model->level >= LEVEL_ROUNDS)
         return; /* an entry from before the rules, or one for rounds.c and receiver.c */
     if (change->serial == duties->parent && duties->parent != 0 && (has_failed || change->status == RUN_SUCCESS))

@@ -93,6 +93,7 @@ static void lead(struct sim *sim, struct node *node)
     STACK_OK(sim, scheduler_new(&config, &stack->scheduler, &stack_error));
     STACK_OK(sim, state_view_begin(stack->state, &view, &stack_error));
     STACK_OK(sim, scheduler_load(stack->scheduler, &view, &stack_error));
+    failover_lead(sim, node, &view);
     state_view_end(&view);
     scheduler_lead(stack->scheduler, true);
     stack->lead_term = node->status.term;
@@ -142,6 +143,7 @@ static bool propose_command(struct sim *sim, struct node *node, const struct sch
     buffer_init(&buffer, COMMAND_BYTES_MAX);
     buffer_append(&buffer, command->command.data, command->command.size);
     stamp(sim, node, &buffer);
+    failover_check(sim, node, buffer_bytes(&buffer));
     if (stack->pending_count < PENDING_MAX && node->disk.full_until <= sim->now)
         taken = propose(sim, node, buffer_bytes(&buffer), &at);
     buffer_deinit(&buffer);
@@ -162,6 +164,7 @@ static void schedule_due(struct sim *sim, struct node *node)
                                         .tolerance_ms = TOLERANCE_MS,
                                         .feature_level = state_feature_level(stack->state)};
         scheduler_follow_clock(stack->scheduler, &clock);
+        failover_call_roll(sim, node);
         uint32_t count = scheduler_run(stack->scheduler, stack_now(sim, node), true, &commands);
         bool taken = true;
         for (uint32_t i = 0; i < count; i++)
@@ -326,6 +329,7 @@ static void user_create(struct sim *sim, struct node *node, struct buffer *comma
     if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED)
         duties_draw(sim, &spec);
     leases_draw(sim, &spec);
+    failover_draw(sim, node, &spec);
     struct job_put put = {.id = id_next(&sim->model->ids, stack_now(sim, node)),
                           .mark_ms = stack_now(sim, node),
                           .spec = spec,
@@ -370,6 +374,8 @@ static bool user_command(struct sim *sim, struct node *node, struct buffer *comm
 {
     struct model *model = sim->model;
     const struct model_job *job = model->job_count > 0 ? &model->jobs[sim_below(sim, model->job_count)] : NULL;
+    if (failover_command(sim, node, command))
+        return true;
     if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED && duties_command(sim, node, command))
         return true;
     if (flow_command(sim, node, command))

@@ -61,12 +61,19 @@ struct stop {
     uint64_t sent_at, give_up_at;
 };
 
+/* What a leader has heard of each node (failover.c). */
+struct roll {
+    uint64_t number, responses[NODES_MAX];
+    int64_t present_ms[NODES_MAX]; /* by the leader's clock: the node's present absence began no earlier */
+};
+
 struct stack {
     struct store *store;
     struct state *state;
     struct state_changes changes;
     struct scheduler *scheduler; /* while the node leads and has applied its no-op */
     uint64_t lead_term, lead_since;
+    struct roll roll;
     uint64_t follows_at[NODES_MAX],
         follows_match[NODES_MAX]; /* by due time: when that node last got more of the log, or had all of it */
     struct pending pending[PENDING_MAX];
@@ -250,6 +257,13 @@ void leases_give_up(struct sim *sim, struct node *node, const struct attempt *at
 void stop_begin(struct sim *sim);                  /* may begin a planned stop of some node */
 bool stop_run(struct sim *sim, struct node *node); /* false: the node has stopped */
 bool stop_is_any(const struct sim *sim);
+
+/* --- failover.c --- */
+void failover_lead(struct sim *sim, struct node *leader, struct state_view *view);
+void failover_call_roll(struct sim *sim, struct node *leader); /* before each turn of the scheduler */
+void failover_draw(struct sim *sim, const struct node *leader, struct job_spec *spec);
+bool failover_command(struct sim *sim, struct node *leader, struct buffer *command); /* false: another one, please */
+void failover_check(struct sim *sim, struct node *leader, struct bytes command);     /* of the scheduler */
 
 /* --- withdrawals.c --- */
 extern const uint32_t withdrawals_needed; /* the value that the product uses */

@@ -187,7 +187,7 @@ class Ledger:
     def is_left_out_by_host(self, work):
         placement = work.job.fields.get("placement")
         if placement == "all":
-            return MAYBE if self.met("outage", None, work.open) else NO  # a node that is down owes nothing
+            return NO  # the node catches up after an outage
         host = work.machine or (placement and placement["hosts"][0])
         if self.outlasts_drain(work):
             return NO

@@ -13,6 +13,7 @@ from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
 
 BEATS, ENDS_WITHIN_BEATS = 7, 60
 LONG_OUTAGES_FROM_SEED = 3_000_000  # they drop several due times as one range
+NODE_DRAIN_SEEDS = range(250_000, 260_000)
 SHARED_PAUSE_SEEDS = range(200_000, 300_000)  # a job shares each pause with another job, and leaves it alone
 WEIGHTS = {}
 performed = collections.Counter()
@@ -253,6 +254,15 @@ def outage(story):
     return "ends"
 
 
+def drain_node(story):
+    """It explains nothing: the work of that time must be done, covered or reported."""
+    story.note("the node is drained")
+    story.api("PATCH", "/cluster/nodes/node-1", {"drained": True})
+    story.wait(story.numbers.choice((1, 30, 50, 90)))
+    story.api("PATCH", "/cluster/nodes/node-1", {"drained": False})
+    return "ends"
+
+
 @operation(4)
 def absence(story, name=None):
     if not story.agents:
@@ -340,6 +350,8 @@ def disturb(story):
             count -= perform(story, *story.numbers.choices(list(WEIGHTS), WEIGHTS.values()))
         for function in moves.draw(story) + trials.draw(story):
             perform(story, function)
+        if story.seed in NODE_DRAIN_SEEDS and story.numbers.random() < 0.3:
+            perform(story, drain_node)
         if text := quiet.mute(story):
             story.note(text)
         story.check()

@@ -9,6 +9,7 @@
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/replay.h"
+#include "node/api/jobs/waiting_run.h"
 #include "node/api/request/file_rights.h"
 #include "node/api/request/host_rights.h"
 #include "node/api/request/job_rights.h"
@@ -440,6 +441,8 @@ static enum status check_trigger(struct edit *edit, const struct job_current *pr
         warnings_add(&edit->warnings, "no_set_matches", "/params",
                      "no set in \"each\" has these values, so the job runs once with them");
     }
+    if (status == STATUS_OK && !edit->force)
+        status = waiting_run_warn(edit_state(edit), &present->spec, &edit->warnings, err);
     if (status == STATUS_OK && edit->overrides.size > 0)
         status = check_overrides(edit, present, err);
     return status || present->depends.size == 0 ? status : check_needs(edit, present, err);

@@ -41,7 +41,8 @@ static bool differ(const struct review *r, const char *member)
 /* The field by which an edit may take the job's runs, and so the steps below, to another node. NULL: none. */
 static const char *changed_place(const cJSON *before, const cJSON *after)
 {
-    static const char *const fields[] = {"/placement", "/executor", "/each", "/depends_match", "/calls"};
+    static const char *const fields[] = {"/placement", "/failover_after", "/executor",
+                                         "/each",      "/depends_match",  "/calls"};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (!json_members_equal(before, after, fields[i] + 1))
             return fields[i];

@@ -1928,7 +1928,9 @@ types:
     duration_ms: integer or null
     next_attempt_at?: time or null - while the run waits for its next attempt
     detached?: boolean - true while no node watches the attempt
-    waiting_for?: text - why the attempt waits in its executor, or why no node can take over a detached attempt
+    awaited_node?: text - the node that is down or drained, and for which the run waits
+    waits_until?: time or null - with awaited_node, when the run moves or is left out; null if no other node can take it
+    waiting_for?: text - why the run waits for its node, why the attempt waits in its executor, or why no node can take over a detached attempt
     cause?: text - the `cause` of the newest attempt that has ended
     output_lost?: boolean - true if some output of that attempt was lost
     usage?: Usage - the CPU time and memory that this attempt used
@@ -2434,7 +2436,7 @@ types:
     node_id: text or null - whose file or environment it is
   AbsentNode:
     node_id: text
-    reason: down|drained|removed|no_executor|no_key
+    reason: down|drained|removed|no_executor|no_key|unready
   LeftOut:
     job_name: text
     time: time

@@ -10,6 +10,7 @@
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
 #include "node/api/preflight/preflight.h"
+#include "node/api/preflight/step_nodes.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -46,6 +47,7 @@ struct inquiry {
     struct http_token client;
     struct share_hold hold;
     struct buffer message;     /* for other nodes */
+    struct buffer depends;     /* as in struct job_document */
     uint64_t asker, passed_id; /* in place of the client; 0: none */
 
     struct job_place cursor;
@@ -139,8 +141,8 @@ static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *co
     const struct api *api = inquiry->owner->api;
     const struct job_spec *spec = &inquiry->checked.spec;
     const bool has_choice = spec->placement != PLACEMENT_ALL && spec->placement != PLACEMENT_LEADER;
-    const bool is_step = job_follows_parent(spec) || (inquiry->flags & CHECK_FILES_MAY_APPEAR) != 0;
-    if (!job_is_command_on_nodes(spec) || !has_choice || is_step)
+    const bool has_unknown_parent = (inquiry->flags & CHECK_FILES_MAY_APPEAR) != 0;
+    if (!job_is_command_on_nodes(spec) || !has_choice || has_unknown_parent)
         return STATUS_OK;
 
     const struct job *job = inquiry->checked.job;
@@ -157,7 +159,10 @@ static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *co
     cJSON_ArrayForEach(item, inquiry->listed[CHECK_CANNOT_START]) {
         struct node_row node;
         TRY(state_get_node(&view, json_get_text(item, "name"), &node, err));
-        if (strcmp(node.name, home.node) != 0 && node_lacks_consent(node.users, &account))
+        bool gets_runs = strcmp(node.name, home.node) == 0;
+        if (job_follows_parent(spec))
+            TRY(step_may_follow_to(&view, buffer_bytes(&inquiry->depends), &node, &gets_runs, err));
+        if (!gets_runs && node_lacks_consent(node.users, &account))
             *count += cJSON_AddTrueToObject(item, "avoided") != NULL;
     }
     return STATUS_OK;
@@ -335,6 +340,7 @@ static void inquiry_free(struct inquiry *inquiry)
     checked_job_deinit(&inquiry->checked);
     share_release(&inquiry->hold);
     buffer_deinit(&inquiry->message);
+    buffer_deinit(&inquiry->depends);
     for (uint32_t verdict = 0; verdict <= CHECK_UNKNOWN; verdict++)
         cJSON_Delete(inquiry->listed[verdict]);
     free(inquiry);
@@ -461,7 +467,9 @@ static enum status prepare(struct inquiry *inquiry, const struct edit *edit, con
     put_u32(message, CHECK_EXPLICIT | (is_incomplete ? CHECK_FILES_MAY_APPEAR : 0));
     put_blob(message, row.data, row.size);
     put_blob(message, job->text.data, job->text.size);
-    if (row.failed || message->failed)
+    buffer_init(&inquiry->depends, ENTRY_SIZE_MAX);
+    buffer_append(&inquiry->depends, job->depends.data, job->depends.size);
+    if (row.failed || message->failed || inquiry->depends.failed)
         return error_no_memory(err);
 
     inquiry->client = edit->change.operation->token;

@@ -204,7 +204,8 @@ static bool wants_pass(const struct patrol *patrol)
     return patrol->wants_fitness_pass || patrol->wants_extra_pass;
 }
 
-/* A node checks all jobs when it starts or joins, when it gets its first peer, and when its allowed users change. */
+/* A node checks all jobs when it starts or joins, when it gets its first peer, and when its allowed users change.
+ * It also does when another node goes away, because the jobs of that node may move here. */
 static void follow_node(struct patrol *patrol, struct bytes row)
 {
     struct node_row node;
@@ -214,7 +215,8 @@ static void follow_node(struct patrol *patrol, struct bytes row)
 
     const bool is_own = strcmp(node.name, cluster_node_id(patrol->api->config.cluster)) == 0;
     follow_members(patrol);
-    patrol->wants_fitness_pass |= is_own && patrol->member_count > 1;
+    const bool is_away = node.absent_ms != 0 || node.drained_ms != 0;
+    patrol->wants_fitness_pass |= (is_own || is_away) && patrol->member_count > 1;
     if (is_own)
         follow_users(patrol, node.users);
     if (wants_pass(patrol))

@@ -73,6 +73,9 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
     if (!json_members_equal(document, stored, "placement"))
         return error_set_field(err, STATUS_FORBIDDEN, "/placement",
                                "only an administrator may change the placement of a job that has \"%s\"", option);
+    if (!json_members_equal(document, stored, "failover_after"))
+        return error_set_field(err, STATUS_FORBIDDEN, "/failover_after",
+                               "only an administrator may change failover_after of a job that has \"%s\"", option);
     if (!json_members_equal(document, stored, "params"))
         return error_set_field(err, STATUS_FORBIDDEN, "/params",
                                "only an administrator may change the parameters of a job that has \"%s\"", option);

@@ -8,6 +8,7 @@
 #include "model/lookup.h"
 #include "model/scope.h"
 #include "node/api/request/context.h"
+#include "state/homes/failover.h"
 #include "state/hosts/match.h"
 #include "state/level.h"
 #include "state/nodes/match.h"
@@ -148,10 +149,13 @@ static enum status warn_of_job(struct stop *stop, uint64_t serial)
                            job.name, job.rules.deadline != 0 ? "a deadline" : "a step with a deadline", job.name);
         return STATUS_OK;
     }
+
+    const bool may_catch_up = stop->pauses == NULL && job_waits_for_machine(&job);
     warnings_add_about(stop->warnings, "drops_counted_work", "", SUBJECT("job", job.name),
-                       "no later run of %s makes up for a due time in the %s, so that becomes a problem; afterwards: "
+                       "no later run of %s makes up for a due time in the %s, so that becomes a problem%s; afterwards: "
                        "chronosctl problem list",
-                       job.name, stop->pauses != NULL ? "pause" : "drain");
+                       job.name, stop->pauses != NULL ? "pause" : "drain",
+                       may_catch_up ? " if the drain outlasts failover_after" : "");
     return STATUS_OK;
 }
 

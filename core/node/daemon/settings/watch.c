@@ -16,6 +16,7 @@
 #include "replication/cluster/members.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/scheduler/nodes/absences.h"
 #include "state/tables.h"
 
 /* One look at the state. */
@@ -154,6 +155,7 @@ static void use(struct settings_watch *watch, struct config *merged)
                                                .executions_max_bytes = (uint64_t)merged->storage.executions_max_bytes,
                                                .trends_max_bytes = (uint64_t)merged->storage.trends_max_bytes};
     scheduler_set_retention(node->scheduler, &retention);
+    scheduler_set_failover_after(node->scheduler, merged->scheduler.failover_after_ms);
 }
 
 static enum status put_in_force(struct look *look)

@@ -120,6 +120,8 @@ static enum status find_absence(struct apply *a, const struct open_run *run, con
         *ret = ABSENT_DRAINED;
     else if (node_names_have(a->down_nodes, home->row.name))
         *ret = ABSENT_DOWN;
+    else if (node_names_have(a->unready_nodes, home->row.name))
+        *ret = ABSENT_UNREADY;
     else if (!node_has_executor(&home->row, run->executor))
         *ret = ABSENT_NO_EXECUTOR;
     else if (strcmp(home->row.keys, chosen.keys) != 0)

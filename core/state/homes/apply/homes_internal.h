@@ -3,6 +3,7 @@
 #define CHRONOS_STATE_HOMES_APPLY_HOMES_INTERNAL_H
 
 #include "state/apply/apply_internal.h"
+#include "state/homes/failover.h"
 #include "state/homes/homes.h"
 
 /* homes.c */
@@ -29,12 +30,25 @@ must_use enum status step_find_parent_node(struct apply *a, const struct job_spe
 /* The node of the job's newest success that was due by `due_ms`; "": none. */
 must_use enum status find_success_node(struct apply *a, uint64_t job, int64_t due_ms, char ret[NODE_TEXT_SIZE]);
 
+/* waits.c */
+
+must_use enum status step_note_frequency(struct apply *a, const struct job_spec *spec,
+                                         struct open_run *run); /* of a new run */
+
+/* backlog.c */
+
+/* Call it before `concurrency` judges a new run. If its lane waits for an absent node, the run supersedes older due
+ * times, or queues behind them. */
+must_use enum status backlog_admit(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                   struct open_run *run);
+
 /* left_out.c */
 
 /* Runs of `placement: all` begin on `nodes`, a list as in state/health/rows.h. *ret: their `absent_nodes`, borrowed
  * until the next call. */
 must_use enum status left_out_find(struct apply *a, const struct job_spec *spec, const char *nodes, struct bytes *ret);
-/* Ends the waiting run of a lost node as skipped, if that node was stopped on purpose. *ret false: it was not. */
+/* Ends the waiting run of an absent node as skipped, if that node was stopped on purpose or has had its time to return.
+ * *ret false: neither applies. */
 must_use enum status left_out_skip_stopped(struct apply *a, struct open_run *run, struct job_marks *marks, bool *ret);
 
 #endif

@@ -60,6 +60,19 @@ enum status left_out_find(struct apply *a, const struct job_spec *spec, const ch
     return save_note(a, spec->serial, &absent, ret);
 }
 
+/* Whether the leader may have given the run to a node that it knew to be absent. */
+static enum status was_given_time(struct apply *a, const struct open_run *run, const struct node_row *node, bool *ret)
+{
+    if (!has_rule(a, RULE_FAILOVER) || !trigger_is_automatic(run->trigger))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(glance_spec(a, run->serial, &spec));
+    *ret = node->drained_ms != 0 || failover_wait_ms(&spec, NULL, node) > 0;
+    *ret &= job_waits_for_machine(&spec);
+    return STATUS_OK;
+}
+
 enum status left_out_skip_stopped(struct apply *a, struct open_run *run, struct job_marks *marks, bool *ret)
 {
     *ret = false;
@@ -71,7 +84,11 @@ enum status left_out_skip_stopped(struct apply *a, struct open_run *run, struct 
     const enum status status = apply_get(a, KEY(&nodes_table, run->node), &node);
     if (status)
         return or_absent(status);
-    if (node.capacity > 0 || run->trigger != TRIGGER_SCHEDULE)
+
+    bool has_waited = false;
+    TRY(was_given_time(a, run, &node, &has_waited));
+    const bool was_stopped = node.capacity == 0 && run->trigger == TRIGGER_SCHEDULE;
+    if (!was_stopped && !has_waited)
         return STATUS_OK;
 
     auto_buffer struct buffer absent = {.limit = ENTRY_SIZE_MAX};
@@ -80,7 +97,7 @@ enum status left_out_skip_stopped(struct apply *a, struct open_run *run, struct 
     if (before.kind == NOTE_LEFT_OUT)
         buffer_append(&absent, before.absent.data, before.absent.size);
     if (node_pairs_find(texts_of(&absent), run->node) == NULL)
-        node_pairs_add(&absent, run->node, ABSENT_DOWN);
+        node_pairs_add(&absent, run->node, has_waited && node.drained_ms != 0 ? ABSENT_DRAINED : ABSENT_DOWN);
     TRY(save_note(a, run->serial, &absent, &run->extras.absent_nodes));
 
     *ret = true;

@@ -1,4 +1,4 @@
-/* NODE_ABSENCE and AWAIT_NODE (state/homes/failover.h). */
+/* NODE_ABSENCE and AWAIT_NODE, and which steps do not wait (state/homes/failover.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -27,6 +27,16 @@ enum status apply_node_absence(struct apply *a)
     return apply_add_change(a, CHANGE_NODE, 0, apply_written(a)) != NULL ? STATUS_OK : STATUS_NO_MEMORY;
 }
 
+/* A run that has had an attempt keeps the reason for its next one. */
+static enum reason reason_of_wait(const struct open_run *run, const struct awaited_node *item)
+{
+    if (run->phase != PHASE_READY || run->attempt > 0)
+        return run->reason;
+    if (item->node[0] != '\0')
+        return run->reason == REASON_NO_NODE ? REASON_NO_NODE : REASON_NODE_ABSENT;
+    return reason_parse(item->why);
+}
+
 static enum status await_node(struct apply *a, const struct awaited_node *item)
 {
     struct open_run run;
@@ -38,10 +48,15 @@ static enum status await_node(struct apply *a, const struct awaited_node *item)
     }
 
     char pair[2 * NODE_TEXT_SIZE];
-    const int size =
-        snprintf(pair, sizeof pair, "%s%c%s", item->node, '\0', item->is_drained ? ABSENT_DRAINED : ABSENT_DOWN);
-    run.extras.wait.node = item->node[0] != '\0' ? (struct bytes){pair, (size_t)size + 1} : NO_BYTES;
+    const int size = snprintf(pair, sizeof pair, "%s%c%s", item->node, '\0', item->why);
+    const bool waits = item->node[0] != '\0';
+    run.extras.wait.node = waits ? (struct bytes){pair, (size_t)size + 1} : NO_BYTES;
     run.extras.wait.until_ms = item->until_ms;
+
+    const bool is_new_work = run.attempt == 0 && trigger_is_automatic(run.trigger);
+    if (waits && is_new_work)
+        run.extras.wait.takes_turns = 1;
+    run.reason = reason_of_wait(&run, item);
     return save_open(a, &run);
 }
 
@@ -49,13 +64,55 @@ enum status apply_await_node(struct apply *a)
 {
     a->item_count = take_u32(&a->body);
     for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
-        char node[NODE_TEXT_SIZE];
-        struct awaited_node item = {.execution = take_id(&a->body), .node = node};
+        char node[NODE_TEXT_SIZE], why[NODE_TEXT_SIZE];
+        struct awaited_node item = {.execution = take_id(&a->body), .node = node, .why = why};
         take_string(&a->body, node, sizeof node);
-        item.is_drained = take_u8(&a->body) != 0;
+        take_string(&a->body, why, sizeof why);
         item.until_ms = take_i64(&a->body);
         if (!a->body.failed)
             TRY(await_node(a, &item));
     }
     return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}
+
+/* --- steps below frequent jobs --- */
+
+/* A join is as rare as its rarest parent, unless any parent starts it. A job beyond the `budget` counts as rare. */
+static enum status starts_frequently(struct apply *a, uint64_t job, int *budget,
+                                     bool *ret) /* NOLINT(misc-no-recursion) */
+{
+    *ret = false;
+    if (--*budget < 0)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(glance_spec(a, job, &spec));
+    *ret = job_is_frequent(&spec);
+    if (*ret || spec.rules.depends_count == 0)
+        return STATUS_OK;
+
+    const bool needs_one = spec.rules.depends_any != 0;
+    struct rows parents = apply_rows(a, KEY(&parents_table, job));
+    enum status status = STATUS_OK;
+    while (!status && *budget > 0 && rows_next_key(&parents)) {
+        status = starts_frequently(a, key_number(&parents.key, 1), budget, ret);
+        if (*ret == needs_one)
+            break;
+    }
+    *ret &= *budget > 0;
+    return rows_end(&parents, status);
+}
+
+enum status step_note_frequency(struct apply *a, const struct job_spec *spec, struct open_run *run)
+{
+    enum { JOBS_READ_MAX = 32 };
+    const bool is_command_step = spec->rules.depends_count > 0 && job_waits_for_machine(spec);
+    if (!is_command_step || !has_rule(a, RULE_FAILOVER))
+        return STATUS_OK;
+
+    int budget = JOBS_READ_MAX;
+    bool is_frequent = false;
+    TRY(or_absent(starts_frequently(a, spec->serial, &budget, &is_frequent)));
+    run->extras.wait.is_below_frequent = is_frequent;
+    return STATUS_OK;
 }

@@ -65,7 +65,8 @@ static enum status find_busy_host(struct review *r, const struct open_run *run, 
 
 static enum status find_wait_at_gate(const struct review *r, const struct open_run *run, struct activity *ret)
 {
-    const bool has_other_cause = run_held_by(run) != REASON_NONE || run->reason == REASON_PAUSED;
+    const bool has_other_cause =
+        run_held_by(run) != REASON_NONE || run->reason == REASON_PAUSED || run->extras.wait.node.size > 0;
     if (r->has_older_run || has_other_cause)
         return STATUS_OK;
 

@@ -77,25 +77,34 @@ static enum status inherit_of_time(struct apply *a, struct step *step, const str
     return STATUS_OK;
 }
 
-/* A drain does not settle work that counts. The response to a trigger names the nodes that it leaves out. */
-static enum status add_drained(struct apply *a, struct step *step, const struct open_run *run)
+/* The response to a trigger names the nodes that it leaves out. */
+static enum status counts_on_each_node(struct apply *a, const struct open_run *run, bool *ret)
+{
+    TRY(run_is_of_backfill(&a->view, run, ret, a->err));
+    const bool is_of_person =
+        run->trigger == TRIGGER_MANUAL || (run->extras.round_flags & (ROUND_IS_MANUAL | ROUND_IS_OLD)) != 0;
+    if (*ret || is_of_person)
+        return STATUS_OK;
+    return job_work_counts(&a->view, run->serial, false, ret, a->err);
+}
+
+/* Neither a drain nor an outage settles work that counts. */
+static enum status add_left_out(struct apply *a, struct step *step, const struct open_run *run)
 {
     const struct bytes absent = run->extras.absent_nodes;
     if (absent.size == 0)
         return STATUS_OK;
 
     bool counts = false;
-    TRY(run_is_of_backfill(&a->view, run, &counts, a->err));
-    const bool is_of_person =
-        run->trigger == TRIGGER_MANUAL || (run->extras.round_flags & (ROUND_IS_MANUAL | ROUND_IS_OLD)) != 0;
-    if (!counts && !is_of_person)
-        TRY(job_work_counts(&a->view, step->serial, false, &counts, a->err));
+    TRY(counts_on_each_node(a, run, &counts));
 
     struct rows rows = apply_rows(a, KEY(&nodes_table));
     struct node_row node;
     while (counts && rows_next(&rows, &node)) {
         const char *why = node_pairs_find(absent, node.name);
-        if (why != NULL && strcmp(why, ABSENT_DRAINED) == 0)
+        const bool is_down = why != NULL && strcmp(why, ABSENT_DOWN) == 0 && has_rule(a, RULE_FAILOVER);
+        const bool is_drained = why != NULL && strcmp(why, ABSENT_DRAINED) == 0;
+        if (is_down || is_drained)
             node_list_add(step->row.owing_nodes, node.name);
     }
     return rows_end(&rows, STATUS_OK);
@@ -114,8 +123,15 @@ enum status owing_nodes_take_end(struct apply *a, struct step *step, const struc
         TRY(inherit(a, step, run));
     if (is_first_end && has_rule(a, RULE_PLANNED_STOPS)) {
         TRY(or_absent(inherit_of_time(a, step, run)));
-        TRY(add_drained(a, step, run));
+        TRY(add_left_out(a, step, run));
     }
+
+    bool is_owed = false;
+    if (end->reason == REASON_NODE_ABSENT && has_rule(a, RULE_FAILOVER))
+        TRY(counts_on_each_node(a, run, &is_owed));
+    if (is_owed)
+        node_list_add(row->owing_nodes, run->node);
+
     const bool is_dropped = reason_is_overlap(end->reason);
     const bool is_idle = end->reason == REASON_SKIPS_REST && is_whole;
     const bool has_result = end->status == RUN_SUCCESS || run_status_is_failure(end->status);

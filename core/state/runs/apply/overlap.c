@@ -676,6 +676,7 @@ static enum status prepare(struct apply *a, struct new_run *n)
     if (n->marks->active > 0 && rules->hosts.size > 0)
         TRY(due_time_follow_absence(a, n->spec, n->run));
     TRY(step_find_parent_node(a, n->spec, n->run));
+    TRY(step_note_frequency(a, n->spec, n->run));
     TRY(round_admit(a, n->spec, n->marks, n->run));
 
     /* The job's other runs wait for the round that has the turn, so a repair of that round must not wait for them. */
@@ -772,6 +773,11 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     TRY(prepare(a, &n));
     if (needs_approval(a, spec, run, force))
         return begin_asking(a, spec, marks, run, n.is_forced, n.is_on_hosts);
+
+    if (node == NULL && !n.is_forced) {
+        TRY(backlog_admit(a, spec, marks, run));
+        whole = whole_job(marks);
+    }
 
     TRY(judge(a, &n));
     if (is_skipped(&n))

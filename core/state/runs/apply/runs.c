@@ -310,6 +310,8 @@ enum status take_current_nodes(struct apply *a, struct placement_node nodes[COMM
         bool current;
         if (nodes[i].session == 0 && nodes[i].name[0] != '\0')
             node_list_add(a->down_nodes, nodes[i].name);
+        if (nodes[i].session == SESSION_OF_UNREADY_NODE && has_rule(a, RULE_FAILOVER))
+            node_list_add(a->unready_nodes, nodes[i].name);
         enum status status = node_is_current(a, &nodes[i], &current);
         if (status)
             return status;

@@ -86,6 +86,9 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->cancel = (uint8_t)open.cancel;
     run->attempt = open.attempt;
     run->session = open.session;
+    if (run->told_wait != 0) /* the wait may have been a problem */
+        watched_look_at(s, watched_find(s, run->serial), INT64_MIN);
+    wait_follow_row(run, &open);
     run->is_bound = open.extras.is_bound != 0;
     run->node = (int8_t)(open.node[0] == '\0' ? -1 : node_find(s, open.node));
     run->last_node = run->node;
@@ -102,6 +105,8 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run_classify(s, run);
     if (run->is_queued_step)
         hold_follow_step(s, run);
+    if (run->phase == PHASE_BACKOFF)
+        run_pass_turn(s, run);
     if (was_assigned)
         runs_follow_start(s, run->job);
     if (run->job != NULL)
@@ -117,6 +122,9 @@ void index_remove_run(struct scheduler *s, const struct id *execution)
     run_unlink(s, run);
     run_count(s, run, -1);
     pause_pass_remove(s, run);
+    run_pass_turn(s, run);
+    if (s->waits.has_absent_node) /* its wait may have been a problem */
+        watched_look_at(s, watched_find(s, run->serial), INT64_MIN);
     if (s->stuck.count > 0)
         hold_follow_run(s, run, NULL);
     if (run->is_queued_step)

@@ -101,8 +101,7 @@ bool node_responds(const struct node *node)
 bool node_is_down(const struct node *node)
 {
     const struct presence *presence = &node->presence;
-    const bool is_leaving = node->is_held || presence->has_left;
-    if (node->health == NODE_LOST || is_leaving)
+    if (node->health == NODE_LOST || node_is_leaving(node))
         return true;
     if (node->health == NODE_SILENT && presence->unready_ms > node->lease_ms)
         return true; /* it responds, but its disk is full or it is far behind */

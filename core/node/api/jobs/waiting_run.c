@@ -1,0 +1,46 @@
+#include "node/api/jobs/waiting_run.h"
+
+#include "lib/base/cleanup.h"
+#include "lib/base/messages/warnings.h"
+#include "state/homes/failover.h"
+#include "state/homes/homes.h"
+
+enum { RUNS_READ_MAX = 16 }; /* the run at the front is among the oldest */
+
+static enum status warn_of(const struct open_run *run, const char *job, struct warnings *warnings, struct error *err)
+{
+    auto_buffer struct buffer text = {.limit = ENTRY_SIZE_MAX};
+    awaited_node_describe(run, &text);
+    if (text.failed)
+        return error_no_memory(err);
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
+    warnings_add(warnings, "run_waits_for_node", "", "the earlier run %s comes first, and waits %s", id, text.data);
+    if (run->extras.wait.until_ms != 0)
+        warnings_add(warnings, "run_can_move", "",
+                     "to move that run and later ones without a wait: chronosctl job update %s --failover-after 0s",
+                     job);
+    return STATUS_OK;
+}
+
+enum status waiting_run_warn(const struct state *state, const struct job_spec *job, struct warnings *warnings,
+                             struct error *err)
+{
+    if (job->concurrency == CONCURRENCY_ALLOW || job->placement == PLACEMENT_ALL)
+        return STATUS_OK;
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(state, &view, err));
+
+    struct rows rows = rows_of(&view, KEY(&open_by_job_table, job->serial), err);
+    enum status status = STATUS_OK;
+    for (int i = 0; !status && i < RUNS_READ_MAX && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run run;
+        status = row_get(&view, KEY(&open_table, &execution), &run, err);
+        if (!status && run.extras.wait.node.size > 0)
+            return rows_end(&rows, warn_of(&run, job->name, warnings, err));
+    }
+    return rows_end(&rows, status);
+}

@@ -1,0 +1,11 @@
+/* Tells the person who triggers a job that an earlier run waits for its node. */
+#ifndef CHRONOS_NODE_API_JOBS_WAITING_RUN_H
+#define CHRONOS_NODE_API_JOBS_WAITING_RUN_H
+
+#include "state/state.h"
+
+struct warnings;
+must_use enum status waiting_run_warn(const struct state *state, const struct job_spec *job, struct warnings *warnings,
+                                      struct error *err);
+
+#endif

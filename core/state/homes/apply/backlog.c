@@ -1,0 +1,118 @@
+/* Due times that wait for a node that is down or drained. They follow `missed_run_policy` as if the cluster had been
+ * down, except that the newest one always stays. The leader starts those that stay in turn (scheduler/nodes/waits.c).
+ */
+#include <string.h>
+
+#include "state/homes/apply/homes_internal.h"
+#include "state/rounds/rows.h"
+
+static bool is_due_time(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+}
+
+static bool shares_lane(const struct open_run *run, const struct open_run *other)
+{
+    return run->pinned == other->pinned && (!run->pinned || strcmp(run->node, other->node) == 0);
+}
+
+static bool may_supersede(const struct open_run *run, const struct open_run *other)
+{
+    const bool is_untouched =
+        other->started_ms == 0 && other->history_count == 0 && other->extras.approval.state == APPROVAL_NONE;
+    const bool is_unassigned = other->phase == PHASE_READY || other->phase == PHASE_WAITING;
+    const bool is_older = is_due_time(other) && other->scheduled_ms < run->scheduled_ms;
+    if (!is_untouched || !is_unassigned)
+        return false;
+    return is_older && shares_lane(run, other);
+}
+
+/* How many due times may wait, including the new one. */
+static uint32_t kept_times(const struct job_spec *spec)
+{
+    if (spec->rules.every_run_counts || spec->concurrency == CONCURRENCY_QUEUE_ALL)
+        return UINT32_MAX;
+    return spec->missed_policy == MISSED_POLICY_EXECUTE_ALL ? spec->catchup_limit : 1;
+}
+
+struct backlog {
+    uint32_t listed; /* in state->open_runs */
+    uint32_t older;  /* due times that the new run may supersede */
+    bool awaits_node;
+};
+
+static enum status read_backlog(struct apply *a, uint64_t job, const struct open_run *run, struct backlog *ret)
+{
+    TRY(list_open_runs(a, job, &ret->listed));
+    for (uint32_t i = 0; i < ret->listed; i++) {
+        struct open_run other;
+        TRY(peek_open(a, &a->state->open_runs[i].execution, &other));
+        ret->awaits_node |= other.extras.wait.node.size > 0 && shares_lane(run, &other);
+        ret->older += may_supersede(run, &other);
+    }
+    return STATUS_OK;
+}
+
+static enum status miss(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                        const struct open_run *run)
+{
+    /* A skipped run does not count for max_runs. Under `placement: all`, other nodes have run its due time. */
+    const bool has_siblings = run->pinned && run->node[0] != '\0';
+    if (spec->rules.max_runs != 0 && !has_siblings) {
+        struct job_tally tally;
+        TRY(load_tally(a, spec->serial, &tally));
+        tally.runs -= tally.runs > 0;
+        TRY(save_tally(a, spec->serial, &tally));
+    }
+
+    struct run_end end = plain_end(a, RUN_SKIPPED, kept_times(spec) > 1 ? REASON_CATCHUP_LIMIT : REASON_MISSED);
+    if (has_siblings)
+        end.reason = REASON_NODE_ABSENT; /* as for a node that is left out */
+    end.error = "a newer due time came while the run waited for its node";
+    begin_runs_of_job(a); /* the lanes are counted again */
+    return finish_run(a, run, true, marks, &end);
+}
+
+static enum status supersede_oldest(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                    const struct open_run *run, struct backlog backlog)
+{
+    for (uint32_t i = 0; i < backlog.listed && backlog.older >= kept_times(spec); i++) {
+        const struct id execution = a->state->open_runs[i].execution;
+        struct open_run other;
+        TRY(need_open(a, &execution, &other));
+        if (!may_supersede(run, &other) || a->wall_ms - other.scheduled_ms <= BACKLOG_LATE_MS)
+            continue;
+
+        TRY(miss(a, spec, marks, &other));
+        backlog.older--;
+    }
+    return STATUS_OK;
+}
+
+static bool is_concerned(const struct job_spec *spec, const struct open_run *run)
+{
+    if (spec->rules.hosts.size > 0 || spec->rules.set_count > 0)
+        return false;
+    if (run->trigger == TRIGGER_MANUAL)
+        return spec->concurrency == CONCURRENCY_REPLACE; /* it would take the work to another machine */
+    if (run->trigger == TRIGGER_CATCHUP)
+        return kept_times(spec) == 1; /* otherwise it queues anyway */
+    return run->trigger == TRIGGER_SCHEDULE;
+}
+
+enum status backlog_admit(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
+{
+    const bool may_have_backlog = marks->active > 0 && has_rule(a, RULE_FAILOVER);
+    if (!may_have_backlog || !is_concerned(spec, run))
+        return STATUS_OK;
+
+    struct backlog backlog = {.listed = 0};
+    TRY(read_backlog(a, spec->serial, run, &backlog));
+    if (!backlog.awaits_node)
+        return STATUS_OK;
+
+    if (!is_due_time(run) || kept_times(spec) > 1)
+        run->extras.round_flags |= RUN_HAS_OTHER_WORK;
+    run->extras.wait.takes_turns = is_due_time(run);
+    return is_due_time(run) ? supersede_oldest(a, spec, marks, run, backlog) : STATUS_OK;
+}
