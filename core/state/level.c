@@ -19,6 +19,6 @@ enum status feature_level_check(uint32_t level, struct error *err)
         return STATUS_OK;
     return error_set(
         err, STATUS_NOT_IMPLEMENTED,
-        "the cluster is at feature level %u, this version of Chronos (%s) knows %u: install that of the other nodes",
-        level, CHRONOS_VERSION, known); /* short, because callers put paths and keys in front */
+        "the cluster is at feature level %u, this version of Chronos (%s) knows %u: install a newer version", level,
+        CHRONOS_VERSION, known); /* short, because callers put paths and keys in front */
 }

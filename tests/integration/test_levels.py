@@ -48,7 +48,7 @@ class Levels(TestCase):
             late.spawn()
             self.assertNotEqual(late.wait_exit(), 0)
             self.assertIn(f"the cluster is at feature level {NEXT}", late.log())
-            self.assertIn(f"knows {LEVEL}: install that of the other nodes", late.log())
+            self.assertIn(f"knows {LEVEL}: install a newer version", late.log())
 
             joining = Member(4, peers=cluster.nodes[:2]).with_elections()
             try:

@@ -88,7 +88,7 @@ class Sending(TestCase):
             self.assertNotEqual(behind.wait_exit(25), 0)
             self.assertIn("a snapshot that was received is of a newer version of Chronos", behind.log())
             self.assertIn(f"the cluster is at feature level {LEVEL + 1}, this version of Chronos", behind.log())
-            self.assertIn(f"knows {LEVEL}: install that of the other nodes", behind.log())
+            self.assertIn(f"knows {LEVEL}: install a newer version", behind.log())
             behind.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(LEVEL + 1)
             behind.start()
             cluster.settle()

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/fd.h"
+#include "state/level.h"
 #include "state/snapshot/format.h"
 
 struct snapshot_reader {
@@ -21,8 +22,9 @@ struct snapshot_reader {
     struct snapshot_summary summary; /* of everything read so far */
     unsigned place;                  /* position of the newest row's table */
     uint8_t key[STORE_KEY_MIN];
-    size_t key_size;    /* size of that row's key; 0: no row of this table yet */
-    uint32_t meta_seen; /* bits: enum state_meta_row */
+    size_t key_size;        /* size of that row's key; 0: no row of this table yet */
+    uint32_t meta_seen;     /* bits: enum state_meta_row */
+    bool has_foreign_block; /* its checksum is right, but its rows were refused */
     uint64_t jobs_count, executions_count, idempotency_count;
 };
 
@@ -183,8 +185,12 @@ static enum status take_piece(struct snapshot_reader *r, bool *ret_end, struct e
     if (status != STATUS_OK)
         return status;
     *ret_end = piece.rows_size == 0;
-    return *ret_end ? snapshot_end_check((struct bytes){r->stored, piece.stored_size}, &r->summary, err)
-                    : take_block(r, &piece, err);
+    if (*ret_end)
+        return snapshot_end_check((struct bytes){r->stored, piece.stored_size}, &r->summary, err);
+
+    status = take_block(r, &piece, err);
+    r->has_foreign_block = status != STATUS_OK;
+    return status;
 }
 
 static enum status read_all(struct snapshot_reader *r, const struct snapshot_watch *watch, struct error *err)
@@ -246,6 +252,12 @@ enum status snapshot_read(const char *path, const struct snapshot_visitor *visit
     ZSTD_freeDCtx(r.zstd);
     EVP_MD_CTX_free(r.digest);
     (void)close(r.fd); /* only read, so nothing can be lost */
+
+    /* The rows of a newer version look damaged, so the level at the end of the file takes precedence. The peek verifies
+     * no checksum, and therefore must not overrule a wrong one. */
+    const uint32_t level = r.has_foreign_block ? snapshot_peek_level(path) : 0;
+    if (level > feature_level_known())
+        status = feature_level_check(level, err);
     if (status != STATUS_OK)
         return error_wrap(err, "the snapshot %s", path);
     *ret_info = r.info;

@@ -298,7 +298,7 @@ static void a_level_that_is_not_known_stops_the_node(void **state)
     assert_int_equal(claim_level("2"), 0);
     assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_NOT_IMPLEMENTED);
     assert_non_null(strstr(err.message, "the cluster is at feature level 3"));
-    assert_non_null(strstr(err.message, "knows 2: install that of the other nodes"));
+    assert_non_null(strstr(err.message, "knows 2: install a newer version"));
     command = command_buffer();
     feature_level_encode(2, &command);
     put_u8(&command, 0);

@@ -716,6 +716,16 @@ static void foreign_rows_are_named(void **state)
     }
 }
 
+static void rows_of_a_newer_level_are_no_damage(void **state)
+{
+    struct forgery forgery = forgery_begin();
+    forge_row(&forgery, STATE_MARKS, TEXT("short"), TEXT("\1"));
+    forge_row(&forgery, STATE_META, TEXT("feature_level"), TEXT("\x63\0\0\0"));
+    assert_int_equal(forgery_verify(*state, &forgery), STATUS_NOT_IMPLEMENTED);
+    assert_says("feature level 99");
+    assert_says("install a newer version");
+}
+
 static void rows_stand_in_their_order(void **state)
 {
     struct fixture *f = *state;
@@ -1002,6 +1012,7 @@ int main(void)
         T(a_newer_feature_level_is_refused),
         T(what_is_no_snapshot_is_refused),
         T(foreign_rows_are_named),
+        T(rows_of_a_newer_level_are_no_damage),
         T(rows_stand_in_their_order),
         T(what_does_not_add_up_is_refused),
         T(a_stopped_writer_leaves_nothing),
