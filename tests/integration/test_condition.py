@@ -78,6 +78,15 @@ class Condition(TestCase):
         self.cluster.settle()
         self.step_until(lambda: set(self.titles("recovered")) == set(self.titles()) and not self.problems(), "both alerts to close")
 
+    def test_a_run_on_a_dead_node_is_shown_as_waiting(self):
+        self.start()
+        self.first.create(name="backup", schedule="@manually", command="sleep 600", placement={"node": "chronos-3"})
+        self.first.post("/api/v1/jobs/backup/trigger")
+        wait_for(lambda: self.first.executions("backup", status="running"), "the run")
+        self.third.crash()
+        self.step_until(lambda: ("node_down", "node chronos-3") in self.problems(), "the problem")
+        self.assertEqual(self.first.get("/api/v1/jobs/backup").json["health"]["shown"]["activity"], "waiting")
+
     def test_a_node_that_keeps_failing(self):
         self.start()
         for _ in range(3):

@@ -73,7 +73,7 @@ static enum status judge_warnings(struct verdict *v)
 
         const bool is_current = job.enabled && job.version == warning.job_version;
         if (is_current && offer(v, SHOWN_CANNOT_START))
-            (void)snprintf(v->reason, sizeof v->reason, "%s (on %s)", warning.cause, warning.place);
+            (void)snprintf(v->reason, sizeof v->reason, "on %s: %s", warning.place, warning.cause);
     }
     return rows_end(&rows, STATUS_OK);
 }
