@@ -45,7 +45,20 @@ test("each old address of a built-in page leads to a built-in section", () => {
     old.filter((address) => !exists(resolve(moves, ...address.split("#")))),
     [],
   );
-  assert.deepEqual(resolve(moves, "terms", "unknown"), ["index", "terms"]);
+  assert.deepEqual(resolve(moves, "guides/calls", "unknown"), ["guides/hooks", "calls"]);
+  assert.deepEqual(resolve(moves, "index", "hosts"), ["terms", "hosts"]);
+});
+
+test("five pages come first, and the others are optional", () => {
+  const [first, ...others] = contentsOf(pages.get("index"));
+  assert.equal(first.pages.length, 5);
+  for (const {title} of others) assert.match(title, /optional/);
+});
+
+test("the words of a cron user lead to the main topic", () => {
+  const best = (question) => search(searchable(pages), question)[0];
+  assert.equal(best("timezone").anchor, "time-zones-and-clock-changes");
+  assert.equal(best("MAILTO").page, "guides/notifications");
 });
 
 test("a repeated heading gets a number, and a comment in a block is no heading", () => {

@@ -54,24 +54,39 @@ export function contentsOf(index) {
   return groups.filter((group) => group.pages.length > 0);
 }
 
+/** The manual's prose has "time zone", while the field and many readers have "timezone". */
+const normal = (text) => text.toLowerCase().replaceAll("timezone", "time zone");
+
 /** The sections of all pages as plain text, for `search`. */
 export function searchable(pages) {
+  const purposes = new Map(
+    [...(pages.get("index") ?? "").matchAll(/^\| \[.+?\]\((\S+)\.md\) \|(.*)/gm)].map(([, page, text]) => [page, text]),
+  );
   return [...pages].flatMap(([page, markdown]) => {
     const sections = sectionsOf(markdown);
-    return sections.map(({title, anchor, text}) => {
+    return sections.map(({title, anchor, text}, index) => {
       const plain = withoutMarkup(text).replace(/(\|-{3,}|[\s|])+/g, " ");
       const pageTitle = sections[0].title;
-      return {page, pageTitle, title, anchor, text: plain, all: `${pageTitle} ${title} ${plain}`.toLowerCase()};
+      const purpose = (index === 0 && purposes.get(page)) || ""; // what the index says about the page
+      return {
+        page,
+        pageTitle,
+        title,
+        anchor,
+        purpose,
+        text: plain,
+        all: normal(`${pageTitle} ${title} ${purpose} ${plain}`),
+      };
     });
   });
 }
 
 /** Headings count most. A guide comes before the reference, which has a heading for each command and route. */
 function score(section, words) {
-  const hits = (text) => words.filter((word) => text.toLowerCase().includes(word)).length / words.length;
+  const hits = (text) => words.filter((word) => normal(text).includes(word)).length / words.length;
   const phrases = Math.min(section.all.split(words.join(" ")).length - 1, 5);
   const weight = section.page.startsWith("reference/") ? 1 : 2;
-  return weight * (1 + 10 * hits(section.title) + 3 * hits(section.pageTitle) + phrases);
+  return weight * (1 + 10 * hits(section.title) + 6 * hits(section.purpose) + 3 * hits(section.pageTitle) + phrases);
 }
 
 function excerpt(text, word) {
@@ -82,7 +97,7 @@ function excerpt(text, word) {
 
 /** The sections that have all words of the question, the best first. */
 export function search(sections, question) {
-  const words = question.toLowerCase().match(/\S+/g);
+  const words = normal(question).match(/\S+/g);
   if (!words) return [];
 
   return sections
