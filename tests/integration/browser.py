@@ -145,6 +145,10 @@ class Browser:
         self.script("arguments[0].focus(); arguments[0].select()", {ELEMENT: self.find(FIELD, label)})
         self.devtools("Input.insertText", text=text)
 
+    def edit(self, command):
+        """Cuts or pastes where the focus is, as the keyboard does."""
+        self.devtools("Input.dispatchKeyEvent", type="keyDown", commands=[command])
+
     def choose(self, label, text):
         field = self.find(FIELD, label)
         self.script("const [field, text] = arguments; const option = [...field.options].find((one) => one.text === text);"

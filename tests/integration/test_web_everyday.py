@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from harness import BUILD, Node, Receiver, TestCase, wait_for
+from harness import BUILD, Node, Receiver, TestCase, instant, wait_for
 from members import free_port
 from web_page import Guarded, PageCase
 
@@ -34,6 +34,52 @@ class Everyday(PageCase):
         self.browser.press_moving("Run now")
         [run] = wait_for(lambda: node.executions(name), "the run")
         return node.ended(run["id"])
+
+    def test_a_crontab_line_is_pasted_watched_and_paused(self):
+        with Node() as node:
+            command = f"echo begun | rev; until [ -e {node.work}/go ]; do sleep 0.1; done; echo '>b<' | rev"
+            page = self.show(node, "new")
+            page.write("Name", "a")
+            page.write("Description", f"30 2 1 1 * {command}")
+            page.script("document.activeElement.select()")
+            page.edit("cut")
+            page.press("Schedule", "label")
+            page.edit("paste")
+            page.sees("has filled in the schedule and the command")
+            page.press_moving("Save")
+            page.sees("No run yet")
+            job = node.get("/api/v1/jobs/a").json
+            self.assertEqual((job["schedule"], job["config"]), ("30 2 1 1 *", {"command": command}))
+
+            page.press_moving("Run now")
+            page.sees("(?s)Newest run.*Running.*nugeb")
+            (node.work / "go").touch()
+            page.sees("(?s)Newest run.*Succeeded.*nugeb\n<b>")
+
+            page.press("Pause")
+            page.press("until a time")
+            page.write("End of the pause", "some day")
+            page.press("Pause it")
+            page.sees("Not done: until")
+            for example in ("18:00", "monday 6am", "in 3 days"):
+                page.write("End of the pause", "?")
+                page.sees(f"Such as .*{example}")
+                page.write("End of the pause", example)
+                page.sees("The pause ends")
+            page.press("Pause it")
+            page.sees("a is paused until")
+            pause, = node.get("/api/v1/pauses").json["pauses"]
+            self.assertEqual(round((instant(pause["until"]) - instant(pause["from"])) / 86400), 3)
+
+    def test_a_waiting_run_and_a_deadline_at_risk(self):
+        with Node() as node:
+            node.create(name="asks", schedule="@manually", command="true", approval=True)
+            node.create(name="extract", schedule="@manually", command="true", deadline="20m")
+            node.create(name="load", depends_on=["extract"], command="false", retry_policy={"max_attempts": 1})
+            node.post("/api/v1/jobs/asks/trigger")
+            node.patch("/api/v1/jobs/extract", {"schedule": "@every 1s", "max_runs": 1})
+            self.show(node).sees("The deadline of extract, .* is at risk: load")
+            self.show(node, "jobs").sees(r"(?s)Running\s+0.*asks\s+waiting\s+for approval")
 
     def test_a_backup_with_a_password(self):
         with Node() as node:

@@ -21,7 +21,7 @@ class Health(PageCase):
         page = self.show(node)
         page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{reason}")
         self.go("jobs?state=attention")
-        page.sees(rf"{name}\s+{state}.*{reason}")
+        page.sees(rf"{name}\s+{state}\s.*{reason}")
         page.press(name)
         page.sees(rf"{name}\s+{state.capitalize()}.*{reason}")
         return page

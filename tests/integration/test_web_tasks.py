@@ -97,7 +97,7 @@ class Tasks(PageCase):
             page = self.show(node)
             page.sees(r"(?s)No job needs attention\s+A run of dump was unusual.*Unusual runs.*dump\s+printed nothing, usually 39 kB")
             self.show(node, "jobs/dump").sees(r"(?s)Its newest run printed nothing.*printed nothing, usually 39 kB.*15 runs succeeded")
-            self.show(node, "jobs").sees("unusual printed nothing")
+            self.show(node, "jobs").sees(r"unusual\s+printed nothing")
 
     def test_a_notifier_from_the_editor(self):
         with Node() as node, Receiver(lambda path, nth: (403 if nth == 1 else 200, {}, b"")) as chat:

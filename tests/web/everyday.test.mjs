@@ -4,9 +4,9 @@ import {byCause} from "../../core/node/web/page/causes.js";
 import {corrections, located} from "../../core/node/web/page/corrections.js";
 import {corrected, withRoomForDelay, withValue, withVariablesInEnv} from "../../core/node/web/page/edits.js";
 import {foldRuns} from "../../core/node/web/page/run-list.js";
-import {baseLoad} from "../../core/node/web/page/scale.js";
+import {splitCrontabLine} from "../../core/node/web/page/crontab-line.js";
 import {sortRows} from "../../core/node/web/page/sorting.js";
-import {chooseZone, healthWords, told} from "../../core/node/web/page/words.js";
+import {chooseZone, healthReason, told} from "../../core/node/web/page/words.js";
 
 test("only the successes of frequent jobs share a row", () => {
   const run = (name, minutes, status = "success") => ({
@@ -27,7 +27,7 @@ test("the node's sentences get the page's time zone, and repeat nothing", () => 
   assert.equal(told("a (due 2035-01-31 22:00:05 UTC)"), "a (due 2035-02-01 07:00:05)");
   assert.equal(told("it was due by 06:00 Europe/Berlin, and", "2035-07-01T00:00:00Z"), "it was due by 13:00, and");
   assert.equal(told("2035-99-99 22:00 UTC"), "2035-99-99 22:00 UTC");
-  assert.equal(healthWords({state: "failing", reason: "timed out: timed out after 3s"}), "failing: timed out after 3s");
+  assert.equal(healthReason({state: "failing", reason: "timed out: timed out after 3s"}), "timed out after 3s");
 });
 
 test("an example is no correction", () => {
@@ -126,7 +126,48 @@ test("problems are grouped by error and last line", () => {
   );
 });
 
-test("a steady load is folded, and a nightly peak is not", () => {
-  assert.equal(baseLoad([0, 50, 180, 180, 184, 180, 181, 180], 10), 180);
-  assert.equal(baseLoad([0, 1, 40, 0, 2, 0, 1, 0], 10), 0);
+test("only equal failures share a row", () => {
+  const runs = ["a", "a", "b", "a"].map((error, i) => ({
+    job_name: "poll",
+    status: "failed",
+    error,
+    scheduled_time: new Date(-i * 60000).toISOString(),
+  }));
+  assert.deepEqual(
+    foldRuns(runs).map((row) => row.length),
+    [3, 1],
+  );
+});
+
+test("a crontab line is split, and a schedule is not", () => {
+  const schedules = ["0 4 * * *", "*/5 1-3,7 * jan Mon-FRI", "H 2 L * 5#2", "@daily", "@reboot"];
+  const commands = [
+    "/bin/a  'b  c' >/dev/null 2>&1",
+    "7z a b",
+    "monitor",
+    "[ -x a ] && a",
+    "A=1 b",
+    ". ./env; a",
+    "postgres -D x",
+  ];
+  for (const schedule of schedules)
+    for (const command of commands)
+      for (const gap of [" ", "\t", "  "]) {
+        const line = ` ${schedule.replaceAll(" ", gap)}${gap}${command}\r\n`;
+        assert.deepEqual(splitCrontabLine(line), {schedule, config: {command}, hasPercent: false});
+      }
+
+  const others = [
+    "",
+    "0 0 4 * * MON",
+    "0 0 4 ? * * 2030",
+    "@reboot 1h30m",
+    "@every 5m",
+    "0 4 * * *\n@daily",
+    "# 0 4 * * * a",
+    "on the first day of each month",
+  ];
+  for (const text of [...schedules, ...others]) assert.equal(splitCrontabLine(text), null, text);
+  assert.deepEqual(splitCrontabLine("0 4 * * * root date +\\%F").config, {command: "date +%F", user: "root"});
+  assert.ok(splitCrontabLine("0 4 * * * date +%F").hasPercent);
 });

@@ -5,7 +5,7 @@ import {address, byPipeline, childrenOf, countStates, deletion, grouped, readVie
 import {returnsTo} from "../../core/node/web/page/versions.js";
 
 const view = (text) => readView(new URLSearchParams(text));
-const job = (name, state, more) => ({name, health: {state}, tags: {}, running: 0, next_run: null, last_run: null, typical_ms: null, ...more});
+const job = (name, state, more) => ({name, health: {state, shown: {state, needs_attention: state === "failing", activity: more?.running ? "running" : "waiting"}}, tags: {}, running: 0, next_run: null, last_run: null, typical_ms: null, ...more});
 const JOBS = [
   job("c", "ok", {tags: {team: "web"}, next_run: "2026-12-24T04:00:00Z", last_run: "2026-12-23T04:00:00Z", typical_ms: 0, running: 1}),
   job("a", "disabled"),
@@ -26,7 +26,7 @@ test("the server sorts where it has an index", () => {
   assert.equal(asked("sort=next_run&q=x"), "limit=1000&q=x&in_command=true");
   assert.equal(asked("sort=next_run&q=x", true), "limit=200&q=x&in_command=true&sort=next_run");
   assert.equal(asked("sort=-next_run"), "limit=1000");
-  assert.equal(asked("sort=name&state=attention"), "limit=1000&state=attention");
+  assert.equal(asked("sort=name&state=attention"), "limit=1000&state=shown_attention");
   assert.equal(asked("state=paused&group=health"), "limit=1000&health=paused");
   assert.equal(request(view("sort=duration"), false).isOrdered, false);
 });

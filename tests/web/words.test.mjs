@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {after, arePaused, asSentence, chooseZone, dayStart, distance, duration, elsewhere, exactly, field, furtherError, healthMark, healthWords, plain, result, sentence, setAway, when} from "../../core/node/web/page/words.js";
+import {after, arePaused, asSentence, chooseZone, dayStart, distance, duration, elsewhere, exactly, field, furtherError, healthMark, healthReason, plain, result, sentence, setAway, when} from "../../core/node/web/page/words.js";
 
 const NOW = Date.parse("2026-12-24T10:30:00Z");
 const at = (text) => Date.parse(text);
@@ -44,9 +44,9 @@ test("the page adds durations to the words of the node", () => {
 });
 
 test("health in words", () => {
-  assert.equal(healthWords({state: "ok", reason: ""}), "ok");
-  assert.equal(healthWords({state: "failing", reason: "failed: no disk"}), "failing: no disk");
-  assert.equal(healthWords({state: "failing", reason: "timed out on n3"}), "failing: timed out on n3");
+  assert.equal(healthReason({state: "ok", reason: ""}), "");
+  assert.equal(healthReason({state: "failing", reason: "failed: no disk"}), "no disk");
+  assert.equal(healthReason({state: "failing", reason: "timed out on n3"}), "timed out on n3");
   assert.equal(healthMark({state: "of a later version"}), "miss");
 });
 

@@ -1,4 +1,5 @@
 // The list of jobs: its address, its request, its order and its groups. Pure functions: tests call them without a browser.
+import {shownOf} from "./words.js";
 
 export const ROWS = 200; // at first, and with each "Show more"
 export const MOST = 1000; // rows that the API gives at once
@@ -9,7 +10,10 @@ export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
 
 /** States that need attention, the worst first. */
 export const PROBLEMS = ["failing", "held", "blocked", "missed", "silent", "slow"];
-const STATES = [...PROBLEMS, "ok", "paused", "disabled"];
+const STATES = [...PROBLEMS, "cannot_start", "late", "skipping", "ok", "paused", "disabled"];
+
+/** Other shown states last only for a run, and rows must not jump with each run. */
+const stateOf = (job) => (STATES.includes(shownOf(job).state) ? shownOf(job).state : job.health.state);
 
 const time = (text) => (text ? Date.parse(text) : Infinity);
 
@@ -21,7 +25,7 @@ const KEYS = {
   name: () => 0,
   next_run: (job) => time(job.next_run),
   last_run: (job) => (job.last_run ? -time(job.last_run) : Infinity),
-  health: (job) => STATES.indexOf(job.health.state),
+  health: (job) => STATES.indexOf(stateOf(job)),
   schedule: (job) => job.schedule_description || "",
   duration: (job) => -(durationOf(job) ?? -1),
 };
@@ -53,11 +57,12 @@ const join = (...parts) => parts.filter(Boolean).join("&");
 export const address = (view) => join(...narrowing(view), text({state: view.state !== "all" && view.state, sort: view.sort, group: view.group, rows: view.rows !== ROWS && view.rows}));
 
 /** The request for what `countStates` takes. */
-export const countRequest = (view) => join(`jobs?fields=health,running&limit=${MOST}`, ...selection(view));
+export const countRequest = (view) => join(`jobs?fields=health&limit=${MOST}`, ...selection(view));
 
 export function countStates(jobs) {
   const having = (...states) => jobs.filter((job) => states.includes(job.health.state)).length;
-  return {all: jobs.length, attention: having(...PROBLEMS), running: jobs.filter((job) => job.running > 0).length, paused: having("paused"), disabled: having("disabled")};
+  const shown = jobs.map(shownOf);
+  return {all: jobs.length, attention: shown.filter((one) => one.needs_attention).length, running: shown.filter((one) => one.activity === "running").length, paused: having("paused"), disabled: having("disabled")};
 }
 
 /**
@@ -70,7 +75,7 @@ export function request(view, areMany) {
   const hasOwnOrder = state === "attention" || state === "running";
   const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
   const limit = isOrdered && !group ? view.rows : MOST;
-  const which = hasOwnOrder ? {state} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
+  const which = hasOwnOrder ? {state: `shown_${state}`} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
   return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: isOrdered && sort}))};
 }
 
@@ -88,12 +93,12 @@ export function grouped(jobs, group) {
   const key = group.slice(4);
   const groups = new Map();
   for (const job of jobs) {
-    const value = group === BY_HEALTH ? job.health.state : new Map(Object.entries(job.tags)).get(key);
+    const value = group === BY_HEALTH ? stateOf(job) : new Map(Object.entries(job.tags)).get(key);
     if (!groups.has(value)) groups.set(value, []);
     groups.get(value).push(job);
   }
   const values = group === BY_HEALTH ? STATES.filter((state) => groups.has(state)) : [...groups.keys()].sort(); // puts undefined last
-  return values.map((value) => ({name: group === BY_HEALTH ? value : value === undefined ? `without ${key}` : `${key}=${value}`, jobs: groups.get(value)}));
+  return values.map((value) => ({name: group === BY_HEALTH ? value.replaceAll("_", " ") : value === undefined ? `without ${key}` : `${key}=${value}`, jobs: groups.get(value)}));
 }
 
 /** Parents first; otherwise the order stays. */

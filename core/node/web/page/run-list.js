@@ -1,26 +1,43 @@
-// Folds the successes of frequent jobs, so that they do not hide the other runs. Pure functions.
+// Folds the successes and the equal failures of frequent jobs, so that they do not hide the other runs. Pure functions.
+import {number, when} from "./words.js";
 
 const HOUR = 3600000;
 const LEAST = 3; // runs of a folded row
 
-const isRoutine = (run) =>
-  run.status === "success" && run.trigger !== "manual" && !run.unusual && !run.warning && !run.placement_note;
+/** Runs of a job with the same key may share a row. "": the run needs its own row. */
+export function foldKey(run) {
+  if (!run || run.unusual || run.warning || run.placement_note) return "";
+  if (run.status === "success") return "success";
+  if (!["failed", "timeout", "lost", "skipped"].includes(run.status)) return "";
+  return JSON.stringify([run.status, run.result_description?.text, run.status !== "skipped" && run.error]);
+}
+
+/** "12 runs failed since today 04:00: exit code 1" */
+export function foldWords(runs, now) {
+  const {label = runs[0].status, detail = ""} = runs[0].result_description || {};
+  const isShared = detail && runs.every((run) => run.result_description?.detail === detail);
+  const since = when(Date.parse(runs.at(-1).scheduled_time), now);
+  return `${number(runs.length)} runs ${label} since ${since}${isShared ? `: ${detail}` : ""}`;
+}
+
+const isRoutine = (run) => run.trigger !== "manual" && foldKey(run) !== "";
+const groupOf = (run) => `${run.job_name} ${foldKey(run)}`;
 
 function areFrequent(runs) {
   const span = Date.parse(runs[0].scheduled_time) - Date.parse(runs.at(-1).scheduled_time);
   return runs.length >= LEAST && span / (runs.length - 1) < 2 * HOUR;
 }
 
-/** A list of runs for each row. The successes of a frequent job share the row of the newest success. */
+/** A list of runs for each row. Equal results of a frequent job share the row of the newest one. */
 export function foldRuns(runs) {
-  const byJob = new Map();
+  const groups = new Map();
   for (const run of runs.filter(isRoutine)) {
-    if (!byJob.has(run.job_name)) byJob.set(run.job_name, []);
-    byJob.get(run.job_name).push(run);
+    if (!groups.has(groupOf(run))) groups.set(groupOf(run), []);
+    groups.get(groupOf(run)).push(run);
   }
 
   return runs.flatMap((run) => {
-    const alike = byJob.get(run.job_name);
+    const alike = groups.get(groupOf(run));
     if (!isRoutine(run) || !areFrequent(alike)) return [[run]];
     return run === alike[0] ? [alike] : [];
   });

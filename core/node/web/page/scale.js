@@ -21,13 +21,3 @@ export function ticks(most, kind, steps) {
 
 /** The top of a chart: the highest value, unless that would flatten the usual ones. A chart marks what it cuts off. */
 export const ceiling = (usual, highest) => (usual > 0 && highest > usual * 3 ? usual * 1.5 : Math.max(usual, highest));
-
-/**
- * The runs that most busy steps have in common, because some jobs run every few minutes. A chart folds them into a band.
- * @param {number[]} totals of each step @param {number} least runs that make a step busy
- * @returns {number} 0 if only a few steps are busy: those are peaks
- */
-export function baseLoad(totals, least) {
-  const busy = totals.filter((total) => total >= least).sort((a, b) => a - b);
-  return busy.length * 5 > totals.length ? busy[Math.floor(busy.length / 4)] : 0;
-}

@@ -235,8 +235,17 @@ export function kind(run) {
 
 export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "off", failing: "bad", slow: "slow"})[state] || "miss";
 
-/** "ok", "slow: a run takes longer than warn_after" */
-export const healthWords = (health) => [health.state, healthReason(health)].filter(Boolean).join(": ");
+/** The state of a job as the node has decided it. An older node behind the same address sends only the health. */
+export const shownOf = ({health}) => health.shown ?? {state: health.state, reason: health.reason};
+
+/** The mark, the word and the reason for the state of a job. */
+export function standingOf(job) {
+  const {health} = job;
+  const {state, reason, tone} = shownOf(job);
+  if (state === health.state) return {mark: healthMark(health), word: state, reason: healthReason(health)};
+  const mark = {no_runs: "open", waiting: "open", unusual: "unusual"}[state] || {bad: "bad", busy: "run", neutral: "off"}[tone] || "slow";
+  return {mark, word: state.replaceAll("_", " "), reason: told(reason, job.last_run)};
+}
 
 /** The reason, without what the state says already. */
 export const healthReason = ({state, reason, since = null}) => (state === "paused" ? "" : told(reason || "", since).replace(/^failed: /, ""));

@@ -2,7 +2,7 @@
 import {h, useLayoutEffect, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
-import {baseLoad, ceiling, ticks} from "../scale.js";
+import {ceiling, ticks} from "../scale.js";
 import {Waiting} from "./parts.js";
 import {about, clock, count, day, duration, kind, result, when} from "../words.js";
 
@@ -62,22 +62,9 @@ function moveFocus(event) {
 export const STEP = 24; // CSS pixels: the smallest width that a finger is sure to hit
 
 const HOUR = 3600000;
-const BAND = 8; // CSS pixels for the runs of frequent jobs
-const BUSY = 10; // runs in an hour
+const NAMES = 76; // CSS pixels for the names of the timeline's rows
 
 const totalOf = ({success, running, due}) => success + running + due;
-
-/** The steps without their base load. `band` is the part of that load which a step has, from 0 to 1. */
-function fold(buckets, step) {
-  const least = (BUSY * step) / HOUR;
-  const base = baseLoad(buckets.map(totalOf), least);
-  const steps = buckets.map((bucket) => {
-    const folded = totalOf(bucket) >= least ? Math.min(base, bucket.success + bucket.due) : 0;
-    const ofPast = Math.min(folded, bucket.success);
-    return {success: bucket.success - ofPast, running: bucket.running, due: bucket.due - (folded - ofPast), band: base && folded / base};
-  });
-  return {base, steps};
-}
 
 /** Which span of time fits into a width: past and coming steps, each STEP wide. The past has a whole day, so the last night is always there. */
 export function span(width, now) {
@@ -90,36 +77,38 @@ export function span(width, now) {
 }
 
 /**
- * Runs by time with a line at now. Past runs stand on the line, coming ones as outlines; what failed or was missed hangs below it,
+ * Runs by time with a line at now. Successes stand on the line, unfinished runs as outlines. What failed or did not run has a named row below it,
  * so that one failure among a thousand runs is seen.
  */
 export function Timeline({now, chosen, onChoose}) {
   const [ref, width] = useWidth();
-  const range = width ? span(width, now) : null;
+  const range = width ? span(width - NAMES, now) : null;
   const {data, error} = useApi(
     range &&
       `timeline?from=${new Date(range.from).toISOString()}&until=${new Date(range.until).toISOString()}&step_ms=${range.step}`,
   );
-  const base = data && range ? fold(data.buckets, range.step).base : 0;
   return h("div", {className: "timeline", ref},
+    h("div", {className: "title"}, h("h2", null, `Runs per ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}`), h("a", {href: "#/forecast"}, "See the coming days")),
     range &&
       (data ? h(Bars, {data, range: {...range, from: Date.parse(data.from)}, now, chosen, onChoose}) : h(Waiting, {what: "the timeline", error})),
-    h("p", {className: "quiet caption"},
-      `Runs in each ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}. Below the line: failed, or missed (outlined). `,
-      base > 0 && `The striped band stands for a steady load of ${count(base, "run")}. `,
-      h("a", {href: "#/forecast"}, "See the next 30 days"),
-    ),
   );
 }
+
+/** A number of runs in a row below the line. */
+const Tally = ({of, n, x, y}) =>
+  n > 0 && h("g", null,
+    h("rect", {className: of, x: x - 2, y, width: STEP - 2, height: 15, rx: 2}),
+    h("text", {className: `number number-${of}`, x: x + 9, y: y + 11.5}, n > 99 ? "99+" : n),
+  );
 
 function Bars({data, range, now, chosen, onChoose}) {
   const {buckets} = data;
   const width = buckets.length * STEP;
-  const LINE = 92,
+  const LINE = 80,
     TOP = 22;
-  const {steps} = fold(buckets, range.step);
-  const most = Math.max(4, ...steps.map(totalOf));
-  const size = (n) => (n ? Math.max(3, (n / most) * (LINE - BAND - TOP - 4)) : 0);
+  const top = ticks(Math.max(4, ...buckets.map(totalOf)), "count", 5).at(-1);
+  const size = (n) => (n ? Math.max(3, (n / top.value) * (LINE - TOP)) : 0);
+  const name = (words, y) => h("text", {className: "tick", x: -8, y}, words);
   const nowX = ((now - range.from) / range.step) * STEP;
   const hours = range.step / HOUR;
   const text = (bucket) => {
@@ -138,37 +127,28 @@ function Bars({data, range, now, chosen, onChoose}) {
     return `${clock(t)} to ${clock(t + range.step)}: ${said}`;
   };
   const nowAt = buckets.findIndex((bucket) => Date.parse(bucket.start) + range.step > now);
-  return h("div", {className: "chart", style: {width}},
+  return h("div", {className: "chart", style: {width, marginLeft: NAMES}},
     h("svg", {width, height: 142, "aria-hidden": true},
+      h("line", {className: "rule", x1: 0, x2: width, y1: TOP - 0.5, y2: TOP - 0.5}),
+      name(top.label, TOP + 4),
+      name("Succeeded", LINE - 4),
+      name("Failed", LINE + 15),
+      name("Not run", LINE + 33),
       buckets.map((bucket, i) => {
         const x = i * STEP + 3;
-        const foot = steps[i].band > 0 ? LINE - BAND - 2 : LINE;
-        const good = size(steps[i].success),
-          run = size(steps[i].running),
-          due = size(steps[i].due);
+        const good = size(bucket.success),
+          due = size(bucket.running + bucket.due);
         const at = Date.parse(bucket.start);
         const hour = Math.floor(Number(clock(at).slice(0, 2)) / hours); // counted in steps
         const labelled = hour % 3 === 0 && i < buckets.length - (hour === 0 ? 2 : 1);
         return h("g", {key: bucket.start},
           chosen === bucket.start &&
             h("rect", {className: "chosen", x: i * STEP, y: TOP - 6, width: STEP, height: 104}),
-          steps[i].band > 0 && h("line", {className: at > now ? "steady" : "steady done", x1: i * STEP, x2: (i + 1) * STEP, y1: LINE - BAND / 2, y2: LINE - BAND / 2, strokeWidth: Math.max(2, BAND * steps[i].band)}),
-          good > 0 && h("rect", {className: "fill", x, y: foot - good, width: STEP - 6, height: good}),
-          good > 0 && h("rect", {className: "good", x, y: foot - good, width: STEP - 6, height: 3}),
-          run > 0 && h("rect", {className: "run", x, y: foot - good - run - 1, width: STEP - 6, height: run}),
-          due > 0 &&
-            h("rect", {className: "due", x: x + 0.5, y: foot - good - run - due - 0.5, width: STEP - 7, height: due}),
-          bucket.failed > 0 && h("rect", {className: "bad", x, y: LINE + 3, width: STEP - 6, height: 15}),
-          bucket.failed > 0 &&
-            h("text", {className: "number", x: x + 9, y: LINE + 14.5}, bucket.failed > 99 ? "99+" : bucket.failed),
-          bucket.missed > 0 &&
-            h("rect", {
-              className: "miss",
-              x: x + 0.75,
-              y: LINE + (bucket.failed ? 20.5 : 3.75),
-              width: STEP - 7.5,
-              height: bucket.failed ? 5 : 13.5,
-            }),
+          good > 0 && h("rect", {className: "fill", x, y: LINE - good, width: STEP - 6, height: good}),
+          good > 0 && h("rect", {className: "good", x, y: LINE - good, width: STEP - 6, height: 3}),
+          due > 0 && h("rect", {className: "due", x: x + 0.5, y: LINE - good - due - 0.5, width: STEP - 7, height: due}),
+          h(Tally, {of: "bad", n: bucket.failed, x, y: LINE + 4}),
+          h(Tally, {of: "miss", n: bucket.missed, x, y: LINE + 22}),
           labelled && h("line", {className: "axis", x1: i * STEP + 0.5, x2: i * STEP + 0.5, y1: 120, y2: 125}),
           labelled &&
             h("text", {className: hour === 0 ? "label day" : "label", x: i * STEP, y: 136},
@@ -177,8 +157,9 @@ function Bars({data, range, now, chosen, onChoose}) {
         );
       }),
       h("line", {className: "axis", x1: 0, x2: width, y1: LINE + 1, y2: LINE + 1}),
-      h("line", {className: "now", x1: nowX, x2: nowX, y1: 16, y2: LINE + 1}),
-      h("text", {className: "now-label", x: nowX, y: 11}, `now ${clock(now)}`),
+      h("line", {className: "now", x1: nowX, x2: nowX, y1: 0, y2: LINE + 1}),
+      h("text", {className: "now-label", x: nowX - 6, y: 11}, `now ${clock(now)}`),
+      h("text", {className: "label", x: nowX + 6, y: 11}, "planned"),
     ),
     h(
       "div",

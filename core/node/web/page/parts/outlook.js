@@ -1,4 +1,4 @@
-// What the overview shows beside the problems: work that was done after its deadline, and unusual runs.
+// What the overview shows beside the problems: deadlines, early warnings and unusual runs.
 import {h} from "../h.js";
 import {about, plain, when} from "../words.js";
 import {Mark} from "./parts.js";
@@ -16,6 +16,19 @@ export const LateWork = ({deadlines, now}) =>
       ),
     ),
   );
+
+/** If a failure puts a deadline at risk, the list of problems has only the failure. */
+export const Risks = ({deadlines, problems, now}) =>
+  deadlines
+    .filter(({state, job_id: job}) => state === "at_risk" && !problems.some((one) => one.kind === "deadline" && one.job_id === job))
+    .map(({job_name: name, round = "", at, cause}) =>
+      h("p", {key: `${name} ${round} ${at}`, className: "notice urgent"},
+        h(Mark, {of: "slow"}),
+        h("strong", null, `The deadline of ${name}, ${when(Date.parse(at), now)}, is at risk`),
+        cause ? `: ${cause}. ` : ". ",
+        round && h("a", {href: `#/rounds/${round}`}, "Open its round"),
+      ),
+    );
 
 export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},

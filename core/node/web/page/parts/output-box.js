@@ -14,7 +14,7 @@ const END = {line: Infinity, top: 0};
 const BEGINNING = {line: 1, top: 8};
 
 /** What stands where the lines would be, if there are none. */
-function nothing(run, isComplete, isNewest) {
+export function nothing(run, isComplete, isNewest) {
   if (!run.attempts.length) return run.status === "pending" ? "It has not started yet." : "It never started, so there is no output.";
   if (!isComplete) return "Nothing written yet.";
   if (!isNewest) return "It wrote nothing, or retention has deleted its output.";

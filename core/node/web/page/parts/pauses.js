@@ -1,16 +1,21 @@
 // Pauses: which are in force, how one begins, and how its jobs resume. A disabled job is something else: see parts.js.
 import {Fragment, h, useState} from "../h.js";
-import {useApi} from "../api.js";
+import {call, useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
-import {arePaused, pausedJobs, when} from "../words.js";
-import {act, Action, Confirm, noted, say, sayPaused} from "./parts.js";
+import {arePaused, distance, pausedJobs, some, when} from "../words.js";
+import {act, Action, Ask, Confirm, noted, say, sayPaused} from "./parts.js";
+import {readComingTime, useComingTime} from "./times.js";
 
 const HOUR = 3600000;
+const CHOSEN = -1; // in place of a length
+const NOTICES = 2; // more pauses share one notice
 const LENGTHS = [
   [HOUR / 2, "30 min"],
   [HOUR, "1 h"],
   [2 * HOUR, "2 h"],
   [8 * HOUR, "8 h"],
+  [24 * HOUR, "24 h"],
+  [CHOSEN, "until a time"],
   [0, "until somebody resumes"],
 ];
 
@@ -26,7 +31,7 @@ export const leavesOut = ({jobs, tags, owner, from, until}, job, time) =>
   (!jobs || jobs.includes(job.name)) && (job.name || "").startsWith(owner?.name_prefix || "") &&
   [tags, owner?.tags].every((wanted) => Object.entries(wanted || {}).every(([key, value]) => job.tags?.[key] === value));
 
-const isForAll = ({jobs, tags}) => !jobs && Object.keys(tags || {}).length === 0;
+export const isForAll = ({jobs, tags}) => !jobs && Object.keys(tags || {}).length === 0;
 
 export const resume = (pause) => act("DELETE", `pauses/${pause.id}`, undefined, () => say(`The pause of ${pausedJobs(pause)} has ended.`));
 
@@ -34,13 +39,19 @@ export const resume = (pause) => act("DELETE", `pauses/${pause.id}`, undefined, 
 export const pauseTerms = ({until, reason}, now) => `${until ? `until ${when(Date.parse(until), now)}` : "until somebody resumes"}${reason ? `: ${reason}` : ""}`;
 
 /** A calm page must not hide that nothing runs. */
-export const PauseNotices = ({pauses, now}) =>
-  pauses.map((pause) =>
+export function PauseNotices({pauses, now}) {
+  const notice = (pause) =>
     h("p", {key: pause.id, className: "notice pause"},
       h("span", null, h("strong", null, arePaused(pause)), ` ${pauseTerms(pause, now)}.`),
       h(Action, {everywhere: isForAll(pause), onClick: () => resume(pause), "aria-label": `Resume ${pausedJobs(pause)}`}, "Resume"),
-    ),
+    );
+  const partial = pauses.filter((pause) => !isForAll(pause));
+  if (partial.length <= NOTICES) return pauses.map(notice);
+  return h(Fragment, null,
+    pauses.filter(isForAll).map(notice),
+    h("details", {className: "notice"}, h("summary", null, h("strong", null, `${partial.length} pauses: `), some(partial.map((pause) => pausedJobs(pause, 2)))), partial.map(notice)),
   );
+}
 
 const takeOut = (pause, name) => act("DELETE", `pauses/${pause.id}/jobs/${name}`, undefined, () => say(`${name} has left the pause. The other jobs stay paused.`));
 
@@ -61,12 +72,16 @@ export function Resume({pause, name, primary}) {
 export function PauseDialog({which, label = pausedJobs(which), hasSteps = true, onBegin = () => {}, onClose}) {
   const [ms, setMs] = useState(HOUR);
   const [reason, setReason] = useState("");
-  const begin = () => {
-    const until = ms ? new Date(clockNow() + Number(ms)).toISOString() : undefined;
+  const [typed, setTyped] = useState("");
+  const end = useComingTime(typed);
+  const readEnd = () => (ms === CHOSEN ? readComingTime(typed, "/until") : new Date(clockNow() + Number(ms)).toISOString());
+  const begin = async () => {
+    const pause = await call("POST", "pauses", {...which, until: ms ? await readEnd() : undefined, reason});
     onBegin();
-    act("POST", "pauses", {...which, until, reason}, (pause) => sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.`, {text: "Undo", onClick: () => resume(pause)}, noted(pause)));
+    sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.`, {text: "Undo", onClick: () => resume(pause)}, noted(pause));
   };
-  return h(Confirm, {title: `Pause ${label}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
+  const meaning = end.data && `The pause ends ${when(Date.parse(end.data), clockNow())}, ${distance(Date.parse(end.data), clockNow())}.`;
+  return h(Ask, {title: `Pause ${label}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", isReady: ms !== CHOSEN || typed.trim() !== "", onConfirm: begin, onClose},
     h("p", null, "During a pause, schedules start no run, and due times in the pause are not run later. Active runs finish. You can still trigger jobs."),
     hasSteps && h("p", null, "In a round that has begun, a paused step waits for the end of the pause. In a later round it is skipped."),
     h("fieldset", {className: "field options"},
@@ -75,6 +90,12 @@ export function PauseDialog({which, label = pausedJobs(which), hasSteps = true, 
         h("label", {key: text}, h("input", {type: "radio", name: "long", checked: ms === value, onChange: () => setMs(value)}), text),
       ),
     ),
+    ms === CHOSEN &&
+      h("div", {className: "field"},
+        h("label", {htmlFor: "pause-end"}, "End of the pause"),
+        h("input", {id: "pause-end", autoComplete: "off", "aria-describedby": "pause-meaning", value: typed, onChange: (event) => setTyped(event.target.value)}),
+        h("p", {id: "pause-meaning", className: "quiet", role: "status"}, meaning || "Such as 18:00, monday 6am or in 3 days."),
+      ),
     h("div", {className: "field"},
       h("label", {htmlFor: "reason"}, "Comment"),
       h("input", {id: "reason", autoComplete: "off", value: reason, onChange: (event) => setReason(event.target.value)}),

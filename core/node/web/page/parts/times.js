@@ -27,6 +27,9 @@ export async function readComingTime(text, field) {
   }
 }
 
+/** As `readComingTime`, while a person types. @param {string} text */
+export const useComingTime = (text) => useQuestion(text.trim() ? pathOf(text, {future: "true"}) : "", ask);
+
 /**
  * `data` is the time in RFC 3339, or null if the text is empty or no time. "2:00" means the latest such time.
  * "1 hour ago" counts from the last change of `text` or `turn`, so that a list is not read again each second.

@@ -1,7 +1,7 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, manages, useAccess, useApi, useServer} from "../api.js";
-import {after, capital, exactly, field, hasSchedule, value, warningsWithout, zone, zoneName} from "../words.js";
+import {after, capital, exactly, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
@@ -13,6 +13,7 @@ import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
 import {located} from "../corrections.js";
+import {splitCrontabLine} from "../crontab-line.js";
 import {suitsStrict, withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
@@ -115,17 +116,42 @@ function Ping({job, schedule, setJob, errorOf}) {
 /** A part of the form. `page`: of the manual. */
 const Card = ({title, page, children}) => h("section", {className: "card"}, h("div", {className: "title"}, h("h2", null, title), h(Help, {page, about: title})), children);
 
-function Schedule({job, set, meaning, errorOf, notes, now}) {
+const lineNote = ({hasPercent}) =>
+  [
+    "The crontab line has filled in the schedule and the command. Strict is off, as under cron. Check the time zone, the timeout, the user and the working directory.",
+    hasPercent && "Cron ends a command at %, and passes the rest as input. Here, % stays in the command.",
+  ].filter(Boolean).join(" ");
+
+function Schedule({job, set, onLine, meaning, errorOf, notes, now}) {
+  const [taken, setTaken] = useState(null); // a crontab line
   const zoneError = errorOf("timezone") || errorAt(meaning?.error, "timezone");
   const lines = [].concat(job.schedule || ""); // one schedule a line: Enter adds one
+  const lineIn = (text) => job.executor === "shell" && splitCrontabLine(text);
+  const offered = lineIn(lines.join("\n"));
+  const take = (line) => {
+    setTaken(line);
+    onLine(line);
+  };
+  /** A whole line replaces the suggested schedule, wherever the cursor is. It replaces no command unasked. */
+  const paste = (event) => {
+    const text = event.clipboardData.getData("text");
+    const line = lineIn(text);
+    if (!line) return;
+    event.preventDefault();
+    if (workOf(job)) set("schedule", text.trim());
+    else take(line);
+  };
   const change = (event) => {
     const next = event.target.value.split("\n");
+    setTaken(null);
     set("schedule", next.length === 1 ? next[0] : next);
   };
   return h(Fragment, null,
-    h(Field, {label: "Schedule", error: errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
+    h(Field, {label: "Schedule", error: offered ? "This is a crontab line with a command." : errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
       h(Fragment, null,
-        h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change}),
+        h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change, onPaste: paste}),
+        offered && h("p", null, h(Button, {onClick: () => take(offered)}, "Use its schedule and command")),
+        taken && h("p", {className: "notice", role: "status"}, lineNote(taken)),
         meaning?.next?.length > 0 &&
           h("p", {className: "beside"}, meaning.isNarrowed ? `${capital(meaning.description)}.` : `${capital(meaning.description)}. Next ${meaning.next.slice(0, 2).map((one) => exactly(Date.parse(one), now)).join(", then ")}.`),
         h("p", {className: "examples"},
@@ -383,6 +409,8 @@ function JobForm({name, query, described, canBeStrict, now}) {
     const follows = job.executor === "shell" && option === "command" && isStrictPreset && wasSuggested;
     change({job: {...job, config: follows ? {...config, strict: suitsStrict(config.command) || undefined} : config}, ...(option === "strict" && {hasChosenStrict: true})});
   };
+  // Cron has no `strict`, and "stop; work; start" relies on that.
+  const onLine = ({schedule, config}) => change({job: {...job, schedule, config: {...job.config, argv: undefined, strict: undefined, ...config}}, hasChosenStrict: true});
   const errors = problem?.errors ?? (edit ? earlyErrors : []);
   const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
   const {warnings} = review;
@@ -440,7 +468,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
           h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
           h(Field, {label: "Description", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
         ),
-        !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, meaning, errorOf, notes: notesOf("schedule"), now})),
+        !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, onLine, meaning, errorOf, notes: notesOf("schedule"), now})),
         h(Card, {title: "What runs", page: job.ping ? "guides/notifications?section=monitor-a-job-that-runs-elsewhere" : "guides/commands-and-webhooks"},
           job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
           job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, errorOf, notesOf, onChange: setConfig}),

@@ -94,6 +94,10 @@ export function Coming({from, until, now, filter = {}}) {
     h(Axis, {labels}),
     h("ul", {style: {"--parts": parts}}, listed.map((lane) => h(Lane, {key: lane.subject.id, lane, from, until, now})),
       isFolded && h(FrequentLane, {lanes: frequent, start: (now - from) / (until - from), onOpen: () => setShowsFrequent(true)})),
+    h("p", {className: "quiet caption legend"},
+      data.runs.some((run) => run.end) && h("span", null, h("i", {className: "swatch takes"}), "a run with its usual duration"),
+      data.runs.some((run) => !run.end) && h("span", null, h("i", {className: "swatch begins"}), "the start of a run whose duration is unknown"),
+    ),
     h(More, {shown: listed.length, all: single.length, onClick: () => setShown(lanes.length)}),
     data.totals.listable_runs > LISTED && h("p", {className: "quiet"}, `These are the first ${number(LISTED)} of ${count(data.totals.listable_runs, "run")}. Choose an hour or a filter for the others.`),
   );
@@ -264,7 +268,7 @@ export function Forecast({query, now: exactNow}) {
   const now = exactNow - (exactNow % 60000);
   const [typed, setFilter] = useFilter(NONE, query, "forecast");
   const [chosen, choose] = useState(null);
-  const span = SPANS.includes(typed.days) ? typed.days : "30";
+  const span = SPANS.includes(typed.days) ? typed.days : "7";
   const asked = useRested(JSON.stringify({host: typed.host.trim(), team: typed.team.trim(), pipeline: typed.pipeline.trim()}), 300);
   const filter = useMemo(() => JSON.parse(asked), [asked]);
   const from = dayStart(now);

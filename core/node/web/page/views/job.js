@@ -1,8 +1,9 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, healthMark, healthWords, kind, notedResult, number, openRuns, place, result, told, value, when, workOf, zoneName} from "../words.js";
+import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, kind, notedResult, number, openRuns, place, result, standingOf, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
+import {foldKey, foldWords} from "../run-list.js";
 import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
@@ -12,12 +13,13 @@ import {Backfills} from "../parts/backfills.js";
 import {code, JobSettings, Parents, Terms} from "../parts/job-settings.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
-import {problemMark, ProblemRow, solvable, useProblems} from "../parts/problems.js";
+import {ProblemRow, solvable, useProblems} from "../parts/problems.js";
 import {useTitle} from "../parts/tab.js";
 import {usePastTime} from "../parts/times.js";
 import {DeleteJob} from "../parts/deletion.js";
 import {ManagedBy} from "../parts/drift.js";
 import {JobMutes, MuteDialog} from "../parts/mutes.js";
+import {NewestOutput} from "../parts/newest-output.js";
 import {EarlyWarnings} from "../parts/outlook.js";
 import {Pings} from "../parts/ping.js";
 import {CheckDialog} from "../parts/preflight.js";
@@ -32,11 +34,8 @@ const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
 const OPEN = 3; // running runs in the head, and as many that wait
 
-/** Runs in a row with the same key become one entry. */
-const foldKey = (run) => (run?.status === "success" && !run.unusual && !run.placement_note ? "success" : run?.status === "skipped" ? result(run, 0) : "");
-
 /**
- * What happened, the newest first: runs, times without a run, and changes of the job. Successes and skips in a row become one entry,
+ * What happened, the newest first: runs, times without a run, and changes of the job. Equal results in a row become one entry,
  * so what is left is what a person looks for.
  */
 function story(runs, versions, missed) {
@@ -94,12 +93,10 @@ function ChangeRow({change, now}) {
 }
 
 function FoldedRow({runs, now, onOpen}) {
-  const {label = runs[0].status, detail = ""} = runs[0].result_description || {};
-  const isShared = detail && runs.every((run) => run.result_description?.detail === detail);
   return h("li", null,
     h(Mark, {of: kind(runs[0])}),
     h("span", {className: "at"}, when(Date.parse(runs[0].scheduled_time), now)),
-    h("span", null, `${runs.length} runs ${label} since ${when(Date.parse(runs.at(-1).scheduled_time), now)}${isShared ? `: ${detail}` : ""}`),
+    h("span", null, foldWords(runs, now)),
     h("button", {type: "button", onClick: onOpen}, "Show each"),
   );
 }
@@ -260,21 +257,21 @@ const STOPPED = {retired: "No host has its line any more. ", ended: "Its last du
 
 const FOLLOWERS = 5; // in the head
 
-/** The mark and the first words. "OK" is only for a job that has run, and has no problem. */
-function standing({health}, runs, [problem]) {
-  if (health.state !== "ok") return [healthMark(health), healthWords(health)];
-  if (problem) return [problemMark(problem), told(problem.cause, problem.since)];
-  const ended = runs.find((run) => run.completed_at && run.status !== "skipped");
-  if (ended?.unusual) return ["unusual", `its newest run ${ended.unusual}`];
-  return runs.length > 0 ? ["good", "OK"] : ["open", "no run yet"];
+const HEADS = {ok: "OK", "no runs": "no run yet", cancelled: "its newest run was cancelled"};
+
+function headWords({word, reason}) {
+  if (word === "unusual") return `its newest run ${reason}`;
+  if (word === "late") return reason;
+  return [HEADS[word] ?? word, reason].filter(Boolean).join(/^(for|on) /.test(reason) ? " " : ": ");
 }
 
-function Lead({job, runs, problems, steps, pause, now}) {
+function Lead({job, steps, pause, now}) {
   const {health} = job;
-  const [mark, words] = standing(job, runs, problems);
+  const standing = standingOf(job);
+  const words = headWords(standing);
   const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
-    h(Mark, {of: mark}),
+    h(Mark, {of: standing.mark}),
     h("strong", null, `${asSentence(words)} `),
     endsInCommand(words) && h("br", null),
     job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
@@ -342,7 +339,7 @@ function Calls({job, hasRuns}) {
 const isStep = (job, steps) => steps.length > 1 || job.depends_on?.length > 0;
 
 /** `isMain`: no problem and no approval has the main action. */
-function Head({job, runs, problems, steps, tab, isMain, now}) {
+function Head({job, steps, tab, isMain, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
   const [dialog, setDialog] = useState("");
@@ -365,7 +362,7 @@ function Head({job, runs, problems, steps, tab, isMain, now}) {
     ]}),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, runs, problems, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
+    h(Title, {actions, lead: h(Lead, {job, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
     h(Tabs, {label: `Views of ${name}`, here: `jobs/${name}${tab ? `/${tab}` : ""}`, tabs: [
       [`jobs/${name}`, "Summary"],
       [`jobs/${name}/runs`, "Runs"],
@@ -398,7 +395,7 @@ export function Job({name: key, tab, query, now}) {
   const asked = runs.find((run) => run.status === "skipped") || runs[0];
   const head = h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h(Head, {job, runs, problems, steps, tab, isMain: !tab && !main && !needsApproval, now}),
+    h(Head, {job, steps, tab, isMain: !tab && !main && !needsApproval, now}),
   );
   if (tab) return h(Fragment, null, head, h(TABS[tab], {name, query, now}));
   return h(Fragment, null,
@@ -412,6 +409,7 @@ export function Job({name: key, tab, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),
     job.join && h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
+    !job.ping && h(NewestOutput, {runs, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides cards"},
       h("div", null,

@@ -1,12 +1,10 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
-import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
+import {about, after, capital, coming, count, distance, hasSchedule, number, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
 import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
-import {Health} from "../parts/health.js";
 import {Later} from "../parts/later.js";
-import {deadlineMark} from "../parts/notes.js";
 import {Action, Badge, Button, explain, Fold, Mark, REFUSAL, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
@@ -75,31 +73,29 @@ function Tags({job, view, onTag}) {
   );
 }
 
-/** The health. That of a job that is ok gives way to what the overview knows: a late round, or an unusual newest run. */
-function Standing({job, outlook: {deadlines = [], unusual = [], early_warnings: warnings = []}, now}) {
-  const {health, recent: [run]} = job;
-  const isRunning = (job.open_runs ?? job).running > 0;
-  const running = isRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"}));
-  if (health.state === "disabled") return h(Fragment, null, running, h(Badge, {of: "off"}, "disabled"));
-  if (health.state !== "ok") return h(Fragment, null, running, h(Health, {health}));
-  const late = deadlines.find((one) => one.job_id === job.id);
-  const warning = warnings.find((one) => one.job_id === job.id);
-  const odd = run && unusual.find((one) => one.job_name === job.name && Date.parse(one.completed_at) >= Date.parse(run.scheduled_time));
-  const badge = (of, word, detail) => h(Fragment, null, h(Badge, {of}, word), " ", h("span", {className: "reason", title: detail}, detail));
-  if (late) return badge(deadlineMark(late), "late", late.state === "missed" ? "missed its deadline" : "its deadline is at risk");
-  if (warning) return badge("unusual", "cannot start", warning.cause);
-  if (odd) return badge("unusual", "unusual", odd.unusual);
-  if (!run) return badge("open", "no runs", "");
-  if (run.status === "running") return badge("run", "running", newest(job, now).replace(/^running:? /, ""));
-  if (isRunning) return badge("run", "running", `a later run: ${newest(job, now)}`);
-  if (run.status === "cancelled") return badge("off", "cancelled", newest(job, now).replace(/^cancelled:? /, ""));
-  return badge("good", "ok", newest(job, now));
+/** What the newest run adds to a state that has no reason. */
+function newestDetail(job, word, now) {
+  const [run] = job.recent;
+  if (!run || job.health.state !== "ok") return "";
+  if (run.status === word) return newest(job, now).replace(/^(running|cancelled):? /, "");
+  return ["running", "cancelled"].includes(word) ? `a later run: ${newest(job, now)}` : newest(job, now);
+}
+
+function Standing({job, now}) {
+  const {mark, word, reason} = standingOf(job);
+  const isAlsoRunning = shownOf(job).activity === "running" && word !== "running";
+  const detail = word === "disabled" ? "" : reason || newestDetail(job, word, now);
+  return h("div", {className: "standing"},
+    isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})),
+    h(Badge, {of: mark}, word),
+    h("span", {className: "reason", title: detail}, detail),
+  );
 }
 
 /** An order or a grouping that the user has chosen can part the steps of a pipeline. */
 const gathersSteps = (view) => !view.sort && !view.group;
 
-function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
+function Row({job, view, now, chosen, onChoose, onTag}) {
   const {health} = job;
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
@@ -109,7 +105,7 @@ function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
       job.pipeline && !gathersSteps(view) && h("small", {className: "quiet"}, " in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
       h(Tags, {job, view, onTag}),
     ),
-    h("td", {className: "result"}, h(Standing, {job, outlook, now})),
+    h("td", {className: "result"}, h(Standing, {job, now})),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent, places: 14})),
     h("td", {className: "usual"}, durationOf(job) === null ? "" : about(durationOf(job))),
     h("td", {className: "schedule"}, h(Schedule, {job})),
@@ -176,8 +172,7 @@ const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
   );
 
 function Table({data, jobs, view, change, chosen, choose, now}) {
-  const outlook = useApi("attention", TOPICS).data;
-  const row = (job) => h(Row, {key: job.id, job, outlook: outlook || {}, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+  const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
   const column = ([name, title, sort, words]) => {
     const turn = [sort, `-${sort}`].indexOf(view.sort);
     const directions = ["last_run", "duration"].includes(sort) ? ["descending", "ascending"] : ["ascending", "descending"];
@@ -195,7 +190,7 @@ function Table({data, jobs, view, change, chosen, choose, now}) {
     ),
   );
   // Hundreds of rows are not drawn for each second, or for each key in the search.
-  return useMemo(draw, [data, outlook, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller]);
+  return useMemo(draw, [data, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller]);
 }
 
 /** The rows of a view, and the numbers of its jobs by state: null if they are too many to count. */
@@ -207,7 +202,7 @@ function useJobs(view) {
   const {data, error} = useApi(path, {...TOPICS, list: asked.q && "jobs"});
   const place = address(asked);
   useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
-  const ofAll = data?.counts && {...data.counts, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
+  const ofAll = data?.counts && {...data.counts, ...data.counts.shown, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
   const counts = isNarrowed(asked) ? matching && !areMany && countStates(matching.jobs) : ofAll;
   return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany).path};
 }

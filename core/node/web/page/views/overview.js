@@ -7,9 +7,9 @@ import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {EarlyWarnings, LateWork, LeftOut, Unusual} from "../parts/outlook.js";
+import {EarlyWarnings, LateWork, LeftOut, Risks, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
-import {PauseNotices, usePauses} from "../parts/pauses.js";
+import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
 import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
 
 const DAY = 24 * 3600000;
@@ -28,10 +28,18 @@ const STRAYS = [
 ];
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
-/** `total`: of problems. `counts`: jobs by health. `hasNotes`: something is no problem, and still not as planned. */
+/** Jobs by health. Those that are ok and still need attention count as `cannotStart` or `behind`. */
+function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
+  const warned = shown.attention - attention;
+  return {...health, ok: Math.max(0, health.ok - warned), cannotStart: shown.cannot_start, behind: warned - shown.cannot_start};
+}
+
+/** `total`: of problems. `counts`: from countsOf. `hasNotes`: something is no problem, and still not as planned. */
 function headline(total, counts, gone, strays, {approvals = []}, hasNotes) {
   if (total > 0) return `${count(total, "problem needs", "problems need")} attention`;
   if (gone.length > 0) return down(gone);
+  if (counts.cannotStart > 0) return `${count(counts.cannotStart, "job")} cannot start`;
+  if (counts.behind > 0) return `${count(counts.behind, "job is", "jobs are")} late`;
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
   if (counts.ok) return hasNotes ? "No job needs attention" : "Everything runs as planned";
@@ -39,7 +47,11 @@ function headline(total, counts, gone, strays, {approvals = []}, hasNotes) {
 }
 
 function summary(total, counts, gone, lost, {unusual = []}, isLate) {
-  const unhealthy = PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)).join(", ");
+  const unhealthy = [
+    ...PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)),
+    counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
+    counts.behind > 0 && are(counts.behind, "late"),
+  ].filter(Boolean).join(", ");
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
@@ -196,7 +208,8 @@ export function Overview({now}) {
   const {copies} = data.counts;
   const strays = straysOf(copies);
   if (data.counts.jobs + strays.length + total === 0) return h(Later, {part: "FirstStart"});
-  const {attention: items, counts: {health}, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
+  const {attention: items, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
+  const health = countsOf(data.counts);
   const {problems} = list.data;
   const lost = data.counts.hosts?.lost || 0; // also those that are no problem, such as one that has never connected
   const late = deadlines.filter((deadline) => deadline.completed_at);
@@ -211,7 +224,8 @@ export function Overview({now}) {
           )
         : summary(total, health, gone, lost, data, late.length > 0),
     ),
-    h(PauseNotices, {pauses, now}),
+    h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
+    h(Risks, {deadlines, problems, now}),
     drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
     approvals.length > 0 && h(Approvals, {isMain: !solvable(problems), now}),
     rollouts.map((one) =>
@@ -232,6 +246,7 @@ export function Overview({now}) {
     total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
     late.length > 0 && h(LateWork, {deadlines: late, now}),
     data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings, now}),
+    h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
     data.left_out && h(LeftOut, {jobs: data.left_out, now}),
     unusual.length > 0 && h(Unusual, {runs: unusual, now}),
     h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),

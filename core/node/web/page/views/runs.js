@@ -1,7 +1,7 @@
 // The runs of all jobs, the newest first.
 import {Fragment, h} from "../h.js";
-import {duration, isOfJob, kind, notedResult, number, place, when} from "../words.js";
-import {foldRuns} from "../run-list.js";
+import {duration, isOfJob, kind, notedResult, place, when} from "../words.js";
+import {foldRuns, foldWords} from "../run-list.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
 import {Button, JobLink, Mark, Title, Waiting} from "../parts/parts.js";
@@ -25,18 +25,18 @@ const toRow = (now, hasJob) => (run) => ({
 });
 
 function toFoldedRow(runs, {since, before}, now) {
-  const [{job_name: name, scheduled_time: newest}] = runs;
-  const each = new URLSearchParams(Object.entries({since, before}).filter(([, value]) => value));
+  const [{job_name: name, scheduled_time: newest, status}] = runs;
+  const each = new URLSearchParams(Object.entries({since, before, status: status === "success" ? "" : status}).filter(([, value]) => value));
   const places = new Set(runs.map((run) => place(run)));
   const longest = Math.max(...runs.map((run) => run.duration_ms ?? 0));
   return {
-    key: name,
+    key: runs[0].id,
     values: {Due: newest, Duration: longest},
     cells: [
       h(JobLink, {name}),
       when(Date.parse(newest), now),
-      h(Fragment, null, h(Mark, {of: kind(runs[0])}), h("a", {href: `#/jobs/${name}/runs?${each}`}, `${number(runs.length)} runs succeeded since ${when(Date.parse(runs.at(-1).scheduled_time), now)}`)),
-      `up to ${duration(longest)}`,
+      h(Fragment, null, h(Mark, {of: kind(runs[0])}), h("a", {href: `#/jobs/${name}/runs?${each}`}, foldWords(runs, now))),
+      status === "skipped" ? "" : `up to ${duration(longest)}`,
       places.size === 1 ? place(runs[0]) : `${places.size} places`,
     ],
   };
@@ -60,7 +60,7 @@ function ToSearch({filter: {job, tag, status, since}}) {
 export function Runs({name, query, now}) {
   const [filter, setFilter] = useFilter(NONE, query, name ? `jobs/${name}/runs` : "runs");
   const jobs = useJobs();
-  const folds = !name && !filter.job && !filter.round && ["", "success"].includes(filter.status);
+  const folds = !name && !filter.job && !filter.round;
   const fold = (all) => (folds ? foldRuns(all) : all.map((run) => [run]));
   const furtherLimit = (read) => (fold(runsOf(read)).some((alike) => alike.length > 1) ? FOLDED.further : PAGE);
   const asked = {...toParameters(filter), job: name || filter.job, overview: "true", limit: String(folds ? FOLDED.first : PAGE)};
