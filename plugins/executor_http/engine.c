@@ -173,7 +173,6 @@ static void delay(struct engine *e, struct transfer *t, int64_t wait_ms)
 {
     queue_remove(&e->queue, t);
     join_line(&e->delayed, t);
-    t->deadline_ns = 0; /* the run is still pending, so its timeout begins after the delay */
 
     /* The end of a probe causes a review, unless the breaker has forgotten its host. */
     const int64_t until_ns = transfer_now_ns(t) + (wait_ms > 0 ? wait_ms : e->breaker.pause_ms) * NS_PER_MS;
@@ -311,6 +310,7 @@ static bool claim(struct engine *e, struct transfer *t)
         complete_with(e, t, CHRONOS_OUTCOME_CANCELLED, cancel_text(t->cancel_reason));
         return false;
     }
+    transfer_start_timeout(t);
     if (e->settings.defer != NULL) {
         e->settings.defer->begin(e->settings.host, t->token);
     }
@@ -359,7 +359,9 @@ static void serve_queue(struct engine *e)
         complete(e, t, &result);
     }
     while ((t = queue_take(&e->queue)) != NULL) {
-        t->waited_ms += (now - t->queued_ns) / 1000000;
+        if (t->deadline_ns != 0) {
+            t->waited_ms += (now - t->queued_ns) / 1000000;
+        }
         begin(e, t);
     }
 }
@@ -451,7 +453,7 @@ static void hop_ended(struct engine *e, CURL *easy, CURLcode code)
     }
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &version);
-    queue_note_end(&e->queue, t, version, transfer_now_ns(t));
+    queue_note_end(t, version, transfer_now_ns(t));
     note_end(e, t, outcome_for_breaker(t, code));
     if (!transfer_finish(t, code, &result, message)) {
         complete(e, t, &result);

@@ -23,10 +23,9 @@ struct group {
     const char *name;
     size_t users; /* groups below it, and requests */
     size_t begun;
-    size_t quick;        /* of a lane, and at the lowest level: quick answers in a row */
-    int held_by;         /* of a lane: enum queue_limit, at the last call of queue_take */
-    long version;        /* of a host: the lowest version of its responses; 0: none yet */
-    int64_t answered_ns; /* of a host, and of their root: monotonic, the newest response */
+    size_t quick; /* of a lane, and at the lowest level: quick answers in a row */
+    int held_by;  /* of a lane: enum queue_limit, at the last call of queue_take */
+    long version; /* of a host: the lowest version of its responses; 0: none yet */
 };
 
 /* Finds or makes the group, and adds a user. NULL: out of memory. */

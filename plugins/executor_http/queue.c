@@ -134,7 +134,7 @@ static bool awaits_probe(const struct queue *q, const struct transfer *t, enum b
     return q->breaker->count > 0 && breaker_is_probing(q->breaker, transfer_breaker_name(t, scope, name));
 }
 
-void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t now_ns)
+void queue_note_end(struct transfer *t, long version, int64_t now_ns)
 {
     struct group *host = host_of(t), *lane = lane_of(t);
     bool is_quick = version > 0 && now_ns - t->begun_ns < QUICK_ANSWER_MS * INT64_C(1000000);
@@ -144,7 +144,6 @@ void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t n
     if (version == 0) {
         return;
     }
-    host->answered_ns = q->hosts.answered_ns = now_ns;
     if (host->version == 0 || version < host->version) {
         host->version = version;
     }
@@ -179,15 +178,6 @@ bool queue_add(struct queue *q, struct transfer *t)
     group_add_waiting(t->group, &t->item);
     q->next_end_ns = t->wait_until_ns < q->next_end_ns ? t->wait_until_ns : q->next_end_ns;
     return true;
-}
-
-/* The time of a request begins again whenever the line in front of it moves. Otherwise a burst for a healthy receiver
- * would fail only because it is large. */
-static void follow_line(const struct queue *q, struct transfer *t)
-{
-    const struct group *host = host_of(t);
-
-    transfer_wait_anew(t, host->begun > 0 ? host->answered_ns : q->hosts.answered_ns);
 }
 
 /* NULL: each group of the lane has its share. Only groups with requests in flight are passed over, so the walk is
@@ -239,7 +229,6 @@ struct transfer *queue_take(struct queue *q)
     if (chosen == NULL) {
         return NULL;
     }
-    follow_line(q, chosen);
     group_served(chosen->group);
     group_remove_waiting(chosen->group, &chosen->item);
     count_begun(q, chosen, 1);
@@ -268,14 +257,13 @@ void queue_remove(struct queue *q, struct transfer *t)
     t->group = t->team_group = NULL;
 }
 
-static bool is_overdue(const struct queue *q, struct transfer *t, int64_t now_ns)
+static bool is_overdue(struct transfer *t, int64_t now_ns)
 {
     if (t->wait_until_ns > now_ns) {
         return false;
     }
     t->held_by = (enum queue_limit)lane_of(t)->held_by;
-    follow_line(q, t);
-    return t->wait_until_ns <= now_ns && t->held_by != LIMIT_NONE;
+    return t->held_by != LIMIT_NONE;
 }
 
 /* `depth`: levels of groups below this one. Adds to the list `*ret`. */
@@ -285,7 +273,7 @@ static void find_overdue(struct queue *q, const struct group *group, int depth, 
         struct transfer *t = (struct transfer *)item;
         if (depth > 0) {
             find_overdue(q, (const struct group *)item, depth - 1, now_ns, ret);
-        } else if (is_overdue(q, t, now_ns)) {
+        } else if (is_overdue(t, now_ns)) {
             t->next_overdue = *ret;
             *ret = t;
         } else if (t->wait_until_ns < q->next_end_ns) {

@@ -36,6 +36,6 @@ struct transfer *queue_find_overdue(struct queue *queue, int64_t now_ns);
 
 /* Notes the end of a hop. `version` is CURLINFO_HTTP_VERSION, 0 without a response: a host with HTTP/2 handles several
  * requests on each connection. */
-void queue_note_end(struct queue *queue, struct transfer *transfer, long version, int64_t now_ns);
+void queue_note_end(struct transfer *transfer, long version, int64_t now_ns);
 
 #endif

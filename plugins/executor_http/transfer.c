@@ -613,21 +613,18 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
     return true;
 }
 
+void transfer_start_timeout(struct transfer *t)
+{
+    if (t->deadline_ns == 0) {
+        t->deadline_ns = t->job.limit_ms > 0 ? transfer_now_ns(t) + t->job.limit_ms * 1000000 : INT64_MAX;
+    }
+}
+
 void transfer_wait(struct transfer *t)
 {
     t->queued_ns = transfer_now_ns(t);
-    if (t->deadline_ns == 0) {
-        t->deadline_ns = t->job.limit_ms > 0 ? t->queued_ns + t->job.limit_ms * 1000000 : INT64_MAX;
+    if (t->is_check) { /* a person may wait for its result */
+        transfer_start_timeout(t);
     }
-    t->wait_until_ns = t->queued_ns + (t->deadline_ns - t->queued_ns) / 2;
-}
-
-void transfer_wait_anew(struct transfer *t, int64_t since_ns)
-{
-    if (t->redirects > 0 || since_ns <= t->queued_ns || t->deadline_ns == INT64_MAX) {
-        return;
-    }
-    t->deadline_ns += since_ns - t->queued_ns;
-    t->wait_until_ns += since_ns - t->queued_ns;
-    t->queued_ns = since_ns;
+    t->wait_until_ns = t->deadline_ns == 0 ? INT64_MAX : t->queued_ns + (t->deadline_ns - t->queued_ns) / 2;
 }

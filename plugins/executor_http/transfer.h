@@ -41,9 +41,9 @@ struct transfer {
     struct http_job job;
     CURL *easy; /* NULL: no hop has begun */
     uint64_t output_limit, received;
-    /* Monotonic, for all hops together; 0: the engine thread has not seen it yet; INT64_MAX: no limit. */
+    /* Monotonic, for all hops together; 0: the timeout has not begun; INT64_MAX: no limit. */
     int64_t deadline_ns;
-    int64_t waited_ms; /* total time for which hops waited for a free connection */
+    int64_t waited_ms; /* the part of the timeout in which hops waited for a free connection */
 
     /* Members of the queue: see queue.h. */
     char team[TEAM_SIZE], job_id[JOB_ID_SIZE], call_group[CALL_GROUP_SIZE];
@@ -95,11 +95,11 @@ bool transfer_is_denied(struct transfer *transfer);
  * complete, and its message is in `message`. */
 bool transfer_finish(struct transfer *transfer, CURLcode code, struct chronos_result *result,
                      char message[MESSAGE_SIZE]);
-/* Sets how long the next hop may wait for a free connection: half of the remaining time, so that the other half is left
- * for the response. */
+void transfer_start_timeout(struct transfer *transfer); /* unless it runs already */
+/* Sets how long the next hop may wait for a free connection. The first hop has no limit, because the timeout begins
+ * when it is sent. A redirect or a check gets half of the remaining time, so that the other half is left for the
+ * response. */
 void transfer_wait(struct transfer *transfer);
-/* As if the first hop had begun to wait at `since_ns`, if that is later. */
-void transfer_wait_anew(struct transfer *transfer, int64_t since_ns);
 /* "https://host:443 (team data)": each team has its own breaker for a host. SCOPE_JOB: "https://host:443 (job_...,
  * group a)". Returns `out`. */
 const char *transfer_breaker_name(const struct transfer *transfer, enum breaker_scope scope,

@@ -91,32 +91,6 @@ class WebhookTest(TestCase):
                     self.assertEqual([closed() for _ in range(3)], [False] * 3)
                 self.assertEqual([receiver.arrived[run["id"]] for run in runs], [1] * len(runs))
 
-    def test_waiting_for_a_connection_ends_and_is_retried(self):
-        node = self.start("executors: {http: {max_connections_per_host: 1}}\n")
-        release = threading.Event()
-
-        def answer(path, nth):
-            if path == "/slow":
-                release.wait(120)
-            return 200, {}, b"ok"
-        with Receiver(answer) as slow, Receiver() as other:
-            self.addCleanup(release.set)
-            node.create(name="slow", schedule="@manually", webhook={"url": slow.url + "/slow", "timeout": "2m"})
-            node.create(name="waits", schedule="@manually", webhook={"url": slow.url + "/quick", "timeout": "300ms"},
-                        retry_policy={"max_attempts": 2, "initial_interval": "100ms"})
-            node.create(name="other", schedule="@manually", webhook={"url": other.url + "/quick"})
-            running = node.trigger("slow")["id"]
-            wait_for(lambda: slow.received, "the slow request")
-            run = node.ended(node.trigger("waits")["id"])
-            self.assertEqual((run["status"], len(run["attempts"])), ("failed", 2), run)
-            self.assertIn("max_connections_per_host", str(run))
-            self.assertEqual([path for _, path, _, _ in slow.received], ["/slow"])
-            self.assertEqual(node.ended(node.trigger("other")["id"])["status"], "success")
-            release.set()
-            self.assertEqual(node.ended(running)["status"], "success")
-            node.create(name="later", schedule="@manually", webhook={"url": slow.url + "/quick"})
-            self.assertEqual(node.ended(node.trigger("later")["id"])["status"], "success")
-
     def test_the_job_s_timeout_ends_a_request(self):
         node = self.start()
         with socket.create_server(("127.0.0.1", 0)) as silent:

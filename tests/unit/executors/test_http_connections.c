@@ -187,22 +187,16 @@ static void expect_not_sent(const struct run_record *r, const char *option)
     expect_text(r->message, option);
 }
 
-static void test_waiting_for_a_host_ends(void **state)
+static void test_the_wait_of_a_redirect_ends(void **state)
 {
     struct world *w = *state;
     uint64_t tokens[2];
 
     occupy(w, w->server, 2, tokens);
     wait_until(two_requests, w->server, "both connections are in use");
-    struct job job = request(w->server, "/echo");
-    job_set(&job, "timeout", "200");
+    struct job job = follow(w->other, 307, w->server, "/echo");
+    job_set(&job, "timeout", "4000"); /* the first server must respond within it */
     expect_not_sent(fake_run(w->host, &job), "(max_connections_per_host,");
-    job = follow(w->other, 307, w->server, "/echo"); /* a redirect waits too */
-    job_set(&job, "timeout", "4000");                /* the first server must respond within it */
-    expect_not_sent(fake_run(w->host, &job), "(max_connections_per_host,");
-    job = request(w->server, "/echo"); /* without a timeout in its config, it waits for half of the job's own */
-    job.timeout_ms = 200;
-    expect_not_sent(fake_run(w->host, &job), "in use for 100 ms (max_connections_per_host,");
     assert_int_equal(http_server_requests(w->server), 2);
 }
 
@@ -213,7 +207,7 @@ static int setup_two_connections(void **state)
     return setup_with(state, config);
 }
 
-static void test_waiting_for_the_node_ends(void **state)
+static void test_a_request_waits_for_the_node(void **state)
 {
     struct world *w = *state;
     struct http_server *third = http_server_new();
@@ -222,55 +216,28 @@ static void test_waiting_for_the_node_ends(void **state)
     occupy(w, w->server, 1, &tokens[0]);
     occupy(w, w->other, 1, &tokens[1]);
     struct job job = request(third, "/echo");
-    job_set(&job, "timeout", "200");
-    expect_not_sent(fake_run(w->host, &job), "(max_connections)");
+    uint64_t waiting = fake_start(w->host, &job);
     assert_int_equal(http_server_requests(third), 0);
     fake_cancel(w->host, tokens[0], CHRONOS_CANCEL_USER, 0);
-    job = request(third, "/echo");
-    assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
+    assert_int_equal(fake_wait(w->host, waiting)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
     fake_host_destroy_instance(w->host);
     http_server_free(third);
 }
 
-/* If a part of the timeout has passed before the request was sent, the message says so. */
-static void test_timeout_after_waiting(void **state)
+static void test_the_timeout_begins_after_the_wait(void **state)
 {
     struct world *w = *state;
     uint64_t first;
 
     occupy(w, w->server, 1, &first);
-    struct job job = request(w->server, "/hang");
-    job_set(&job, "timeout", "4000");
+    struct job job = request(w->server, "/echo");
+    job_set(&job, "timeout", "60000");
     uint64_t second = fake_start(w->host, &job);
     job = request(w->other, "/echo"); /* requests reach the queue in order; a cancellation would overtake them */
     assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
-    fake_clock_step(200);
+    fake_clock_step(120000);
     fake_cancel(w->host, first, CHRONOS_CANCEL_USER, 0);
-    const struct run_record *r = fake_wait(w->host, second);
-    assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_TIMEOUT);
-    expect_text(r->message, "ms of it for a free connection");
-}
-
-/* All start at the same time with the same timeout. When it ends for the requests that were sent, the others have given
- * up. */
-static void test_nothing_is_sent_without_time_left(void **state)
-{
-    enum { COUNT = 20 };
-    struct world *w = *state;
-    uint64_t tokens[COUNT];
-    int outcomes[CHRONOS_OUTCOME_LOST + 1] = {0};
-
-    for (size_t i = 0; i < COUNT; i++) {
-        struct job job = request(w->server, "/hang");
-        job_set(&job, "timeout", "2000");
-        tokens[i] = fake_start(w->host, &job);
-    }
-    for (size_t i = 0; i < COUNT; i++) {
-        outcomes[fake_wait(w->host, tokens[i])->result.outcome]++;
-    }
-    assert_int_equal(outcomes[CHRONOS_OUTCOME_TIMEOUT], 2);
-    assert_int_equal(outcomes[CHRONOS_OUTCOME_FAILED], COUNT - 2);
-    assert_int_equal(http_server_requests(w->server), 2);
+    assert_int_equal(fake_wait(w->host, second)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
 }
 
 static void test_cancel_while_waiting(void **state)
@@ -338,10 +305,9 @@ int main(void)
         WITH_WORLD(test_connections_are_reused),
         cmocka_unit_test_setup_teardown(test_connection_limits, setup_few_connections, teardown),
         WITH_WORLD(test_300_at_once),
-        cmocka_unit_test_setup_teardown(test_waiting_for_a_host_ends, setup_few_connections, teardown),
-        cmocka_unit_test_setup_teardown(test_waiting_for_the_node_ends, setup_two_connections, teardown),
-        cmocka_unit_test_setup_teardown(test_timeout_after_waiting, setup_two_connections, teardown),
-        cmocka_unit_test_setup_teardown(test_nothing_is_sent_without_time_left, setup_few_connections, teardown),
+        cmocka_unit_test_setup_teardown(test_the_wait_of_a_redirect_ends, setup_few_connections, teardown),
+        cmocka_unit_test_setup_teardown(test_a_request_waits_for_the_node, setup_two_connections, teardown),
+        cmocka_unit_test_setup_teardown(test_the_timeout_begins_after_the_wait, setup_two_connections, teardown),
         cmocka_unit_test_setup_teardown(test_cancel_while_waiting, setup_few_connections, teardown),
         cmocka_unit_test_setup_teardown(test_a_recall_ends_only_requests_that_wait, setup_few_connections, teardown),
         cmocka_unit_test_setup_teardown(test_slow_host_leaves_others_alone, setup_few_connections, teardown),

@@ -86,7 +86,7 @@ static size_t take_all(void)
 static void answer(struct transfer *t, long version)
 {
     assert_true(t->begun);
-    queue_note_end(&queue, t, version, now_ns);
+    queue_note_end(t, version, now_ns);
     queue_remove(&queue, t);
 }
 
@@ -235,18 +235,18 @@ static void test_notifications_always_get_one(void **state)
     assert_int_equal(take_all(), 2);
 }
 
-static void test_nobody_gives_up_in_a_line_that_moves(void **state)
+static void test_nobody_gives_up_in_the_line(void **state)
 {
     (void)state;
     queue_init(&queue, 256, 1, &breaker);
     add(1, NULL, "a", 3);
     assert_int_equal(take_all(), 1);
-    now_ns += 4000 * MS;
+    now_ns += 3600000 * (int64_t)MS;
+    assert_null(queue_find_overdue(&queue, now_ns));
     answer(transfers[0], CURL_HTTP_VERSION_1_1);
     assert_int_equal(take_all(), 1);
+    transfer_start_timeout(transfers[1]);
     assert_int_equal(transfers[1]->deadline_ns, now_ns + 10000 * MS);
-    assert_null(queue_find_overdue(&queue, now_ns + 4999 * MS));
-    assert_ptr_equal(queue_find_overdue(&queue, now_ns + 5000 * MS), transfers[2]);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -265,7 +265,7 @@ int main(void)
         TEST(test_slow_groups_leave_connections_to_the_others),
         TEST(test_a_slow_group_leaves_streams_within_its_team),
         TEST(test_notifications_always_get_one),
-        TEST(test_nobody_gives_up_in_a_line_that_moves),
+        TEST(test_nobody_gives_up_in_the_line),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
