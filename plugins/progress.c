@@ -69,9 +69,16 @@ void progress_of_run_init(struct progress *progress, const struct chronos_run *r
     if (earlier != NULL && !read_progress(progress, earlier)) { /* of another version: better twice than never */
         *progress = (struct progress){.count = count};
     }
+    if (progress_has(progress, PART_OPEN)) {
+        return;
+    }
+
+    /* The receiver may accept from this node what it has refused from another. */
+    for (size_t i = 0; (i = progress_find(progress, PART_REFUSED, i)) < count; i++) {
+        progress->parts[i] = PART_OPEN;
+    }
     if (!progress_has(progress, PART_OPEN)) { /* the node stopped just when the last part was answered */
-        size_t refused = progress_find(progress, PART_REFUSED, 0);
-        progress->parts[refused < count ? refused : count - 1] = PART_OPEN;
+        progress->parts[count - 1] = PART_OPEN;
     }
 }
 

@@ -18,7 +18,7 @@ enum {
 enum part_state {
     PART_OPEN,
     PART_DELIVERED,
-    PART_REFUSED /* permanently: another attempt cannot help */
+    PART_REFUSED /* permanently: only another node can help */
 };
 
 struct progress {

@@ -64,6 +64,8 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     int64_t tells = list == NULL ? event_bits(NULL) & ~left_out : 0;
     cJSON_ArrayForEach(event, list) {
         int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
+        if (cJSON_IsString(event) && strcmp(event->valuestring, RECOMMENDED_EVENTS) == 0)
+            bit = (event_bits(NULL) & ~left_out) | 1 << EVENT_EARLY_WARNING;
         tells = bit != 0 && tells >= 0 ? tells | bit : -1;
     }
     if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
@@ -76,7 +78,8 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     field_refuse(
         fields, "on",
         "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
-        "\"blocked\", \"approval\", \"unusual\", \"early_warning\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"");
+        "\"blocked\", \"approval\", \"unusual\", \"early_warning\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"; "
+        "\"" RECOMMENDED_EVENTS "\" stands for the default events and early_warning");
     return 0;
 }
 

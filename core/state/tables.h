@@ -28,7 +28,7 @@
     X(rounds_table) X(steps_table) X(waiting_steps_table) X(listed_rounds_table) X(round_params_table) \
     X(superseded_steps_table) \
     X(round_outputs_table) X(newest_failures_table) X(deleted_rounds_table) X(health_table) X(alerts_table) \
-    X(subscriptions_table) \
+    X(subscriptions_table) X(senders_table) X(outages_table) \
     X(withheld_params_table) X(shared_params_table) X(round_givers_table) \
     /* rounds/joined.c, rounds/correction.c */ \
     X(joined_ends_table) X(corrections_table) \

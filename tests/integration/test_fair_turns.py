@@ -4,6 +4,7 @@ import subprocess
 import threading
 import unittest
 
+from clock import Clock
 from harness import BUILD, Node, Receiver, TestCase, wait_for
 
 HTTP = BUILD / "lib" / "chronos" / "plugins" / "executor_http.so"
@@ -56,6 +57,26 @@ class FairTurns(TestCase):
         wait_for(lambda: slow.received[-1][1] == "/tell", "the notifier to get a connection")
         self.release.set()
         self.assertEqual({node.ended(run["id"])["status"] for run in runs}, {"success"})
+
+    def test_a_request_waits_beyond_its_timeout_and_a_long_wait_is_a_problem(self):
+        clock = self.enterContext(Clock())
+        node, slow = self.start("executors: {http: {max_connections_per_host: 1}}\n", clock=clock), self.slow_receiver()
+        node.create(name="slow", schedule="@manually", timeout="1d", webhook=slow.url + "/slow")
+        node.create(name="waits", schedule="@manually", timeout="1m", webhook=slow.url + "/quick")
+        node.trigger("slow")
+        wait_for(lambda: slow.received, "the slow request")
+        run = node.trigger("waits")
+        self.waits(run, "connection")
+        self.assertEqual(node.ended(node.trigger("waits")["id"])["reason"], "overlap")
+
+        def health():
+            return node.get("/api/v1/jobs/waits").json["health"]
+        clock.step(6 * 60)
+        wait_for(lambda: health()["state"] == "held", "the problem")
+        self.assertIn("max_connections_per_host", health()["reason"])
+        self.release.set()
+        self.assertEqual([attempt["outcome"] for attempt in node.ended(run["id"])["attempts"]], ["success"])
+        wait_for(lambda: health()["state"] == "ok", "the end of the problem")
 
     def test_a_waiting_request_in_a_process_of_its_own(self):
         node = self.start(f"plugins: {{load: [{{path: {HTTP}, isolation: process}}]}}\nserver: {{shutdown_timeout: 1m}}\n"

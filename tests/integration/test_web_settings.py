@@ -41,6 +41,7 @@ class Settings(PageCase):
             node.put("/api/v1/notifiers/ops", {**stored, "description": "theirs"})
             page.press("Notify of each failure, not only the first in a row")
             page.press("Send the last lines of the output, too")
+            page.press("Recommended events: the default ones and early warnings")
             page.press("Save")
             page.sees("Somebody has changed this notifier meanwhile")
             page.press("Keep my text, to save it over theirs")
@@ -48,6 +49,7 @@ class Settings(PageCase):
             page.sees("ops is saved")
             stored = node.get("/api/v1/notifiers/ops").json
             self.assertEqual((stored["repeat"], stored["output"]), (True, True))
+            self.assertEqual(stored["on"], node.put("/api/v1/notifiers/ops?dry_run=true", {**stored, "on": ["recommended"]}).json["on"])
             page.press("ops")
             page.press("Delete")
             page.sees("Messages that are not sent yet are cancelled")

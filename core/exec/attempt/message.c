@@ -35,6 +35,8 @@ enum {
 #define DISMISSED "dismissed"   /* stands for `recovered` with the reason `user` */
 #define HOSTS_LEFT "hosts_left" /* stands for `recovered` with the reason `host_removed` */
 #define OF_HOSTS "of_hosts"     /* stands for `held` of a problem that has no job */
+#define NOTIFIER "notifier"     /* these two stand for a trouble of another notifier, and for its end */
+#define NOTIFIER_ENDED "notifier_ended"
 
 /* In the order in which a message lists them. */
 static const struct {
@@ -42,6 +44,7 @@ static const struct {
     const char *one, *many; /* behind a number */
 } kinds[] = {
     {SYSTEM, "problem of the cluster", "problems of the cluster"},
+    {NOTIFIER, "notifier cannot deliver", "notifiers cannot deliver"},
     {"failed", "run failed", "runs failed"},
     {"hosts_lost", "group of hosts is lost", "groups of hosts are lost"},
     {"deadline_missed", "deadline was missed", "deadlines were missed"},
@@ -59,7 +62,8 @@ static const struct {
     {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
     {SYSTEM_ENDED, "problem of the cluster is closed", "problems of the cluster are closed"},
-    {"hosts_back", "group of hosts is back", "groups of hosts are back"},
+    {NOTIFIER_ENDED, "problem of a notifier is closed", "problems of notifiers are closed"},
+    {"hosts_back", "alert about lost hosts is closed", "alerts about lost hosts are closed"},
     {UNWATCHED, "failing line is no longer watched", "failing lines are no longer watched"},
     {DISMISSED, "problem was dismissed", "problems were dismissed"},
     {HOSTS_LEFT, "problem was closed without a success", "problems were closed without a success"},
@@ -106,6 +110,21 @@ static bool have_hosts_left(const cJSON *event)
 {
     return json_has_string(event, "event", "recovered") &&
            json_has_string(event, "reason", reason_name(REASON_HOST_REMOVED));
+}
+
+static bool is_end(const cJSON *event)
+{
+    return json_has_string(event, "event", "recovered") || json_has_string(event, "event", "deleted");
+}
+
+/* The name of the notifier whose problem the event reports or ends; NULL: it is about something else. */
+static const char *broken_notifier(const cJSON *event)
+{
+    const char *job = json_get_text(event, "job");
+    const bool is_alert = json_get(event, "problem") != NULL || is_end(event);
+    if (!is_alert || strncmp(job, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) != 0)
+        return NULL;
+    return job + strlen(NOTIFIER_PREFIX);
 }
 
 static bool is_report(const cJSON *event)
@@ -283,6 +302,11 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_append_string(out, ": the problem was dismissed");
         return;
     }
+    if (broken_notifier(event) != NULL) {
+        const char *end = strcmp(kind, "deleted") == 0 ? "was deleted" : "works again";
+        buffer_appendf(out, "notifier %s %s", broken_notifier(event), is_end(event) ? end : "cannot deliver");
+        return;
+    }
     if (is_about_system(event)) {
         buffer_appendf(out, "%s%s", strcmp(kind, "recovered") == 0 ? "Closed: " : "", json_get_text(event, "job"));
         return;
@@ -302,10 +326,9 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         return;
     }
     if (is_about_hosts(event)) {
-        const bool is_dismissed = strcmp(json_get_text(event, "reason"), reason_name(REASON_USER)) == 0;
-        buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost"
-                                  : is_dismissed                  ? "The alert about lost hosts is closed"
-                                                                  : "The hosts are back");
+        /* The hosts may be back, or deleted. */
+        buffer_append_string(
+            out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The alert about lost hosts is closed");
         return;
     }
     if (strcmp(kind, "early_warning") == 0) {
@@ -431,7 +454,7 @@ static bool add_urls(cJSON *events, struct bytes base)
         const char *run = json_get_text(event, "execution");
         if (base.size == 0 || strcmp(json_get_text(event, "event"), "deleted") == 0)
             continue;
-        if (is_about_system(event) || is_report(event))
+        if (is_about_system(event) || is_report(event) || broken_notifier(event) != NULL)
             (void)snprintf(url, sizeof url, "%.*s/#/", (int)base.size, (const char *)base.data);
         else if (is_about_hosts(event))
             (void)snprintf(url, sizeof url, "%.*s/#/hosts", (int)base.size, (const char *)base.data);
@@ -534,13 +557,16 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_sentence(&message->subject, event);
     buffer_append_string(out, json_get_text(event, "summary"));
     buffer_append_string(out, "\n\n");
+    if (json_get_string(event, "outage") != NULL)
+        buffer_appendf(out, "%s\n\n", json_get_text(event, "outage"));
     if (is_report(event)) {
         buffer_append_string(out, json_get_text(event, "report"));
         if (json_get_text(event, "url")[0] != '\0')
             buffer_appendf(out, "\nLink: %s\n", json_get_text(event, "url"));
         return;
     }
-    if (!is_about_hosts(event) && !is_about_system(event))
+    const bool is_about_job = !is_about_hosts(event) && !is_about_system(event) && broken_notifier(event) == NULL;
+    if (is_about_job)
         append_fact(out, "Job: ", event, "job");
     append_details(out, event, "");
     append_due_time(out, event, "Scheduled: ");
@@ -592,6 +618,8 @@ static int kind_of(const cJSON *event)
                                              : json_get_text(event, "event");
     if (is_about_system(event))
         name = json_has_string(event, "event", "recovered") ? SYSTEM_ENDED : SYSTEM;
+    if (broken_notifier(event) != NULL)
+        name = is_end(event) ? NOTIFIER_ENDED : NOTIFIER;
     if (is_interruption(event))
         name = INTERRUPTED;
     if (is_dismissal(event))
@@ -666,6 +694,7 @@ static void write_several(struct run_message *message, const cJSON *events, cons
 {
     const cJSON *event;
     const int listed = cJSON_GetArraySize(events);
+    append_lines(&message->text, json_get_text(events->child, "outage"), "");
     for (int kind = 0; kind < KIND_COUNT; kind++) {
         int count = number_of(counts, kinds[kind].name);
         cJSON_ArrayForEach(event, events) /* some stand under another heading than that of their event */

@@ -132,6 +132,8 @@ static void on_lead(void *arg, bool leading)
         scheduler_follow_election(leader->scheduler, cluster_followed_ms(leader->cluster));
     backup_job_lead(&leader->backup);
     if (leading)
+        downtime_lead(&leader->downtime, leader->cluster);
+    if (leading)
         shutdown_handover_follow_drain(leader->handover);
     if (leading)
         outage_watch_begin(&leader->outages, leader->cluster);
@@ -226,6 +228,7 @@ static int64_t on_run(void *arg, int64_t now)
     if (cluster.disk != DISK_OK && !leader->was_disk_low)
         scheduler_sweep_soon(leader->scheduler);
     leader->was_disk_low = cluster.disk != DISK_OK;
+    downtime_report(&leader->downtime, leader->cluster);
     int64_t look = follow_clock(leader, &cluster, now);
     const char *before = turn_switch("scheduler");
     hear_members(leader, &cluster);

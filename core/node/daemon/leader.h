@@ -5,6 +5,7 @@
 
 #include "node/api/api.h"
 #include "node/backup/job.h"
+#include "node/daemon/condition/downtime.h"
 #include "node/daemon/outage_watch.h"
 #include "node/daemon/shutdown_handover.h"
 #include "node/daemon/twin_hold.h"
@@ -28,6 +29,7 @@ struct leader {
     bool was_disk_low;
     struct twin_hold hold;
     struct outage_watch outages;
+    struct downtime downtime;
     bool awaits_jobs;       /* of --jobs: a lone node must not catch up a job that its file no longer has */
     bool holds_due_times;   /* this node is alone and stops: its next start decides the pending due times */
     bool sends_last_alerts; /* likewise, but the rest of the scheduler still works (jobs_file/last_alerts.h) */

@@ -82,11 +82,22 @@ static int64_t sent_events(const struct senders *senders, const struct job_rules
 
 /* --- a job is saved --- */
 
+static void warn_of_needless_names(const struct senders *senders, const struct job_rules *job,
+                                   struct warnings *warnings)
+{
+    for (const struct sender *sender = senders->items; sender < senders->items + senders->count; sender++)
+        if (cJSON_GetArraySize(sender->tags) == 0 && texts_have(job->notify, sender->name))
+            warnings_put(warnings, &(struct warning){.code = "no_effect", .field = "/notify", .is_advice = true},
+                         "the notifier %s has no tags, so it reports all jobs anyway; with a tag that no job has, it "
+                         "reports only the jobs that name it",
+                         sender->name);
+}
+
 enum status coverage_warn_of_job(const struct state *state, const struct job_rules *job, struct bytes document,
                                  struct warnings *warnings, struct error *err)
 {
     const int64_t asked = asked_events(job);
-    if (asked == 0)
+    if (asked == 0 && job->notify.size == 0)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
@@ -95,6 +106,8 @@ enum status coverage_warn_of_job(const struct state *state, const struct job_rul
     TRY(read_senders(&view, &senders, err));
     if (senders.count == 0)
         return STATUS_OK;
+
+    warn_of_needless_names(&senders, job, warnings);
 
     auto_json cJSON *tags = document_member_parse(document, "tags");
     const int64_t sent = sent_events(&senders, job, tags);

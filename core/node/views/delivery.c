@@ -30,7 +30,8 @@ struct inquiry {
     struct error *err;
 
     /* The result: */
-    uint32_t notifier_count;
+    bool is_about_notifier;
+    uint32_t notifier_count; /* without that one */
     struct delivery best;
     uint64_t notifier;
     char name[JOB_NAME_TEXT_SIZE];
@@ -74,7 +75,7 @@ static enum status read_attempts(const struct inquiry *q, struct delivery_facts 
 
     struct open_run message;
     TRY(state_get_open(q->view, &facts->alert->message, &message, q->err));
-    facts->is_retrying = message.failures > 0;
+    facts->is_retrying = message.failures > 0 || message.reason == REASON_TEAM_NODES;
     return STATUS_OK;
 }
 
@@ -86,6 +87,10 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(notifier_get(q->view, name, &id, &row, q->err));
     TRY(row_load(q->view, KEY(&sched_table, row.serial), &kept, &notifier, q->err));
+    if (notifier.serial == q->serial) {
+        q->is_about_notifier = true;
+        return STATUS_OK;
+    }
     q->notifier_count++;
 
     int64_t events = 0;
@@ -106,7 +111,7 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
 
     struct delivery_facts facts = q->facts;
     facts.alert = &alert;
-    facts.threshold = threshold_of(&notifier.rules, of_job);
+    facts.threshold = threshold_of_alert(&notifier.rules, q->serial, of_job);
     TRY(or_absent(read_attempts(q, &facts)));
     for (int kind = EVENT_FAILED; kind < EVENT_COUNT; kind++) {
         if ((q->troubles >> kind & 1) == 0)
@@ -123,8 +128,12 @@ static enum status ask_notifiers(struct inquiry *q)
     struct job_spec job = {.serial = 0};
     if (problem_serial_is_job(q->serial))
         TRY(or_absent(state_get_spec(q->view, q->serial, &job, q->err)));
+
+    uint32_t level = FEATURE_LEVEL;
     if (job.rules.tells != 0)
-        q->troubles = 0; /* No notifier reports on a notifier. */
+        TRY(state_get_feature_level(q->view, &level, q->err));
+    if (level < LEVEL_MACHINES)
+        q->troubles = 0; /* No notifier reports on a notifier yet. */
 
     q->best.state = DELIVERY_UNCOVERED;
     struct rows rows = rows_of(q->view, KEY(&names_table, NOTIFIER_PREFIX), q->err);
@@ -160,7 +169,7 @@ static void append_end(const struct delivery *delivery, struct buffer *out)
 static void append_gap(const struct inquiry *q, struct buffer *out)
 {
     if (q->notifier_count == 0)
-        buffer_append_string(out, "there is no notifier");
+        buffer_append_string(out, q->is_about_notifier ? "there is no other notifier" : "there is no notifier");
     else if (q->troubles == 0)
         buffer_append_string(out, "such a problem sends no message");
     else

@@ -11,6 +11,7 @@
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
 #include "state/resources/team.h"
+#include "node/views/messages/senders.h"
 
 enum { LISTED_MAX = 100, JOBS_READ_MAX = 100000, SUMMARY_BYTES_MAX = 2048 };
 
@@ -188,6 +189,16 @@ static enum status find_obstacle(struct survey *survey, const struct job_spec *s
     return STATUS_OK;
 }
 
+static enum status add_untested_nodes(struct survey *survey, const struct job_spec *notifier, struct obstacle *obstacle)
+{
+    const size_t size = obstacle->summary.size;
+    const char *before = obstacle->reason != NULL ? "; it " : "";
+    TRY(senders_describe_doubts(survey->view, notifier, before, &obstacle->summary, survey->err));
+    if (obstacle->reason == NULL && obstacle->summary.size > size)
+        obstacle->reason = "untested";
+    return STATUS_OK;
+}
+
 static bool needs_one_node(const struct job_spec *spec)
 {
     const bool is_for_one_node = job_is_checked_on_nodes(spec) && spec->placement != PLACEMENT_ALL;
@@ -203,6 +214,8 @@ static enum status add_job(struct survey *survey, const struct job_spec *spec, s
     buffer_clear(&obstacle->summary);
     buffer_appendf(&obstacle->summary, "%s %s ", kind, name);
     TRY(find_obstacle(survey, spec, obstacle));
+    if (is_notifier)
+        TRY(add_untested_nodes(survey, spec, obstacle));
 
     const bool is_filtered = survey->only_node[0] != '\0' && obstacle->node != NULL;
     if (obstacle->reason == NULL || (is_filtered && strcmp(survey->only_node, obstacle->node) != 0))

@@ -21,6 +21,7 @@ struct alert_given_up {
     int64_t index;    /* of the entry: older events are outdated */
     int64_t version;  /* of the notifier */
     int64_t is_alone; /* 1: the receiver refused its content, so the job gets a message of its own */
+    int64_t is_early; /* level 7: 1: another success has cut its wait short, so it waits in full if it fails again */
 };
 
 struct alert_row {

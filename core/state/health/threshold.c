@@ -20,6 +20,14 @@ struct threshold threshold_of(const struct job_rules *notifier, const struct job
     return (struct threshold){rules->notify_after_failures, rules->notify_after_ms};
 }
 
+struct threshold threshold_of_alert(const struct job_rules *notifier, uint64_t serial, const struct job_rules *job)
+{
+    const bool is_about_notifier = job != NULL && job->tells != 0;
+    if (problem_serial_is_system(serial) || is_about_notifier)
+        return (struct threshold){0, 0};
+    return threshold_of(notifier, job);
+}
+
 int64_t threshold_reached_ms(struct threshold threshold, struct trouble_age trouble)
 {
     /* A deadline is a threshold of its own, and a late warning would be useless. */

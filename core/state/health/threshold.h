@@ -11,6 +11,8 @@ struct threshold {
 };
 /* A job with one of the two fields replaces both of the notifier. `job` may be NULL. */
 struct threshold threshold_of(const struct job_rules *notifier, const struct job_rules *job);
+/* The same for the alert of `serial`. Thresholds are for flaky jobs, so the cluster and notifiers have none. */
+struct threshold threshold_of_alert(const struct job_rules *notifier, uint64_t serial, const struct job_rules *job);
 static inline bool threshold_is_set(struct threshold threshold)
 {
     return threshold.failures > 1 || threshold.wait_ms > 0;

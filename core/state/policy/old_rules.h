@@ -169,6 +169,11 @@ enum rule {
      * a problem may outlast the last host that lacks its work. */
     RULE_FAILED_RETRIES = 6,
 
+    /* No notifier reports on another one, and nothing notes which nodes have sent its messages. A refusal is final.
+     * Only a test makes a notifier repeat what it owes. An e-mail that all of several recipients refuse is delivered.
+     */
+    RULE_WATCHED_NOTIFIERS = 7,
+
     /* No command leaves the sandbox: a job's rules lack its user, and the cause `other_version` is a failure. */
     RULE_CONSENT = 7,
     /* No run waits for a node that is down or drained. Due times that wait for a node pile up, and start together. */

@@ -133,6 +133,7 @@ static const struct member_field extra_fields[] = {
     TEXTS(84, run_extras, attachment.waiting_for),
     BYTES(85, run_extras, causes),
     BYTES(86, run_extras, usages),
+    TEXTS(89, run_extras, refused),
     INT(90, run_extras, is_bound),
     TEXTS(91, run_extras, parent_node),
     TEXTS(92, run_extras, absent_nodes),

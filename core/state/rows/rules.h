@@ -160,6 +160,7 @@ struct run_extras {
     struct bytes locks;    /* texts: that it holds, from its assignment to the end of the attempt */
     struct bytes backfill; /* 16 bytes: id of the backfill that it belongs to */
     struct bytes parents;  /* ids of the runs that started it, 16 bytes each */
+    struct bytes refused;  /* level 7, of a notification, one text: the nodes whose attempt was refused for good */
     struct bytes context;  /* of a notification: a JSON object of texts */
     /* Of a job that reports by HTTP: what came with its pings so far, and the size of all of it. */
     struct bytes reported;

@@ -190,12 +190,25 @@ static void remind(struct scheduler *s, struct watched *watched, struct owing *o
     owing->items[owing->count++] = (struct owed){.serial = watched->serial};
 }
 
+/* No pause covers a notifier, and it never reports on itself. */
+static void look_at_notifier(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
+{
+    if (s->now.feature_level < LEVEL_MACHINES)
+        return;
+
+    for (const struct rules *other = s->notifiers; other != NULL; other = other->next_notifier)
+        if (other->job->enabled && other->job->serial != watched->serial)
+            compare(s, other, watched, owing, now_ms);
+}
+
 void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
 {
     const struct job *job = scheduler_job(s, watched->serial);
     int64_t ignored;
     if (job_sends_reports(job))
         report_look(s, watched, owing);
+    if (job_sends_messages(job))
+        look_at_notifier(s, watched, owing, now_ms);
     if (s->notifiers == NULL || job_sends_messages(job) ||
         (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
         return;

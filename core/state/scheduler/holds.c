@@ -9,6 +9,7 @@
 #include "lib/base/codec.h"
 #include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/scheduler/nodes/connection_waits.h"
 
 enum { JOBS_PER_TURN = 4096 };
 enum { WORK_PER_TURN = 512 * 1024 }; /* about the bytes of patterns and tags that are compared */
@@ -171,6 +172,8 @@ static bool find_hold(struct scheduler *s, struct job *job, bool is_held, char w
         return false;
     if (why[0] == '\0' && has_long_queue(s, job))
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", STEPS_QUEUE_UP);
+    if (why[0] == '\0')
+        connection_wait_find_hold(s, job, why);
     return true;
 }
 

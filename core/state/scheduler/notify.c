@@ -155,8 +155,11 @@ struct message {
 /* A late warning is useless. A short wait still gives many jobs with one cause a single message. */
 enum { URGENT_WAIT_MAX_MS = 10 * 1000 };
 
-static bool is_urgent(enum job_event kind)
+static bool is_urgent(const struct pending_event *event)
 {
+    const enum job_event kind = event->kind;
+    if (problem_serial_is_system(event->serial))
+        return kind == EVENT_HELD && system_kind_of(event->serial) == SYSTEM_NODE_DOWN;
     return kind == EVENT_DEADLINE_AT_RISK || kind == EVENT_DEADLINE_MISSED || kind == EVENT_EARLY_WARNING;
 }
 
@@ -169,7 +172,7 @@ static int64_t due_of(struct scheduler *s, const struct rules *notifier, const s
     const bool stands_for_risk = watched != NULL && (watched->troubles & watched->untold & TROUBLE_AT_RISK) != 0;
 
     int64_t wait_ms = notifier->given.group_wait_ms;
-    if (wait_ms > URGENT_WAIT_MAX_MS && (stands_for_risk || is_urgent(event->kind)))
+    if (wait_ms > URGENT_WAIT_MAX_MS && (stands_for_risk || is_urgent(event)))
         wait_ms = URGENT_WAIT_MAX_MS;
     return event->at_ms > now_ms + wait_ms ? now_ms : event->at_ms + wait_ms;
 }
@@ -200,8 +203,10 @@ static void gather(struct scheduler *s, const struct rules *notifier, struct mes
 
     /* A report has a message of its own, at once. */
     const struct watched *own = watched_find(s, notifier->job->serial);
-    if (own != NULL && own->first != NULL && own->first->kind == EVENT_REPORT)
-        gather_of_job(s, notifier, own->first, 1, ret, now_ms);
+    struct pending_event *report = own != NULL ? own->first : NULL;
+    while (report != NULL && report->kind != EVENT_REPORT)
+        report = report->later;
+    gather_of_job(s, notifier, report, 1, ret, now_ms);
     if (ret->count > 0) {
         ret->due_ms = now_ms;
         return;

@@ -4,6 +4,7 @@
 
 #include "state/homes/failover.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/scheduler/messages/senders.h"
 
 int node_find(const struct scheduler *s, const char *name)
 {
@@ -475,7 +476,7 @@ int node_choose_for(const struct scheduler *s, const struct run *run, enum reaso
                                .share = run->share,
                                .is_catchup = run->trigger == TRIGGER_CATCHUP,
                                .ignores_home = run->demand->head.is_internal && run->attempt > 0,
-                               .nodes = placeable_nodes(s)};
+                               .nodes = sender_choices(s, run, placeable_nodes(s))};
     struct asking others = any;
     if (run->phase != PHASE_READY || run->node < 0 || run->pinned)
         return choose(s, &any, ret_reason);

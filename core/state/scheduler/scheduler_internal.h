@@ -257,6 +257,7 @@ struct run {
     bool is_refused : 1; /* the last node could not attach */
     bool is_held_up : 1; /* it has a `waiting_for` */
     int8_t last_node;
+    uint16_t refused_nodes;                      /* messages/senders.h */
     int64_t detached_ms, attach_ms, deadline_ms; /* stamps; 0: none */
 };
 
@@ -479,6 +480,8 @@ struct scheduler {
     struct holds holds;
     struct map stuck;    /* by execution: runs whose executor cannot go on */
     struct fleet *fleet; /* hosts_internal.h */
+    /* nodes/connection_waits.c */
+    int64_t connections_ms; /* when the next wait for a connection becomes a long one; 0: never */
     /* calls.c */
     struct map calls;                 /* by serial */
     struct heap call_turns;           /* those whose next call only waits for its time */

@@ -7,6 +7,7 @@
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 #include "state/scheduler/messages/reports.h"
+#include "state/scheduler/nodes/connection_waits.h"
 
 struct watched *watched_find(const struct scheduler *s, uint64_t serial)
 {
@@ -119,6 +120,7 @@ void watched_propose(struct scheduler *s, int64_t now_ms)
     if (s->now.feature_level < LEVEL_ROUNDS)
         return;
     holds_follow_nodes(s, now_ms);
+    connection_waits_look(s, now_ms);
     if ((top = heap_peek(&s->looks)) == NULL || top->key > now_ms)
         return; /* usual, and the lists below are large */
     struct holding holding = {.count = 0};
@@ -147,5 +149,6 @@ int64_t watched_next_ms(const struct scheduler *s)
     const struct heap_node *top = heap_peek(&s->looks);
     if (s->now.feature_level < LEVEL_ROUNDS)
         return INT64_MAX;
-    return top != NULL && top->key < s->holds.next_ms ? top->key : s->holds.next_ms;
+    const int64_t next_ms = top != NULL && top->key < s->holds.next_ms ? top->key : s->holds.next_ms;
+    return s->connections_ms != 0 && s->connections_ms < next_ms ? s->connections_ms : next_ms;
 }

@@ -25,6 +25,7 @@
 #include "state/scheduler/calls.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
+#include "state/health/outages.h"
 
 static_assert(ETAG_HEADER_SIZE >= DECIMAL_TEXT_SIZE + sizeof "ETag: \"\"\r\n" - 1, "every version fits");
 
@@ -429,15 +430,21 @@ static void handle_job_get(void *arg, const struct http_request *request, const 
 
 enum { MISSED_CURSOR = 'm' };
 
-static void write_range(struct json_writer *w, const struct dropped_range *range)
+static void write_range(struct state_view *view, struct json_writer *w, const struct dropped_range *range)
 {
+    char outage[OUTAGE_TEXT_SIZE], detail[ERROR_TEXT_SIZE];
+    struct error ignored; /* the reason is enough */
+    const enum status status = outages_describe(view, range->first_ms, range->last_ms, outage, &ignored);
+    const bool has_outage = status == STATUS_OK && outage[0] != '\0';
+    (void)snprintf(detail, sizeof detail, "%s%s%s", outage, has_outage ? " " : "", reason_sentence(range->reason));
+
     json_object_begin(w);
     json_member_time(w, "first", range->first_ms);
     json_member_time(w, "last", range->last_ms);
     json_member_int(w, "count", (int64_t)range->count);
     json_member_bool(w, "at_least", range->at_least);
     json_member_string(w, "reason", reason_name(range->reason));
-    json_member_string(w, "detail", reason_sentence(range->reason));
+    json_member_string(w, "detail", detail);
     json_member_time(w, "decided_at", range->decided_ms);
     json_object_end(w);
 }
@@ -456,7 +463,7 @@ static enum status write_ranges(struct state_view *view, uint64_t serial, const 
     json_key(w, "missed");
     json_array_begin(w);
     for (uint32_t i = 0; i < page->limit && rows_next(&rows, &range); i++)
-        write_range(w, &range);
+        write_range(view, w, &range);
     json_array_end(w);
     pagination_write_next(w, MISSED_CURSOR, rows_next_key(&rows) ? key_bytes(&rows.key) : (struct bytes){NULL, 0});
     json_object_end(w);

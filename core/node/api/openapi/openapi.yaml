@@ -1115,6 +1115,8 @@ routes:
   POST /api/v1/notifiers/{notifier}/test:
     id: testNotifier
     summary: Send a test notification
+    query:
+      all_nodes: boolean - true sends one from each running node that the notifier may use, without retries
     "202": StartedRun
   GET /api/v1/notifiers/{notifier}/executions:
     id: listMessages
@@ -1994,6 +1996,7 @@ types:
     like: Run
     sets?: integer - the number of parameter sets (`each`) that were started, if there are several
     executions?: list of RunId - all runs that were started, ordered by parameter set; with placement all, one for each node
+    untested_nodes?: list of text - in a test of a notifier on all nodes, the nodes that got no run because they are down
     warnings?: list of text - text for people to read
     warning_details?: list of Warning
   RunApproval:
@@ -2451,7 +2454,7 @@ types:
     kind: job|notifier
     name: text
     node_id: text or null - the node on which it depends
-    reason: cannot_start|pinned|loopback|local_command|spread
+    reason: cannot_start|pinned|loopback|local_command|spread|untested
     summary: text
   NewNodeToken:
     uses?: integer 1..15 - by default enough for three nodes, at least 1
@@ -2672,7 +2675,7 @@ types:
     mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, unusual, success and report
+    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, unusual, success and report. `recommended` is stored as the default events and early_warning
     tags?: map 0..JOB_TAGS_MAX of text - report only the jobs with these tags; by default all jobs in the token's scope
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor

@@ -23,6 +23,11 @@ static const char *code_word(uint32_t i)
     return openapi_status_is_sent((enum status)i) ? status_name((enum status)i) : NULL;
 }
 
+static const char *event_word(uint32_t i)
+{
+    return i < EVENT_COUNT ? notifier_event_name(i) : RECOMMENDED_EVENTS;
+}
+
 #define WORDS(function, name, type)                                                                                    \
     static const char *function(uint32_t i)                                                                            \
     {                                                                                                                  \
@@ -51,7 +56,7 @@ static const struct words {
              {"ExplainResult", explain_result_word, 0, EXPLAIN_RESULT_COUNT, true},
              {"DisabledReason", disabled_word, DISABLED_NONE + 1, DISABLED_COUNT, true},
              {"HealthState", health_word, 0, HEALTH_COUNT, true},
-             {"NotifierEvent", notifier_event_name, 0, EVENT_COUNT, false}};
+             {"NotifierEvent", event_word, 0, EVENT_COUNT + 1, false}};
 
 static bool is_name(struct bytes text, const char *name)
 {

@@ -18,6 +18,12 @@
 #include "model/scope.h"
 #include "node/views/notifier_health.h"
 #include "node/views/run_json.h"
+#include "node/views/messages/senders.h"
+#include "node/api/request/query.h"
+#include "state/level.h"
+#include "state/sets/sets.h"
+#include "state/tables.h"
+#include "lib/base/cleanup.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
 
@@ -235,6 +241,12 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
         edit->events = document.job.spec.rules.tells;
         if (status == STATUS_OK)
             status = review_coverage(edit, view, present, &edit->warnings, err);
+        if (status == STATUS_OK) {
+            const struct job_spec *spec = &document.job.spec;
+            const struct team *team =
+                teams_find(change_teams(&edit->change), spec->name, resource_tags(document.input));
+            senders_warn_of_team(view, team, spec->executor, &edit->warnings);
+        }
         notifier_document_deinit(&document);
     } else { /* not final: a masked secret may stand for one that this node has not seen yet */
         status = error_set(err, status, "%s", "");
@@ -319,6 +331,54 @@ static void handle_notifier_executions(void *arg, const struct http_request *req
 
 /* --- POST /notifiers/{notifier}/test --- */
 
+static enum status read_all_nodes(const struct change *change, bool *ret, struct error *err)
+{
+    enum status status = STATUS_OK;
+    *ret = false;
+    (void)query_bool(&change->request, "all_nodes", ret, &status, err);
+    return status;
+}
+
+/* A test for a node that is away would count as a failure of the notifier. */
+static enum status find_senders(const struct change *change, struct state_view *view, uint64_t notifier,
+                                struct permitted_nodes *ret, struct error *err)
+{
+    struct cluster_status cluster;
+    cluster_status_get(change->api->config.cluster, &cluster);
+    TRY(permitted_nodes_of(view, notifier, ret, err));
+
+    for (struct permitted_node *node = ret->items; node < ret->items + ret->count; node++) {
+        bool is_reachable = false;
+        for (uint32_t i = 0; i < cluster.member_count; i++)
+            is_reachable |= cluster.members[i].is_reachable && strcmp(cluster.members[i].name, node->name) == 0;
+        node->is_away |= !is_reachable;
+    }
+    return STATUS_OK;
+}
+
+/* The ids follow from the first one, so that the response to a repeated request finds them, too. */
+static enum status add_run_for_each_node(const struct change *change, struct state_view *view, uint64_t notifier,
+                                         struct trigger_run *trigger, struct error *err)
+{
+    if (cluster_feature_level(change->api->config.cluster) < LEVEL_MACHINES)
+        return error_set(err, STATUS_CONFLICT, "a test on all nodes needs feature level 7; upgrade all nodes");
+
+    struct permitted_nodes senders;
+    TRY(find_senders(change, view, notifier, &senders, err));
+    for (uint32_t i = 0; i < senders.count; i++) {
+        if (senders.items[i].is_away)
+            continue;
+        struct trigger_home *home = &trigger->homes[trigger->home_count];
+        home->execution = set_run_id(&trigger->execution, trigger->home_count++);
+        memcpy(home->node, senders.items[i].name, sizeof home->node);
+    }
+
+    if (trigger->home_count == 0)
+        return error_set(err, STATUS_CONFLICT,
+                         "no running node has the executor of this notifier and the tags of its team");
+    return STATUS_OK;
+}
+
 static enum status build_sample(struct change *change, struct state_view *view, struct error *err)
 {
     struct scheduler *scheduler = change->api->config.scheduler;
@@ -327,28 +387,85 @@ static enum status build_sample(struct change *change, struct state_view *view, 
     const enum status status = find_in(view, scope, change->match.params[0], &found, err);
     if (status)
         return status;
-    const struct trigger_run trigger = {.job = found.job,
-                                        .execution = scheduler_new_id(scheduler, change->now_ms),
-                                        .reason = scheduler_waits_for(scheduler, found.row.serial),
-                                        .expected_version = scope_is_all(scope) ? 0 : found.row.version};
+    struct trigger_run trigger = {.job = found.job,
+                                  .execution = scheduler_new_id(scheduler, change->now_ms),
+                                  .reason = scheduler_waits_for(scheduler, found.row.serial),
+                                  .expected_version = scope_is_all(scope) ? 0 : found.row.version};
+
+    bool is_for_all = false;
+    TRY(read_all_nodes(change, &is_for_all, err));
+    if (is_for_all)
+        TRY(add_run_for_each_node(change, view, found.row.serial, &trigger, err));
+
     trigger_run_encode(&trigger, change->command);
     trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_NOTIFICATION}, change->command);
     change_audit(change, &(struct audit_target){.type = "notifier", .name = found.name}, NULL, NULL);
     return STATUS_OK;
 }
 
+static enum status write_sample_ids(struct state_view *view, const struct id *first, struct json_writer *w,
+                                    struct error *err)
+{
+    json_key(w, "executions");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < COMMAND_NODES_MAX; i++) {
+        const struct id id = set_run_id(first, i);
+        bool is_open = false, has_ended = false;
+        TRY(rows_exist(view, KEY(&open_table, &id), &is_open, err));
+        TRY(rows_exist(view, KEY(&executions_table, &id), &has_ended, err));
+
+        char text[ID_TEXT_SIZE];
+        id_format(EXECUTION_ID_PREFIX, &id, text);
+        if (is_open || has_ended)
+            json_string(w, text);
+    }
+    json_array_end(w);
+    return STATUS_OK;
+}
+
+/* Adds `executions` and `untested_nodes` to the run in the response. */
+static enum status answer_for_all(struct change *change, struct state_view *view, struct error *err)
+{
+    struct found_notifier found;
+    struct permitted_nodes senders;
+    TRY(find_in(view, &change->caller->scope, change->match.params[0], &found, err));
+    TRY(find_senders(change, view, found.row.serial, &senders, err));
+
+    auto_buffer struct buffer more = {.limit = ENTRY_SIZE_MAX};
+    struct json_writer w = json_writer_on(&more);
+    json_object_begin(&w);
+    TRY(write_sample_ids(view, &change->result.id, &w, err));
+    json_key(&w, "untested_nodes");
+    json_array_begin(&w);
+    for (uint32_t i = 0; i < senders.count; i++)
+        if (senders.items[i].is_away)
+            json_string(&w, senders.items[i].name);
+    json_array_end(&w);
+    json_object_end(&w);
+    if (more.failed || change->out->failed)
+        return error_no_memory(err);
+
+    change->out->data[change->out->size - 1] = ',';
+    buffer_append(change->out, more.data + 1, more.size - 1);
+    return STATUS_OK;
+}
+
 /* The run as it is now, or its id if this node cannot show it. */
 static enum status answer_sample(struct change *change, struct state_view *view, struct error *err)
 {
-    if (execution_write(view, &change->result.id, change->out, err) == STATUS_OK)
-        return STATUS_OK;
-    buffer_clear(change->out);
-    answer_write_id(EXECUTION_ID_PREFIX, &change->result.id, change->out);
-    return STATUS_OK;
+    if (execution_write(view, &change->result.id, change->out, err) != STATUS_OK) {
+        buffer_clear(change->out);
+        answer_write_id(EXECUTION_ID_PREFIX, &change->result.id, change->out);
+    }
+
+    bool is_for_all = false;
+    TRY(read_all_nodes(change, &is_for_all, err));
+    return is_for_all ? answer_for_all(change, view, err) : STATUS_OK;
 }
 
 static const struct change_type sample = {
     .action = "notifier.test",
+    .query = CHANGE_NAMES("all_nodes"),
     .http_status = 202,
     .build = build_sample,
     .refusal = "the notifier was changed or deleted meanwhile",

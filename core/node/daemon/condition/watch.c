@@ -159,6 +159,7 @@ static void follow_upgrade(const struct look *look)
 
 static enum status look_at(struct condition_watch *watch, const struct condition_facts *facts, struct error *err)
 {
+    downtime_look(&watch->node->leader.downtime, &watch->node->loop, facts->cluster->is_ready, facts->now_ms);
     follow_quorum(watch, facts);
     follow_full_disk(watch, facts);
     if (facts->cluster->is_removed)
@@ -222,6 +223,7 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
 {
     const char *name = cluster_node_id(node->cluster);
     watch->node = node;
+    downtime_open(&node->leader.downtime, node->config->cluster.data_dir);
     watch->quorum.kind = "quorum";
     (void)snprintf(watch->quorum.title, sizeof watch->quorum.title, "node %.*s has no quorum", NODE_NAME_MAX, name);
     watch->full_disk.kind = system_kind_name(SYSTEM_NODE_DISK);
@@ -237,6 +239,8 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
 
 void condition_watch_close(struct condition_watch *watch)
 {
+    if (watch->node != NULL)
+        downtime_close(&watch->node->leader.downtime, clock_read_wall_ms(watch->node->clock));
     if (watch->timer.data != NULL && !uv_is_closing((uv_handle_t *)&watch->timer))
         uv_close((uv_handle_t *)&watch->timer, NULL);
 }

@@ -17,6 +17,8 @@
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/tables.h"
+#include "state/health/outages.h"
+#include "state/health/senders.h"
 
 /* A command gets the message in its environment, where one value has at most 128 KiB. */
 enum { DETAILED_EVENTS_MAX = 20, DESCRIPTION_MAX = 500, TAGS_BYTES_MAX = 500, OUTPUTS_BYTES_MAX = 12 << 10 };
@@ -49,9 +51,20 @@ static enum status add_local_time(const struct message_reader *r, cJSON *event, 
     return STATUS_OK;
 }
 
+/* A run that blocks its job has an error of its own, which stays. */
+static void add_time_limit(cJSON *event, const char *warn_after)
+{
+    if (!json_has_string(event, "event", "running_too_long") || warn_after[0] == '\0')
+        return;
+
+    char error[ERROR_TEXT_SIZE];
+    (void)snprintf(error, sizeof error, "it takes longer than %s (warn_after)", warn_after);
+    add_text(event, "error", error);
+}
+
 static enum status add_job(const struct message_reader *r, cJSON *event)
 {
-    static const char *const needed[] = {"description", "tags", "timezone", NULL};
+    static const char *const needed[] = {"description", "tags", "timezone", "warn_after", NULL};
     const char *name = json_get_text(event, "job");
     struct id id;
     if (!read_id(event, "alert_key", JOB_ID_PREFIX, &id))
@@ -67,6 +80,7 @@ static enum status add_job(const struct message_reader *r, cJSON *event)
     char description[DESCRIPTION_MAX + sizeof "..."];
     (void)snprintf(description, sizeof description, "%.*s%s", (int)size, whole, whole[size] != '\0' ? "..." : "");
     add_text(event, "description", description);
+    add_time_limit(event, json_get_text(job, "warn_after"));
 
     const cJSON *tag;
     cJSON *tags = cJSON_AddObjectToObject(event, "tags");
@@ -204,8 +218,8 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     /* Only a dismissal closes the failure of a watched line or a ping at once, but a reader must first see the run. */
     char look[PROBLEM_REMEDY_SIZE];
     const char *run = json_get_text(shown, "execution");
-    const bool only_dismisses =
-        !json_has_true(shown, "can_retry") && problem_is_work(problem.key.kind) && run[0] != '\0';
+    const bool is_work_of_job = problem_is_work(problem.key.kind) && json_get(shown, "notifier") == NULL;
+    const bool only_dismisses = is_work_of_job && !json_has_true(shown, "can_retry") && run[0] != '\0';
     (void)snprintf(look, sizeof look, "chronosctl run get %.*s", ID_TEXT_SIZE, run);
     add_text(event, "command", only_dismisses ? look : json_get_text(shown, "command"));
     if (json_get_int(shown, "host_count", 0) > 0)
@@ -213,8 +227,19 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     return message_add_line(r, &problem, event);
 }
 
+static enum status add_outages(const struct message_reader *r, cJSON *event)
+{
+    struct senders_row senders;
+    char text[OUTAGE_TEXT_SIZE];
+    TRY(senders_read(r->view, r->source->notifier, &senders, r->err));
+    TRY(outages_describe(r->view, senders.informed_ms, r->source->now_ms, text, r->err));
+    add_text(event, "outage", text);
+    return STATUS_OK;
+}
+
 static enum status complete_events(struct message_reader *r, cJSON *events)
 {
+    (void)add_outages(r, events->child);
     if (json_has_string(events->child, "event", "report"))
         return report_complete(r, events->child);
 

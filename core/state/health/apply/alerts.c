@@ -8,6 +8,7 @@
 #include "state/preflight/preflight.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
+#include "state/health/apply/senders.h"
 
 /* --- rows --- */
 
@@ -31,6 +32,7 @@ static enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t ser
 enum status forget_alerts(struct apply *a, uint64_t notifier)
 {
     TRY(apply_drop(a, KEY(&subscriptions_table, notifier)));
+    TRY(apply_drop(a, KEY(&senders_table, notifier)));
     return apply_delete_all(a, KEY(&alerts_table, notifier));
 }
 
@@ -195,8 +197,11 @@ static bool was_refused(const struct open_run *message)
 }
 
 /* An e-mail that some addresses have accepted is not sent to all of them again each hour. The notifier still fails. */
-static bool is_delivered(const struct open_run *message, const struct run_end *end)
+static bool is_delivered(const struct apply *a, const struct open_run *message, const struct run_end *end)
 {
+    if (has_rule(a, RULE_WATCHED_NOTIFIERS))
+        return end->status == RUN_SUCCESS || message_has_arrived(message);
+
     static const char partly[] = "[progress: delivered ";
     bool is_request = message->history_count > 0 && message->history[message->history_count - 1].status_code >= 0;
     return end->status == RUN_SUCCESS ||
@@ -208,6 +213,7 @@ static void give_up(const struct apply *a, const struct open_run *message, const
 {
     bool is_shared = message->extras.alerts.size > SERIAL_KEY_SIZE;
     bool is_at_once = end->reason == REASON_RESTORED || (is_shared && was_refused(message));
+    alert->given_up.is_early &= alert->given_up.stamp_ms == 0; /* Otherwise this try has had its full wait. */
     alert->given_up.event = alert->sending.event;
     alert->given_up.stamp_ms = is_at_once ? 0 : a->now_ms;
     alert->given_up.index = (int64_t)a->result->index;
@@ -222,9 +228,9 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
     enum status status = load_alert(a, message->serial, serial, &alert);
     if (status || id_compare(&alert.message, &message->execution) != 0)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the notifier is deleted */
-    if (is_delivered(message, end) && closes(alert.sending.event))
+    if (is_delivered(a, message, end) && closes(alert.sending.event))
         return delete_alert(a, message->serial, serial);
-    if (is_delivered(message, end)) {
+    if (is_delivered(a, message, end)) {
         alert.delivered = alert.sending;
         memset(&alert.given_up, 0, sizeof alert.given_up);
     } else {
@@ -235,15 +241,18 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
     return save_alert(a, message->serial, serial, &alert);
 }
 
-/* A test message has arrived, so what was given up need not wait for its hour. */
-static enum status retry_at_once(struct apply *a, uint64_t notifier)
+/* A message has arrived, so what was given up need not wait for its hour. A delivered alert does that only once for
+ * each wait: the receiver may dislike the content, and two such notifiers would report each other for ever. */
+static enum status retry_at_once(struct apply *a, uint64_t notifier, bool follows_alert)
 {
     struct alert_row alert;
     uint64_t found = notifier, serial = 0;
     enum status status = STATUS_OK;
     for (; !status && !(status = seek_alert(a, &found, &serial, &alert)) && found == notifier; serial++) {
-        if (alert.given_up.stamp_ms == 0)
+        const bool has_had_chance = follows_alert && alert.given_up.is_early;
+        if (alert.given_up.stamp_ms == 0 || has_had_chance)
             continue;
+        alert.given_up.is_early = follows_alert;
         alert.given_up.stamp_ms = 0;
         status = save_alert(a, notifier, serial, &alert);
     }
@@ -253,10 +262,13 @@ static enum status retry_at_once(struct apply *a, uint64_t notifier)
 enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end)
 {
     const struct bytes jobs = message->extras.alerts;
-    enum status status = jobs.size == 0 && end->status == RUN_SUCCESS ? retry_at_once(a, message->serial) : STATUS_OK;
-    for (size_t at = 0; at + SERIAL_KEY_SIZE <= jobs.size && !status; at += SERIAL_KEY_SIZE)
-        status = end_alert(a, message, end, load_be64((const uint8_t *)jobs.data + at));
-    return status;
+    for (size_t at = 0; at + SERIAL_KEY_SIZE <= jobs.size; at += SERIAL_KEY_SIZE)
+        TRY(end_alert(a, message, end, load_be64((const uint8_t *)jobs.data + at)));
+
+    bool works = jobs.size == 0 && end->status == RUN_SUCCESS;
+    if (has_rule(a, RULE_WATCHED_NOTIFIERS))
+        works = is_delivered(a, message, end);
+    return works ? retry_at_once(a, message->serial, jobs.size > 0) : STATUS_OK;
 }
 
 /* --- OWE --- */

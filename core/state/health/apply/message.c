@@ -185,6 +185,12 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     if (is_first)
         buffer_append(&a->state->alerted, job, sizeof job);
     json_member_string(w, "alert_key", key);
+
+    /* The output of a notifier can quote messages about jobs that this receiver may not see. */
+    const char *name = texts_next(event->job_name, NULL);
+    const bool is_about_notifier = name != NULL && strncmp(name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
+    if (is_about_notifier && has_rule(a, RULE_WATCHED_NOTIFIERS))
+        return STATUS_OK;
     return event->kind == EVENT_FAILED ? write_failure(a, w, event->executions, notifier->rules.tells_output != 0)
                                        : STATUS_OK;
 }

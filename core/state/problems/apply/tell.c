@@ -12,13 +12,22 @@ int64_t problem_untold(const struct problem *problem)
            (problem->blocked.reason == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
 }
 
+/* The problem of a notifier is told only when the leader finds it owed, so each other notifier tells it once. The
+ * leader also finds its end, but would take a dismissal for a recovery. */
+static bool is_told_of_notifier(const struct apply *a, const struct event_row *event)
+{
+    const bool is_owed = event->notifier != 0 && event->closes == 0;
+    const bool is_dismissal = event->kind == EVENT_RECOVERED && event->reason == REASON_USER;
+    return has_rule(a, RULE_WATCHED_NOTIFIERS) && (is_owed || is_dismissal);
+}
+
 enum status add_problem_event(struct apply *a, const struct event_row *event)
 {
     struct job_spec spec;
     const enum status status = glance_spec(a, (uint64_t)event->serial, &spec);
     if (or_absent(status))
         return status;
-    const bool is_notifier = !status && spec.rules.tells != 0; /* its message would fail, too */
+    const bool is_notifier = !status && spec.rules.tells != 0;
     struct event_row named = *event;
     if ((uint64_t)event->serial == HOSTS_SERIAL)
         named.job_name = texts_one(HOSTS_NAME);
@@ -27,7 +36,7 @@ enum status add_problem_event(struct apply *a, const struct event_row *event)
         system_problem_title(system_kind_of((uint64_t)event->serial), event->about.data, title);
         named.job_name = texts_one(title);
     }
-    return is_notifier ? STATUS_OK : add_event(a, &named);
+    return is_notifier && !is_told_of_notifier(a, event) ? STATUS_OK : add_event(a, &named);
 }
 
 /* Borrows from `problem` and `about`. */

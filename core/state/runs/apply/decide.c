@@ -501,7 +501,9 @@ static enum status trigger_on_all(struct apply *a, struct triggering *t)
                              ? round_choose_homes(a, &t->start, &chosen)
                              : STATUS_OK;
     t->count = chosen.home_count;
-    if (!status && t->cause.trigger != TRIGGER_REPLAY) { /* a retry leaves out the nodes that have done the work */
+    /* A retry leaves out the nodes that have done the work, and a notifier needs only one node. */
+    const bool needs_each_node = t->cause.trigger != TRIGGER_REPLAY && t->cause.trigger != TRIGGER_NOTIFICATION;
+    if (!status && needs_each_node) {
         char nodes[NODE_LIST_SIZE] = "";
         for (uint32_t i = 0; i < chosen.home_count; i++)
             node_list_add(nodes, chosen.homes[i].node);
@@ -651,6 +653,11 @@ static enum status answer_for_disabled(struct apply *a, struct triggering *t)
     return status ? status : save_marks(a, t->spec->serial, t->marks);
 }
 
+static bool tests_each_node(const struct apply *a, const struct triggering *t)
+{
+    return t->spec->rules.tells != 0 && t->command->home_count > 0 && has_rule(a, RULE_WATCHED_NOTIFIERS);
+}
+
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
     const struct job_rules *rules = &t->spec->rules;
@@ -667,7 +674,7 @@ static enum status create_runs(struct apply *a, struct triggering *t)
         return answer_for_disabled(a, t);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
     const bool meets_open_run = is_step && t->marks->active > 0 && t->command->reason != REASON_PAUSED;
-    enum status status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
+    enum status status = on_all || tests_each_node(a, t) ? trigger_on_all(a, t) : trigger_on_any(a, t);
     if (!status && meets_open_run)
         status = blocking_review(a, t->spec, t->marks);
     return status ? status : save_marks(a, t->spec->serial, t->marks);
@@ -761,7 +768,7 @@ static enum status trigger(struct apply *a, struct triggering *t)
     a->result->version = t->spec->version;
     if (command->expected_version != 0 && command->expected_version != t->spec->version)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
-    bool on_all = t->spec->placement == PLACEMENT_ALL;
+    bool on_all = t->spec->placement == PLACEMENT_ALL || tests_each_node(a, t);
     if (on_all != (command->home_count > 0))
         return apply_refuse(a, STATUS_STALE);
     enum status status = take_cause(a, t);

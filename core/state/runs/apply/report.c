@@ -8,6 +8,7 @@
 #include "state/runs/interruption.h"
 #include "state/runs/recall.h"
 #include "state/runs/warning.h"
+#include "state/health/apply/senders.h"
 
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
@@ -153,9 +154,19 @@ static enum status fail_attempt(struct apply *a, struct open_run *run, struct jo
         return end_run(a, run, marks, report, report->outcome, report->reason);
     if (waits)
         return back_off(a, run, (int64_t)run->attempt * RESTART_STEP_MS);
+    if (message_tests_node(run))
+        return end_run(a, run, marks, report, report->outcome, report->reason);
     enum status status = need_spec(a, run->serial, &spec);
     if (status)
         return status;
+
+    char refused[NODE_LIST_SIZE];
+    bool moves = false;
+    if (report->retry == CHRONOS_RETRY_NO)
+        TRY(senders_note_refusal(a, run, refused, &moves));
+    if (moves)
+        return back_off(a, run, spec.retry.initial_interval_ms);
+
     if (!policy_retries(&spec.retry, run->failures, run->cancel, report))
         return end_run(a, run, marks, report, report->outcome, report->reason);
     return back_off(a, run, policy_retry_delay_ms(&spec.retry, run->failures, &run->execution, report));
@@ -191,6 +202,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     if (had_handle && run->extras.attachment.number > 0) /* the node has measured only its own part */
         judged.duration_ms = a->wall_ms - run->attempt_started_ms;
     record_attempt(a, run, report);
+    TRY(senders_note_attempt(a, run));
     if (had_handle && run->cancel == REASON_NONE &&
         (report->outcome == RUN_LOST || (report->outcome == RUN_CANCELLED && is_node_loss(report))))
         return end_run(a, run, marks, report, RUN_LOST, report->reason); /* its work is never done again */

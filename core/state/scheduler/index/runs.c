@@ -7,6 +7,8 @@
 #include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/scheduler/index/index_internal.h"
+#include "state/scheduler/messages/senders.h"
+#include "state/scheduler/nodes/connection_waits.h"
 
 struct run *scheduler_find_run(const struct scheduler *s, const struct id *execution)
 {
@@ -70,6 +72,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     node_vacate(s, run);
     if (open.extras.round_flags != 0 && run_follow_edit(s, run, &open) != STATUS_OK)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
+    connection_wait_follow(s, run);
     bool was_assigned = run->phase == PHASE_ASSIGNED;
     if (!was_assigned || run->attempt != open.attempt || run->is_detached)
         run->assigned_ms = s->leading ? s->wall_ms : 0;
@@ -80,6 +83,8 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->phase = (uint8_t)open.phase;
     run->reason = (uint8_t)open.reason;
     detached_follow(s, run, &open);
+    sender_follow_run(s, run, &open);
+    connection_wait_follow(s, run);
     if (s->stuck.count > 0 || open.extras.attachment.waiting_for.size > 0)
         hold_follow_run(s, run, &open);
     run_count(s, run, +1);
@@ -119,6 +124,7 @@ void index_remove_run(struct scheduler *s, const struct id *execution)
     struct run *run = scheduler_find_run(s, execution);
     if (run == NULL)
         return;
+    connection_wait_follow(s, run);
     run_unlink(s, run);
     run_count(s, run, -1);
     pause_pass_remove(s, run);

@@ -12,7 +12,7 @@ enum { STREAK_REVIEW_MS = 60 * 1000 };
 static struct threshold threshold_for(const struct scheduler *s, const struct rules *notifier, uint64_t serial)
 {
     const struct job *job = scheduler_job(s, serial);
-    return threshold_of(&notifier->given, job != NULL && job->rules != NULL ? &job->rules->given : NULL);
+    return threshold_of_alert(&notifier->given, serial, job != NULL && job->rules != NULL ? &job->rules->given : NULL);
 }
 
 static bool begin_view(const struct scheduler *s, struct state_view *ret)
@@ -196,6 +196,8 @@ enum threshold_verdict withhold_judge(const struct scheduler *s, const struct ru
 
 bool withhold_applies(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
+    if (job_sends_messages(scheduler_job(s, event->serial)))
+        return true;
     if (trouble_worst(notifier->given.tells) == EVENT_NONE) /* it has asked for recoveries alone */
         return event->muting == MUTING_ALL;
     return event->muting > MUTING_NONE || threshold_is_set(threshold_for(s, notifier, event->serial));

@@ -29,6 +29,7 @@ const EVENTS = [
 ];
 const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "unusual", "success"].includes(event)); // what the server chooses, too
 const NOTES = ["approval"]; // no incidents: nothing resolves them
+const recommended = (notifier) => [...USUAL, "early_warning"].filter((event) => !NOTES.includes(event) || notifierType(notifier) !== "pagerduty");
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
@@ -67,8 +68,15 @@ function Timing({draft, set, errorOf}) {
   );
 }
 
+/** The word `recommended` of files and chronosctl. Without it, the default events remain. */
+function Recommended({draft, set}) {
+  const events = recommended(draft);
+  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => event !== "early_warning")});
+  return h(Check, {text: "Recommended events: the default ones and early warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
+}
+
 function eventWords({on}) {
-  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
+  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("early_warning") ? ", early warnings" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
   return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
 }
 const TEST_POLL_MS = 500;
@@ -154,6 +162,7 @@ export function NewNotifier({onMade, onClose}) {
   return h(Ask, {title: "New notifier", action: "Save and test", onConfirm: save, onClose},
     h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
     h(Type, {draft, set, errorOf: () => undefined}),
+    h(Recommended, {draft, set}),
     mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
     !isOwn && h(Lines, {label: "Only for jobs with these tags, one per line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
   );
@@ -199,6 +208,7 @@ export const Notifier = ({name, now}) =>
         const tell = (event) => (isTold) => set({on: isTold ? [...draft.on, event] : draft.on.filter((one) => one !== event)});
         return h(Fragment, null,
           h(Type, {draft, set, errorOf}),
+          h(Recommended, {draft, set}),
           h("fieldset", {className: "field in-lines"},
             h("legend", null, "It sends when a job"),
             EVENTS.map(([event, text]) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
