@@ -30,6 +30,7 @@ chronos_fuzz_target(fuzz_crontab_jobs CORPUS crontab_jobs RUNS 600 USES chronos_
 chronos_fuzz_target(fuzz_migrate CORPUS migrate RUNS 700 USES chronos_ctl)
 chronos_fuzz_target(fuzz_sandbox CORPUS sandbox RUNS 4000 USES chronos_sandbox)
 chronos_fuzz_target(fuzz_call_file CORPUS call_file RUNS 3000 USES chronos_ctl)
+chronos_fuzz_target(fuzz_mail_url CORPUS mail_url USES chronos_ctl)
 chronos_fuzz_target(fuzz_mcp CORPUS mcp RUNS 2000 USES chronos_ctl)
 chronos_fuzz_target(fuzz_calendar_file CORPUS calendar_file USES chronos_ctl)
 chronos_fuzz_target(fuzz_terminal_output CORPUS terminal_output USES chronos_ctl)

@@ -69,12 +69,14 @@ def first_result(run):
     return next((attempt["error"] for attempt in run["attempts"] if attempt.get("error")), run["status"] == "success" and "success")
 
 
-class Postfix(TestCase):
+class PostfixCase(TestCase):
+    user, fixed_ports = "ops", {}
+
     @classmethod
     def setUpClass(cls):
         home = Path(subprocess.run(["sh", Path(__file__).with_suffix(".sh")], stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
         cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.ports = {name: free_port("127.0.0.1") for name in LOGINS}
+        cls.ports = {name: free_port("127.0.0.1") for name in LOGINS} | cls.fixed_ports
         environment = {"LD_LIBRARY_PATH": f"{home}/usr/lib/postfix", "SASL_PATH": str(next(home.glob("usr/lib/*/sasl2")))}
         cls.write_files(home, environment)
         with (cls.work / "log").open("a") as log:
@@ -95,10 +97,10 @@ class Postfix(TestCase):
             services += f"127.0.0.1:{cls.ports[name]} inet n - n - - smtpd -o smtpd_sasl_path={name}\n"
         (work / "main.cf").write_text(MAIN.format(work=work, home=home))
         (work / "master.cf").write_text(services)
-        subprocess.run([home / "usr/sbin/saslpasswd2", "-p", "-c", "-f", work / "data/sasldb", "-u", "example.com", "ops"], input=b"secret",
+        subprocess.run([home / "usr/sbin/saslpasswd2", "-p", "-c", "-f", work / "data/sasldb", "-u", "example.com", cls.user], input=b"secret",
                        env=environment, check=True)
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=mail",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", work / "key.pem", "-out", work / "cert.pem"], check=True, capture_output=True)
+                        "-addext", "subjectAltName=IP:127.0.0.1,DNS:mail.example.com", "-keyout", work / "key.pem", "-out", work / "cert.pem"], check=True, capture_output=True)
         subprocess.run(["chown", "-R", "daemon", work / "queue", work / "data"], check=True)
         work.chmod(0o755)
         for name in ("main.cf", "master.cf"):  # Postfix waits for a file that has just changed
@@ -108,6 +110,8 @@ class Postfix(TestCase):
     def log(cls):
         return (cls.work / "log").read_text()
 
+
+class Postfix(PostfixCase):
     def send(self, node, name, service, **more):
         """The error of the first attempt of a test message, or "success"."""
         wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")

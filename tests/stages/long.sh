@@ -213,8 +213,8 @@ part_peers() { # Docker with a registry, Keycloak and Postfix
     peers tests/integration/keycloak.py tests/integration/postfix.py
 }
 
-part_messages() { # ntfy, XOAUTH2 with Dovecot, and the alerts of a week
-    peers tests/integration/message_servers.py
+part_messages() { # ntfy, XOAUTH2 with Dovecot, the guide's mail with Postfix, and the alerts of a week
+    peers tests/integration/message_servers.py tests/integration/postfix_guide.py
     check "the alerts of a week" env CHRONOS_TEST_SCALE=full python3 -B tests/world/test_on_call_week.py
 }
 

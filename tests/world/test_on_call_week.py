@@ -1,5 +1,6 @@
 """The notifier of the guide, in a seeded law and in a fixed story. The story has 200 jobs: one flaps, one breaks for good, the database is down for an hour, and a new leader takes over.
 The gate plays the day on which all that happens, and CHRONOS_TEST_SCALE=full the whole week."""
+import json
 import os
 import random
 import re
@@ -10,7 +11,7 @@ from pathlib import Path
 from world import START, Fleet
 
 import test_on_call
-from harness import rfc3339
+from harness import Receiver, rfc3339
 from test_problems import DAY_S, HOUR_S, MINUTE_S
 
 GUIDE = Path(__file__).parents[2] / "docs/guides/notifications.md"
@@ -24,7 +25,54 @@ class Case(test_on_call.Case):
         super().setUp()
         self.out("notifier", "delete", "chat")
         events, calm = re.findall(r"notifier set mail (--on \S+|--notify-after.*)", GUIDE.read_text())[:2]
-        self.out("notifier", "set", "mail", "--webhook", self.hook.url + "/mail", *shlex.split(f"{events} {calm}"))
+        self.flags = shlex.split(f"{events} {calm}")
+        self.out("notifier", "set", "mail", "--webhook", self.hook.url + "/mail", *self.flags)
+
+
+class Twins:
+    """Two notifiers whose receivers break in turn, each time for one to three hours of six."""
+    OTHER = {"mail": "chat", "chat": "mail"}
+    TURN_S, ATTEMPTS_S = 6 * HOUR_S, 2 * STEP_S
+
+    def __init__(self, case, numbers):
+        self.case, self.now, self.accepted, self.refused_at = case, 0, {name: [] for name in self.OTHER}, {}
+        self.breaks = []
+        for start in range(int(START) + STEP_S, int(START) + DAYS * DAY_S, self.TURN_S):
+            self.breaks.append((numbers.choice(list(self.OTHER)), start, start + numbers.randrange(12, 37) * STEP_S, numbers.choice((400, 403, 503))))
+        self.receiver = case.enterContext(Receiver(self.answer))
+        for name in self.OTHER:
+            case.out("notifier", "set", name, "--webhook", f"{self.receiver.url}/{name}", *case.flags)
+
+    def answer(self, path, nth):
+        for name, start, end, status in self.breaks:
+            if path == f"/{name}" and start <= self.now < end:
+                self.refused_at.setdefault(start, self.now)
+                return status, {}, b""
+        return 200, {}, b""
+
+    def collect(self):
+        """Call it before `now` changes."""
+        for _, path, _, body in self.receiver.received:
+            if self.answer(path, 0)[0] == 200:
+                self.accepted[path[1:]].append((self.now, json.loads(body)))
+        self.receiver.received.clear()
+
+    def told(self, name):
+        return {(event["job"], event["event"]) for _, message in self.accepted[name] for event in message["events"]}
+
+    def due_for(self, name, due, sending_s):
+        """A broken notifier tries again within an hour."""
+        return max([due, *(end + HOUR_S + 2 * sending_s for broken, start, end, _ in self.breaks if broken == name and start <= due)])
+
+    def check_reports(self, sending_s, seed):
+        for name, start, end, _ in self.breaks:
+            reports = [(at, event["event"]) for at, message in self.accepted[self.OTHER[name]] for event in message["events"]
+                       if event["job"] == f"notifier:{name}" and start <= at < start + self.TURN_S]
+            given_up = self.refused_at.get(start, end) + self.ATTEMPTS_S
+            if reports or given_up < end:
+                self.case.assertEqual([event for _, event in reports], ["failed", "recovered"], f"seed {seed}: {name} breaks at {rfc3339(start)}")
+                self.case.assertLessEqual(reports[0][0], given_up + sending_s, f"seed {seed}")
+            self.case.assertNotIn((f"notifier:{name}", "failed"), self.told(name))
 
 
 class Law(Case):
@@ -64,12 +112,13 @@ class Law(Case):
         self.enterContext(Fleet(self.node)).add("web-1", "drained")
         self.out("host", "drain", "drained")
         self.job("flaky", schedule="*/5 * * * *")
+        twins = Twins(self, random.Random(seed))
         steps = DAYS * DAY_S // STEP_S
         troubles = dict(zip(self.numbers.sample(range(steps - 70), 2 * len(self.KINDS)), self.KINDS * 2))
         restarts, owed, quiet = self.numbers.sample(range(steps), 2), {}, {}
 
         for step in range(steps):
-            now = int(START) + (step + 1) * STEP_S
+            now = twins.now = int(START) + (step + 1) * STEP_S
             (self.folder / "flaky").unlink(missing_ok=True)
             if self.numbers.random() < 0.3:
                 (self.folder / "flaky").touch()
@@ -84,15 +133,22 @@ class Law(Case):
                     self.mute(quiet[name] - now, job=name)
                 owed[name] = (events.split(), max(due, quiet[name]) + self.SENDING_S)
 
-            told = {(event["job"], event["event"]) for event in self.events("mail")}
+            self.node.clock.step(1)
+            twins.collect()
+            told_by = {notifier: twins.told(notifier) for notifier in twins.OTHER}
+            told = told_by["mail"] | told_by["chat"]
             for name, (events, due) in owed.items():
                 is_told = any((name, event) in told for event in events)
                 self.assertTrue(is_told or now < due, f"seed {seed}: no message names {name} at {rfc3339(now)}")
                 self.assertFalse(is_told and now < quiet[name], f"seed {seed}: {name} is muted")
+                for notifier, own in told_by.items():
+                    is_owed = now >= twins.due_for(notifier, due, self.SENDING_S) and all(job != name for job, _ in own)
+                    self.assertFalse(is_owed, f"seed {seed}: {notifier} still owes {name} at {rfc3339(now)}")
 
         self.assertEqual([name for name, (_, due) in owed.items() if due > now], [])
-        noise = [message for message in self.messages("mail") if any(event["job"] == "flaky" for event in message["events"])]
-        print(f"seed {seed}: {len(noise)} messages about the flaky job in {DAYS} days")
+        twins.check_reports(self.SENDING_S, seed)
+        noise = [message for _, message in twins.accepted["mail"] if any(event["job"] == "flaky" for event in message["events"])]
+        print(f"seed {seed}: {len(noise)} messages about the flaky job and {len(twins.refused_at)} breaks with refusals in {DAYS} days")
         self.assertLessEqual(len(noise), 10 if DAYS == 7 else 4, f"seed {seed}")
 
 

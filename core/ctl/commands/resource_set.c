@@ -4,11 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
-#include "ctl/commands/executions.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
@@ -17,6 +15,8 @@
 #include "lib/base/json_get.h"
 #include "lib/options/forms.h"
 #include "ctl/client/resolve.h"
+#include "ctl/commands/notifier/mail_flags.h"
+#include "ctl/commands/notifier/test.h"
 
 enum { MORE_SIZE = 128 };
 
@@ -182,8 +182,8 @@ static int find_form(const struct arguments *arguments, const struct notifier_fo
         second = *ret != NULL || other ? notifier_forms[i].name : NULL;
         *ret = &notifier_forms[i];
     }
-    if (second == NULL && arguments_has(arguments, "email") && (*ret != NULL || other))
-        second = "email";
+    if (second == NULL && (*ret != NULL || other))
+        second = mail_flags_first(arguments);
     if (second != NULL)
         return complain_usage("--%s and another destination exclude each other: create a second notifier", second);
     return EXIT_CODE_OK;
@@ -210,11 +210,15 @@ static bool put_form(const struct arguments *arguments, const struct notifier_fo
 }
 
 /* The config that the flags change: that of the notifier if it has this executor already. */
-static cJSON *take_config(cJSON *notifier, const char *executor, cJSON *given)
+static cJSON *take_config(cJSON *notifier, const char *executor)
 {
-    const char *present = json_get_string(notifier, "executor");
-    bool same = present != NULL && executor != NULL && strcmp(present, executor) == 0;
-    cJSON *config = same ? cJSON_DetachItemFromObjectCaseSensitive(notifier, "config") : cJSON_CreateObject();
+    const bool same = executor != NULL && json_has_string(notifier, "executor", executor);
+    return same ? cJSON_DetachItemFromObjectCaseSensitive(notifier, "config") : cJSON_CreateObject();
+}
+
+/* Returns `config`; NULL: out of memory, and it is freed. */
+static cJSON *merge_config(cJSON *config, cJSON *given)
+{
     for (cJSON *member = given != NULL ? given->child : NULL, *next; member != NULL; member = next) {
         next = member->next;
         (void)cJSON_DetachItemViaPointer(given, member); /* `member` itself */
@@ -238,17 +242,26 @@ static int put_executor(const struct arguments *arguments, cJSON *notifier)
         return code;
     if (job_flags_executor(arguments, &flags, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
-    const bool is_smtp = arguments_has(arguments, "email");
+    const bool is_smtp = mail_flags_first(arguments) != NULL;
     const char *shorthand = form != NULL ? "webhook" : flags.shorthand;
     const char *executor = is_smtp ? "smtp" : flags.name;
     if (shorthand == NULL && executor == NULL && flags.config == NULL)
         return EXIT_CODE_OK;
     if (shorthand == NULL && executor == NULL) /* --config alone */
         executor = json_get_string(notifier, "executor");
-    cJSON *config = take_config(notifier, executor, flags.config), *name = NULL;
+    cJSON *config = take_config(notifier, executor), *name = NULL;
+    if (is_smtp)
+        code = mail_flags_put(arguments, config);
+    config = merge_config(config, flags.config);
     executor_flags_deinit(&flags);
     bool done = config != NULL && (form == NULL || put_form(arguments, form, config)) &&
-                (!is_smtp || put_addresses(arguments, config));
+                (!arguments_has(arguments, "email") || put_addresses(arguments, config));
+    if (done && is_smtp && code == EXIT_CODE_OK)
+        code = mail_flags_check(config);
+    if (code != EXIT_CODE_OK) {
+        cJSON_Delete(config);
+        return code;
+    }
     if (done && shorthand == NULL && executor != NULL)
         done = (name = cJSON_CreateString(executor)) != NULL;
     cJSON_DeleteItemFromObjectCaseSensitive(notifier, "executor"); /* `executor` may be its text */
@@ -397,23 +410,6 @@ static int set_notifier(struct invocation *invocation)
     return code;
 }
 
-static int run_notifier_test(struct invocation *invocation)
-{
-    const char *name = invocation->arguments.operands[0];
-    struct buffer path;
-    cJSON *answer;
-    api_path(&path, kinds[KIND_NOTIFIER].list, name, "/test");
-    int code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true},
-                         &answer, NULL);
-    buffer_deinit(&path);
-    const bool is_for_person = invocation->format == FORMAT_TABLE && isatty(STDOUT_FILENO) == 1;
-    const bool waits = arguments_has(&invocation->arguments, "test") ||
-                       arguments_switch(&invocation->arguments, "wait", is_for_person);
-    if (code == EXIT_CODE_OK)
-        code = waits ? follow_first_attempt(invocation, answer) : follow_runs(invocation, answer, "sent as a test");
-    return code;
-}
-
 static int run_notifier_set(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -425,7 +421,7 @@ static int run_notifier_set(struct invocation *invocation)
     int code = set_notifier(invocation);
     for (const char *job; code == EXIT_CODE_OK && (job = arguments_next(arguments, "job", &cursor)) != NULL;)
         code = add_to_job(invocation, job, arguments->operands[0]);
-    return code == EXIT_CODE_OK && tests ? run_notifier_test(invocation) : code;
+    return code == EXIT_CODE_OK && tests ? notifier_test_any_node(invocation, true) : code;
 }
 
 /* --- flags and help --- */
@@ -517,7 +513,11 @@ static const struct flag flags_before_forms[] = {
     {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of the report"},
 };
 static const struct flag flags_after_forms[] = {
-    {"email", 0, FLAG_LIST, "ADDRESS", "recipient of e-mail; set host and from with --config; repeatable"},
+    {"email", 0, FLAG_LIST, "ADDRESS", "recipient of e-mail; repeatable"},
+    {"smtp", 0, FLAG_TEXT, "URL", "mail server: smtp://[USER@]HOST[:PORT] with STARTTLS, or smtps://... with TLS"},
+    {"sender", 0, FLAG_TEXT, "ADDRESS", "sender of e-mail"},
+    {"password", 0, FLAG_TEXT, "REFERENCE", "password of the mail server's user: '${var:NAME}' or '${file:/PATH}'"},
+    {"tls", 0, FLAG_TEXT, "MODE", "none turns STARTTLS off, as for smtp://localhost"},
     {"webhook", 0, FLAG_TEXT, "URL", "URL that gets the events as JSON"},
     {"method", 0, FLAG_TEXT, "METHOD", "HTTP method of the webhook (default POST)"},
     {"header", 0, FLAG_LIST, "'NAME: VALUE'", "HTTP header of the webhook; repeatable"},
@@ -567,27 +567,17 @@ const struct command command_notifier_set = {
     .summary = "Create a notifier, or change the given fields",
     .examples =
         "chronosctl notifier set ops --on failed,missed --slack https://hooks.slack.com/services/...\n"
-        "chronosctl notifier set mail --email ops@example.com --config '{\"host\": \"mail\", \"from\": \"cron@example.com\"}'\n"
+        "chronosctl notifier set mail --email ops@example.com --smtp smtp://mail.example.com --sender cron@example.com\n"
         "chronosctl notifier set backend --tag team=backend --command 'notify-team \"$CHRONOS_EVENT\"'\n"
         "chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
-        "blocked, early_warning, unusual, success and report.\n",
+        "blocked, early_warning, unusual, success and report. The word recommended means the default events and early_warning.\n",
 };
 
-static const struct flag test_flags[] = {WAIT_FLAG, END_OF_FLAGS};
-
-const struct command command_notifier_test = {
-    .group = "notifier",
-    .name = "test",
-    .operands = "NOTIFIER",
-    .operands_min = 1,
-    .operands_max = 1,
-    .flags = test_flags,
-    .run = run_notifier_test,
-    .summary = "Send a test notification",
-    .examples = "chronosctl notifier test ops --wait\n",
-    .details = "On a terminal, it waits for the first attempt even without --wait.",
+static const struct flag delete_flags[] = {
+    {"yes", 'y', FLAG_SWITCH, NULL, "accepted as in job delete; this command never asks"},
+    END_OF_FLAGS,
 };
 
 const struct command command_notifier_delete = {
@@ -596,6 +586,7 @@ const struct command command_notifier_delete = {
     .operands = "NOTIFIER...",
     .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
+    .flags = delete_flags,
     .run = run_resource_delete,
     .summary = "Delete notifiers, with their unsent notifications",
     .examples = "chronosctl notifier delete ops\n",

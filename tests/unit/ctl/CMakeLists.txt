@@ -5,6 +5,7 @@ foreach(path arguments/arguments arguments/when client/client manifest/job_match
   chronos_unit_test(ctl_${test} SOURCES ${folder}/test_${test}.c USES chronos_ctl)
 endforeach()
 chronos_unit_test(ctl_calendar_entries SOURCES calendar/test_entries.c USES chronos_ctl)
+chronos_unit_test(ctl_mail_url SOURCES arguments/test_mail_url.c USES chronos_ctl)
 chronos_unit_test(ctl_docs SOURCES test_docs.c ../document.c USES chronos_ctl)
 target_compile_definitions(test_ctl_docs PRIVATE DOCUMENTATION="${PROJECT_SOURCE_DIR}/docs")
 foreach(test crontab dkron kubernetes property text year)
