@@ -173,7 +173,7 @@ static bool find_hold(struct scheduler *s, struct job *job, bool is_held, char w
     if (why[0] == '\0' && has_long_queue(s, job))
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", STEPS_QUEUE_UP);
     if (why[0] == '\0')
-        connection_wait_find_hold(s, job, why);
+        (void)connection_wait_find_hold(s, job, why); /* `why` has the result */
     return true;
 }
 
@@ -194,7 +194,8 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     watched->is_undecided = false;
     if (job == NULL)
         return false;
-    const bool awaits_last_run = job->disabled_itself && job_waits_in_vain(s, job, hold->why);
+    const bool awaits_last_run =
+        job->disabled_itself && (job_waits_in_vain(s, job, hold->why) || connection_wait_find_hold(s, job, hold->why));
     const bool may_be_held = job->enabled || watched->hold != 0 || awaits_last_run;
     if (!may_be_held)
         return false;

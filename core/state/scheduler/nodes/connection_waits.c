@@ -53,7 +53,7 @@ void connection_waits_look(struct scheduler *s, int64_t now_ms)
     }
 }
 
-void connection_wait_find_hold(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
+bool connection_wait_find_hold(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
 {
     for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
         if (!awaits_connection(run) || too_long_at(s, run) > s->wall_ms)
@@ -63,6 +63,7 @@ void connection_wait_find_hold(const struct scheduler *s, const struct job *job,
                        "a request has waited for a connection for more than %d minutes; check its server, or raise "
                        "executors.http.max_connections_per_host and executors.http.max_connections",
                        HOLD_AFTER_MS / 60000);
-        return;
+        return true;
     }
+    return false;
 }

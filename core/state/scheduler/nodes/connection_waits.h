@@ -8,7 +8,7 @@
 /* Call it for any run before and after a change of its row, and at its end. */
 void connection_wait_follow(struct scheduler *s, const struct run *run);
 void connection_waits_look(struct scheduler *s, int64_t now_ms); /* at the latest at s->connections_ms */
-/* Writes `why` only if a run of the job has waited too long. */
-void connection_wait_find_hold(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE]);
+/* Whether a run of the job has waited too long. Only then it writes `why`. */
+bool connection_wait_find_hold(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE]);
 
 #endif
