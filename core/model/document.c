@@ -666,12 +666,14 @@ static void warn_of_mistakes(struct parsing *p)
     if (defaults->is_notifier || defaults->is_trial || p->job->spec.rules.watched)
         return;
 
-    const struct mistakes_job job = {.input = p->input,
-                                     .stored = p->stored,
-                                     .spec = &p->job->spec,
-                                     .default_timeout_ms = defaults->settings->execution_timeout_ms,
-                                     .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
-                                     .is_blind = defaults->set != NULL && defaults->set->is_blind};
+    const struct mistakes_job job = {
+        .input = p->input,
+        .stored = p->stored,
+        .find_shells = p->job->spec.rules.hosts.size == 0 ? mistakes_find_local_shells : NULL,
+        .spec = &p->job->spec,
+        .default_timeout_ms = defaults->settings->execution_timeout_ms,
+        .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
+        .is_blind = defaults->set != NULL && defaults->set->is_blind};
     mistakes_warn(&job, &p->job->warnings);
 }
 

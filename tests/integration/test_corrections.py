@@ -67,14 +67,14 @@ ROWS = [
             fill=lambda fix: {"argv": None, "executor": None, **yaml.safe_load(fix.replace("PROGRAM ARGUMENT ...", "work > log"))}),
     Row("pipe_hides_failure", "work | other"),
     Row("pipe_hides_failure", "work | grep -v noise"),
-    Row("pipe_hides_failure", "work | grep -v noise; echo done", fill=example(form="#!/bin/bash\nset -o pipefail; {}"), in_crontab=False),
-    Row("line_hides_failure", "work; echo done"),
-    Row("line_hides_failure", "work; git commit; git push", fill=example("COMMAND", "work", form="{}; git commit; git push")),
-    *(Row("line_hides_failure", form.format("work"), fill=example("COMMAND", "work", form=form)) for form in (
-        "mkdir .; {}; echo done", "rm old.gz; {}; echo done", "yes | {}; echo done", "n=$(grep -c zzz /dev/null); {}; echo done",
-        "grep zzz /dev/null | echo; {}; echo done")),
-    Row("line_hides_failure", "work >log 2>&1; mail root <log", always="mail root",
-        fill=example("COMMAND", "work >log 2>&1", form="{}; mail root <log; exit ${failed:-0}")),
+    *(Row("line_hides_failure", command) for command in (
+        "work; echo done", "work; git commit; git push", "mkdir .; work; echo done", "yes | work; echo done", "other; work # last",
+        "n=$(grep -c zzz /dev/null); work; echo done", "test -e nothing && other; work")),
+    Row("line_hides_failure", "work >log 2>&1; mail root <log", always="mail root"),
+    Row("line_hides_failure", "other open; work; other close", always="other close"),
+    Row("line_hides_failure", "work\nother", always="other", fill=example("COMMAND", "work", form="{}\nother\nexit ${failed:-$?}"), in_crontab=False),
+    Row("or_hides_failure", "work && echo ok || echo failed"),
+    Row("or_hides_failure", "work || curl -f monitor"),
     Row("and_hides_failure", "set -e; make && other; other", "make"),
     Row("or_hides_failure", "work || echo failed"),
     Row("shell_hides_failure", "sh -c 'work | other'", fill=example("...", "work | other")),
@@ -83,7 +83,6 @@ ROWS = [
     Row("wait_hides_failure", "work & other & wait", fill=example("FIRST", "work", "SECOND", "other", " ...;", "")),
     setting("guard_hides_failure", {"guarded": True}, "--guarded", command="test -d . && work", does="work"),
     setting("guard_hides_failure", {"guarded": True}, "--guarded", does="work"),
-    Row("cleanup_skipped", "set -e; other stop; work; other start", fill=example(form="set -e; other stop; {}; work")),
     setting("filter_fails_run", {"strict": True}, "--strict", command="work | grep -v noise", does="work"),
     Row("unchecked_cd", "cd .; rsync . copy", "rsync . copy"),
     Row("background_command", "work &"),
@@ -201,7 +200,8 @@ class Corrections(CtlCase):
                 self.assert_corrected(row, follow(row, advice["message"])[0])
 
     def test_no_correction_is_offered_if_none_is_safe(self):
-        for command in ("work; echo $? >rc", "yes | work | other", "sh -c 'yes | work | other'", "work | grep -v noise >log; mail root <log"):
+        for command in ("work; echo $? >rc", "work; exit 0", "(work; other) >log", "docker exec app sh -c 'work | other'",
+                        "yes | work | other", "sh -c 'yes | work | other'", "work | grep -v noise >log; mail root <log"):
             advice, = self.save(job_of(Row("", command)))[1]
             self.assertEqual((advice.get("fix"), "`" in advice["message"]), (None, False), advice)
         row = Row("", "work; code=$?; echo $code >rc; exit $code")
@@ -306,6 +306,14 @@ class WholeFiles(unittest.TestCase):
             self.assertIn("at the top of the crontab and in place of each line that sets SHELL to sh", advice)
         shell, front = pipe.split("`")[1::2]
         self.assertEqual(self.outputs_after(f"{shell}\n" + text.replace("SHELL=/bin/sh", shell).replace("sync", f"{front} sync")), ["", "good"])
+
+    def test_no_advice_needs_a_missing_bash(self):
+        node = FileNode(f"{RARE} sync | cat\n{RARE} cat <(sync)\n{RARE} sh -c 'sync | cat'\n")
+        self.addCleanup(node.close)
+        node.prefix = ["unshare", "--mount", "sh", "-ec", 'mount --bind /dev/null /bin/bash; exec "$@"', "sh"]
+        node.start()
+        wait_for(lambda: "jobs file applied" in node.log(), "the log")
+        self.assertEqual(["`" in advice for advice in re.findall(r'reason="(.*\])" file=', node.log())], [False] * 3)
 
     def test_the_log_shows_no_correction_that_it_must_escape(self):
         commands = ('work "a b" &>> log', r"find . -name *.log -exec gzip {} \;", "find . -name *.$USER", f"work {URL}?a=1&b=$USER")

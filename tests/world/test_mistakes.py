@@ -45,26 +45,22 @@ MISTAKES = [
     ("argv_without_shell", {"executor": "shell", "argv": ["backup", ">", "log"]}, "command: PROGRAM ARGUMENT ..."),
     *(("pipe_hides_failure", command, "strict: true") for command in (
         "sudo -u postgres pg_dump shop | gzip > a.gz", "#!/bin/bash\nset -e\nmake 2>&1 | tee log", "(cd a && make) | logger", "cat a.sql | psql")),
-    ("pipe_hides_failure", {"executor": "shell", "argv": ["/bin/bash", "-c", "make | tee log"]}, "set -eo pipefail;"),
-    *(("line_hides_failure", command, "strict: true") for command in (
-        "tar cf a b\r\necho done\r\n", "backup; exit 0", "mkdir -p a; D=$(date +%F); backup; date", "backup && echo ok; date", "if a; then backup; fi; date")),
-    *((code, form(f"{setup}; backup; {cleanup}"), f"trap '{cleanup}' EXIT")
-      for code, form in (("line_hides_failure", str), ("cleanup_skipped", strict))
-      for setup, cleanup in (("service app stop", "service app start"), ("docker compose stop app", "docker compose up -d"),
-                             ("mount /dev/sdb /mnt", "umount /mnt"), ("touch lock", "rm -f lock"), ("./stop.sh", "./start.sh"))),
-    ("line_hides_failure", "docker stop a; docker stop b; backup; docker start b; docker start a", SAVE),
-    ("cleanup_skipped", strict("app stop; backup; code=$?; app start; exit $code"), SAVE),
-    ("pipe_hides_failure", "app stop; dump | gzip; code=$?; app start; exit $code", "set -o pipefail;"),
+    ("pipe_hides_failure", {"executor": "shell", "argv": ["/bin/bash", "-c", "make | tee log"]}, "set -o pipefail;"),
+    *(("line_hides_failure", command, SAVE) for command in ("tar cf a b\r\necho done\r\n", "if a; then backup; fi; date")),
+    ("line_hides_failure", "open; backup && echo ok; close", "open || failed=$?; backup && echo ok || failed=$?; close; exit ${failed:-$?}"),
+    ("line_hides_failure", "test -e a && backup; date", "test -e a && { backup || failed=$?; }; date; exit ${failed:-$?}"),
+    ("line_hides_failure", "backup; exit 0", None),
+    ("pipe_hides_failure", "app stop && dump | gzip; code=$?; app start; exit $code", "set -o pipefail;"),
     ("line_hides_failure", "backup; echo $?", None),
-    ("line_hides_failure", "fetch; load; if [ $? != 0 ]; then alert; fi", "COMMAND || exit"),
-    ("line_hides_failure", LONG + "rsync -a a b\ndate", "strict: true"),
-    ("pipe_hides_failure", LONG + "pg_dump a | gzip", "strict: true"),
+    ("line_hides_failure", "fetch; load; if [ $? != 0 ]; then alert; fi", SAVE),
+    ("line_hides_failure", LONG + "rsync -a a b\ndate", SAVE),
+    ("pipe_hides_failure", LONG + "pg_dump a | gzip", "set -o pipefail;"),
     ("pipe_hides_failure", "backup | grep -v noise", FILTERED),
     ("filter_fails_run", strict("backup | grep -v noise"), FILTERED),
     *(("shell_hides_failure", form(f"{call} 'dump | gzip'"), fix) for form in (str, strict) for call, fix in (
         ("bash -lc", "bash -o pipefail -lc '...'"), ("flock lock /bin/sh -c", "bash -o pipefail -c '...'"),
         ("flock -w 5 lock -c", "flock ... bash -o pipefail -c '...'"), ("su - app -s /bin/sh -c", "su ... -s /bin/bash -c 'set -o pipefail; ...'"))),
-    ("shell_hides_failure", strict('sh -c "backup; date"'), "set -e;"),
+    ("shell_hides_failure", strict("sh -c 'backup; date'"), SAVE),
     ("export_hides_failure", strict('export T="$(login)"; run'), "T=$(...); export T"),
     *(("wait_hides_failure", command, "FIRST & a=$!; SECOND & b=$!; wait $a || failed=$?; wait $b || failed=$?; ...; exit ${failed:-0}")
       for command in ("a & b & wait", strict("a & b & wait"), "for i in 1 2; do a $i & done; wait")),
@@ -77,7 +73,7 @@ MISTAKES = [
     ("or_hides_failure", "backup || echo failed", "backup || { echo failed; exit 1; }"),
     ("unchecked_cd", "cd /srv/cache; rm -r *", "cd /srv/cache || exit; rm -r *"),
     ("background_command", "nohup backup >log 2>&1 &", "nohup backup >log 2>&1"),
-    ("background_command", "first & second", "first && second"),
+    ("background_command", "first & second", "first; second"),
     ("unquoted_url", f"curl -f {URL}?a=1&b=2", "'https://HOST/PATH?a=1&b=2'"),
     ("unquoted_url", f"curl -f {URL}?a=1&b=$USER", '"https://HOST/PATH?a=1&b=2"'),
     ("docker_needs_terminal", "docker exec -u www -it app backup", "docker exec -u www -i app backup"),
@@ -117,7 +113,7 @@ MISTAKES = [
 ]
 
 SOUND = [
-    "app stop; backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
+    "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
     "run $CHRONOS_PARAM_DAY $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",
     *map(strict, ("app stop; trap 'app start' EXIT; backup", "app stop; backup || failed=$?; app start; exit ${failed:-0}", FILTERED,
@@ -191,17 +187,21 @@ class Mistakes(CtlCase):
                 self.assertTrue(advice)
                 self.assertNotIn("hunter2", json.dumps(advice).lower())
 
-    def test_the_advised_trap_cleans_up_and_keeps_the_failure(self):
+    def test_the_correction_cleans_up_and_keeps_the_failure(self):
         state = self.file("state", "")
         setup = f"app() {{ echo $1 > {state}; }}; app stop"
         advice, = self.advice(f"{setup}; false; app start")
-        self.node.create(**document(strict(f"{setup}; {advice['fix']}; false")))
+        self.node.create(**document(advice["fix"]))
         self.ctl("job", "run", "a", "--wait", code=RUN_FAILED)
         self.assertEqual(pathlib.Path(state).read_text(), "start\n")
 
     def test_advice_says_that_strict_does_not_reach_into_a_file(self):
-        for command in ("/opt/backup.sh | logger", "./backup; date"):
-            self.assertIn("does not reach into", self.advice(command)[0]["message"])
+        self.assertIn("does not reach into", self.advice("/opt/backup.sh | logger")[0]["message"])
+
+    def test_a_correction_that_stops_names_what_it_skips(self):
+        for fields in ("cd /a; rm -r *; umount /a", strict("cd /a && make; rm b; umount /a"), strict("export T=$(login); rm b; umount /a")):
+            self.assertRegex(self.advice(fields)[0]["message"], "skips .*: rm, umount")
+        self.assertEqual(self.advice("run", ignore_advice=["cleanup_skipped"]), [])
 
     def test_each_variable_of_a_run_is_known(self):
         self.node.create(**document("env"))

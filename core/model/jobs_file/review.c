@@ -24,6 +24,7 @@ void jobs_review_line(const cJSON *job, enum cron_dialect dialect, const char *(
     const struct mistakes_job line = {
         .source = dialect == CRON_DIALECT_CRON ? MISTAKES_IN_ESCAPED_CRONTAB : MISTAKES_IN_CRONTAB,
         .input = input,
+        .find_shells = mistakes_find_local_shells,
         .spec = &spec,
         .inherited = json_get(job, "user") != NULL ? inherit_nothing : inherited};
     mistakes_warn(&line, warnings);

@@ -38,6 +38,14 @@ static void write_call(const struct script_call *call, struct buffer *out)
     buffer_append_string(out, " '...'");
 }
 
+static bool can_start_bash(const struct review *review, const struct script_call *call)
+{
+    if (strcmp(call->name, "bash") == 0)
+        return true;
+    const bool is_elsewhere = script_command_is(call->command, " docker docker-compose podman kubectl lxc incus ssh ");
+    return !is_elsewhere && mistake_find_shells(review) == MISTAKES_HAS_BASH;
+}
+
 static bool advise_inner_shell(const struct review *inner, const struct script_call *call, struct mistake *out)
 {
     const struct script *script = &inner->shell.script;
@@ -50,10 +58,23 @@ static bool advise_inner_shell(const struct review *inner, const struct script_c
             out->remedy = "write the filter as `{ grep ... || [ $? = 1 ]; }`, and use bash with pipefail, as in";
         mistake_name_command(inner, command, out);
         write_call(call, &out->fix);
-        mistake_spare_endless_input(script, out);
+        mistake_weigh_pipefail(inner, command, out);
+        if (!can_start_bash(inner, call))
+            mistake_only_explain(REMEDY_WITHOUT_PIPEFAIL, out);
         return true;
     }
-    return finds_line_hides_failure(inner, out);
+
+    if (!finds_line_hides_failure(inner, out))
+        return false;
+    if (out->general_fix == NULL)
+        out->general_fix = "COMMAND || failed=$?";
+    if (call->text->text[0] == '"') /* the outer shell would expand $? */
+        mistake_only_explain(
+            "move the script after -c into a file, save each exit code there, and exit with it at the end", out);
+    else if (!out->has_no_fix)
+        out->remedy =
+            "end the script after -c with `exit ${failed:-$?}`, and write each of its commands that must succeed as";
+    return true;
 }
 
 bool finds_shell_hides_failure(const struct review *review, struct mistake *out)
@@ -119,7 +140,7 @@ bool finds_export_hides_failure(const struct review *review, struct mistake *out
         return false;
 
     SCRIPT_EACH_COMMAND(command, script) {
-        if (!script_command_is(command, " export readonly local ") || mistake_awaits_cleanup(review, command))
+        if (!script_command_is(command, " export readonly local "))
             continue;
         const struct script_command *next = script_next(script, command);
         if (next != NULL && script_command_is(next, " [ [[ test : ")) /* the script checks the value */
@@ -131,6 +152,7 @@ bool finds_export_hides_failure(const struct review *review, struct mistake *out
 
             const int size = (int)script_name_size(word->begin);
             mistake_name_command(review, command, out);
+            mistake_name_skipped(review, command, out);
             if (script_command_is(command, " local "))
                 buffer_appendf(&out->fix, "local %.*s; %.*s=$(...)", size, word->begin, size, word->begin);
             else

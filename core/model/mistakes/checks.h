@@ -9,13 +9,6 @@
 /* A later SHELL line would undo the first one. */
 #define PLACE_OF_SHELL_LINE "at the top of the crontab and in place of each line that sets SHELL to sh"
 
-/* Commands that undo earlier ones, such as start after stop. */
-struct script_cleanup {
-    int count;                                    /* of such pairs */
-    const struct script_command *setup, *cleanup; /* the first and the last command of all pairs */
-};
-void script_cleanup_find(const struct script *script, struct script_cleanup *ret);
-
 /* How the shell executor will run the job. */
 struct job_shell {
     struct script script; /* SCRIPT_UNREAD also if the job has no script for sh or bash */
@@ -25,7 +18,6 @@ struct job_shell {
     bool is_file; /* the script has "#!", so it is no argument of the shell */
     bool has_errexit, has_pipefail, reads_profile;
     bool is_elaborate; /* see mistake_is_elaborate */
-    struct script_cleanup cleanup;
 };
 /* Free ret->script with script_deinit. */
 void job_shell_read(const cJSON *config, struct job_shell *ret);
@@ -38,12 +30,16 @@ struct review {
     struct job_shell shell;
 };
 
+/* May look at files, so call it only for a mistake that was found. */
+enum mistakes_shells mistake_find_shells(const struct review *review);
+
 /* A check may fill in each member. For the others, the row of the table applies. */
 struct mistake {
     const char *at;        /* in the script */
     struct buffer subject; /* the words before the consequence; only names and syntax, never values */
     const char *consequence, *remedy;
     struct buffer fix;
+    struct buffer effect;    /* what the fix changes besides the exit code; the message has it after the fix */
     uint32_t fix_line;       /* the line of the command that `fix` replaces; 0: none */
     const char *general_fix; /* used if `fix` is empty or too long */
     bool has_no_fix;         /* no correction is safe, so the remedy is a whole sentence */
@@ -53,9 +49,12 @@ struct mistake {
  * the script may contain a secret, or if `replacement` is NULL. */
 void mistake_fix_line(const struct review *review, const char *begin, const char *end, const char *replacement,
                       struct mistake *out);
+bool mistake_has_own_fix(const struct review *review, const struct mistake *mistake); /* that the message can show */
 void mistake_only_explain(const char *remedy, struct mistake *out);
 /* Sets the place, and the program as the subject. */
 void mistake_name_command(const struct review *review, const struct script_command *command, struct mistake *out);
+/* For a fix that stops the script after this command: sets the effect, with the names of the later programs. */
+void mistake_name_skipped(const struct review *review, const struct script_command *command, struct mistake *out);
 bool mistake_may_show(const char *text); /* false: it may contain a secret */
 
 /* Whether the user would want to know of a failure of this command. That is not so for echo or grep. */
@@ -66,20 +65,13 @@ bool mistake_is_elaborate(const struct script *script);
 /* As mistake_is_work, but an elaborate script has only well-known programs and script files as its work. */
 bool mistake_matters(const struct review *review, const struct script_command *command);
 bool mistake_is_script_file(const struct script_command *command);
-/* Whether strict would break the script, because it reads $?, reports a failure, or has a line that fails in a good
- * run. */
-bool mistake_expects_failures(const struct script *script);
 
-/* Replaces the correction if pipefail would fail a good run. */
-void mistake_spare_endless_input(const struct script *script, struct mistake *out);
+#define REMEDY_WITHOUT_PIPEFAIL "the shell may lack pipefail, so write the output to a file instead of the pipe"
+/* Replaces the correction if pipefail would fail a good run, and says what else it changes for this command's pipe. */
+void mistake_weigh_pipefail(const struct review *review, const struct script_command *command, struct mistake *out);
 /* Both can return NULL. A filter is a grep later in the pipe, which fails if it prints no line. */
 const struct script_command *mistake_find_hidden_by_pipe(const struct review *review);
 const struct script_command *mistake_find_filter(const struct script *script, const struct script_command *command);
-
-bool mistake_is_setup_or_cleanup(const struct review *review, const struct script_command *command);
-bool mistake_awaits_cleanup(const struct review *review, const struct script_command *command);
-/* Sets a remedy with which a failure counts and the cleanup still runs. The script must have a cleanup. */
-void mistake_keep_cleanup(const struct review *review, struct mistake *out);
 
 /* Whether "2&1" begins at this token, which is a typo and not meant to start a program in the background. */
 bool mistake_lacks_arrow(const struct script_token *token);
@@ -96,8 +88,6 @@ mistake_check finds_shell_syntax, finds_bash_redirect, finds_bash_syntax, finds_
 /* failures.c */
 mistake_check finds_pipe_hides_failure, finds_line_hides_failure, finds_and_hides_failure, finds_or_hides_failure,
     finds_unchecked_cd, finds_background_command, finds_unquoted_url, finds_filter_fails_run;
-/* cleanup.c */
-mistake_check finds_cleanup_skipped;
 /* beyond_strict.c */
 mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_hides_failure,
     finds_guard_hides_failure;

@@ -1,4 +1,7 @@
-/* Checks for scripts that succeed although their work has failed. */
+/* Checks for scripts that succeed although their work has failed.
+ *
+ * Any later command may undo an earlier one, as in "open; work; close". So a correction changes only the exit code, or
+ * else its message says which commands a failure will skip. */
 #include <ctype.h>
 
 #include "lib/base/cleanup.h"
@@ -7,8 +10,8 @@
 
 static const char remedy_for_file[] =
     "a script file needs its own set -e, because strict does not reach into it; to count its exit code, set";
-static const char remedy_before_cleanup[] =
-    "move the later cleanup into `trap '...' EXIT`, so that it still runs, and write";
+static const char remedy_by_hand[] =
+    "later commands must still run, so save the exit code in a variable, and exit with it at the end";
 
 /* --- pipes --- */
 
@@ -66,52 +69,82 @@ const struct script_command *mistake_find_hidden_by_pipe(const struct review *re
 }
 
 static bool is_status_handled(const struct script *script, const struct script_command *command);
-static bool has_work_after_failure(const struct review *review);
 
 static void fix_filter(const struct review *review, const struct script_command *filter, struct mistake *out)
 {
     const struct script *script = &review->shell.script;
     const struct script_command *last = script_end_of_pipe(script, filter);
     const bool is_dropped = last->is_status_dropped && !last->is_condition && !review->shell.has_errexit;
-    const bool needs_exit = is_dropped && !is_status_handled(script, last);
-    if (needs_exit && has_work_after_failure(review)) {
+    if (is_dropped && !is_status_handled(script, last)) {
         mistake_only_explain(
             "later commands must still run, so write the output to a file, save the exit code in a variable, and exit with it at the end",
             out);
         return;
     }
 
-    const char *begin = filter->first->begin, *end = filter->end[-1].end, *pipe_end = last->end[-1].end;
+    const char *begin = filter->first->begin, *end = filter->end[-1].end;
     auto_buffer struct buffer tolerant = {.limit = SCRIPT_BYTES_MAX};
     buffer_appendf(&tolerant, "{ %.*s || [ $? = 1 ]; }", (int)(end - begin), begin);
-    if (needs_exit)
-        buffer_appendf(&tolerant, "%.*s || exit", (int)(pipe_end - end), end);
-    mistake_fix_line(review, begin, needs_exit ? pipe_end : end, tolerant.data, out);
-    out->general_fix =
-        needs_exit ? "COMMAND | { grep ... || [ $? = 1 ]; } || exit" : "COMMAND | { grep ... || [ $? = 1 ]; }";
+    mistake_fix_line(review, begin, end, tolerant.data, out);
+    out->general_fix = "COMMAND | { grep ... || [ $? = 1 ]; }";
 }
 
-static void advise_pipe_in_line(const struct review *review, const struct script_command *filter, bool must_continue,
-                                struct mistake *out)
+void mistake_weigh_pipefail(const struct review *review, const struct script_command *command, struct mistake *out)
 {
-    if (filter != NULL) {
-        out->remedy = "put `SHELL=/bin/bash` " PLACE_OF_SHELL_LINE
-                      "; because grep fails if it prints no line, write `set -o pipefail;` before";
-        fix_filter(review, filter, out);
+    const struct script *script = &review->shell.script;
+    if (script_runs(script, " yes head ")) {
+        mistake_only_explain(
+            "pipefail could fail a good run because of yes or head, so write the output to a file instead of the pipe",
+            out);
         return;
     }
 
-    out->remedy = "put `SHELL=/bin/bash` " PLACE_OF_SHELL_LINE ", and begin the command with";
-    if (review->shell.is_bash)
-        out->remedy = "begin the command with";
-    out->general_fix = must_continue ? "set -o pipefail;" : "set -eo pipefail;";
+    const struct script_command *last = script_end_of_pipe(script, command);
+    if (review->shell.has_errexit && script_next(script, last) != NULL) {
+        mistake_name_skipped(review, last, out);
+        return;
+    }
+
+    bool follows_pipe = false;
+    for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++) {
+        follows_pipe |= token->kind == WORD_PIPE;
+        if (follows_pipe && script_token_is(token, " && || then do ")) {
+            buffer_append_string(
+                &out->effect,
+                "; a failure in a pipe then skips the commands after && or then, and starts those after ||");
+            return;
+        }
+    }
 }
 
-void mistake_spare_endless_input(const struct script *script, struct mistake *out)
+/* Whether `set -e` could keep a command from running. */
+static bool may_continue_after_failure(const struct script *script)
 {
-    if (script_runs(script, " yes "))
-        mistake_only_explain(
-            "pipefail would fail each run because of yes, so write the output to a file instead of the pipe", out);
+    for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++) {
+        if (!script_token_is(token, " ; \n ") || token < script->commands[0].first)
+            continue;
+        const struct script_token *next = script_skip_newlines(token + 1);
+        if (next->kind != WORD_END && !script_token_is(next, " } ) "))
+            return true;
+    }
+    return false;
+}
+
+#define BEFORE_COMMAND "begin the command with"
+#define BEFORE_FILTER BEFORE_COMMAND " `set -o pipefail;` and, because grep fails if it prints no line, write"
+#define BASH_FOR_LINE "put `SHELL=/bin/bash` " PLACE_OF_SHELL_LINE "; then "
+#define BASH_FOR_ARGV "begin argv with /bin/bash; then "
+#define BASH_FOR_COMMAND "make `#!/bin/bash` the first line; then "
+
+static const char *remedy_with_pipefail(const struct job_shell *shell, bool needs_bash, bool has_filter)
+{
+    if (!needs_bash)
+        return has_filter ? BEFORE_FILTER : BEFORE_COMMAND;
+    if (shell->is_line)
+        return has_filter ? BASH_FOR_LINE BEFORE_FILTER : BASH_FOR_LINE BEFORE_COMMAND;
+    if (shell->is_argv)
+        return has_filter ? BASH_FOR_ARGV BEFORE_FILTER : BASH_FOR_ARGV BEFORE_COMMAND;
+    return has_filter ? BASH_FOR_COMMAND BEFORE_FILTER : BASH_FOR_COMMAND BEFORE_COMMAND;
 }
 
 bool finds_pipe_hides_failure(const struct review *review, struct mistake *out)
@@ -122,23 +155,27 @@ bool finds_pipe_hides_failure(const struct review *review, struct mistake *out)
         return false;
 
     mistake_name_command(review, command, out);
+    const enum mistakes_shells shells = mistake_find_shells(review);
+    if (shells == MISTAKES_ONLY_SH && !shell->is_bash) {
+        mistake_only_explain(REMEDY_WITHOUT_PIPEFAIL, out);
+        return true;
+    }
+
     const struct script_command *filter = mistake_find_filter(&shell->script, command);
-    const bool must_continue = shell->cleanup.count > 0 || mistake_expects_failures(&shell->script);
-    if (shell->is_line) {
-        advise_pipe_in_line(review, filter, must_continue, out);
+    const bool has_setting = !shell->is_line && !shell->is_argv;
+    const bool would_strict_skip = !shell->has_errexit && may_continue_after_failure(&shell->script);
+    if (!has_setting || would_strict_skip) {
+        out->remedy = remedy_with_pipefail(shell, !shell->is_bash && shells == MISTAKES_HAS_BASH, filter != NULL);
+        out->general_fix = "set -o pipefail;";
     } else if (filter != NULL) {
-        if (must_continue || shell->is_argv)
-            out->remedy = "use bash with `set -o pipefail` and, because grep fails if it prints no line, write";
-        else
-            out->remedy = "set `strict: true` and, because grep fails if it prints no line, write";
-        fix_filter(review, filter, out);
-    } else if (must_continue || shell->is_argv) {
-        out->remedy = "use bash, and begin the script with";
-        out->general_fix = must_continue ? "set -o pipefail;" : "set -eo pipefail;";
+        out->remedy = "set `strict: true` and, because grep fails if it prints no line, write";
     } else if (mistake_is_script_file(command)) {
         out->remedy = remedy_for_file;
     }
-    mistake_spare_endless_input(&shell->script, out);
+
+    if (filter != NULL)
+        fix_filter(review, filter, out);
+    mistake_weigh_pipefail(review, command, out);
     return true;
 }
 
@@ -192,112 +229,19 @@ static bool fails_if_idle(const struct script_command *command)
            script_find_argument(command, " commit diff pop ") != NULL;
 }
 
-static bool has_idle_failure(const struct script *script)
-{
-    SCRIPT_EACH_COMMAND(command, script) {
-        if (command->is_status_dropped && fails_if_idle(command))
-            return true;
-    }
-    return false;
-}
-
-static bool has_text(const struct script_command *command, const char *part)
-{
-    return script_token_has(&(struct script_token){.begin = command->first->begin, .end = command->end->begin}, part);
-}
-
-/* An assignment has the exit code of its $(...), which often asks a question, as grep -c does. */
-static bool assigns_answer(const struct script_command *command)
-{
-    static const char *const reliable[] = {"$((", "$(date", "`date", "$(hostname", "$(mktemp", "$(pwd"};
-    if (!has_text(command, "$(") && !has_text(command, "`"))
-        return false;
-
-    const bool is_single = command->first + 1 == command->end && !has_text(command, "|");
-    const char *first = strpbrk(command->first->begin, "$`");
-    for (size_t i = 0; is_single && i < sizeof reliable / sizeof *reliable; i++)
-        if (strncmp(first, reliable[i], strlen(reliable[i])) == 0)
-            return false;
-    return true;
-}
-
-/* Such a command fails to say "no", or because there is nothing to do. */
-static bool may_fail_in_good_run(const struct script_command *command)
-{
-    static const char programs[] =
-        " [ [[ cmp diff egrep expr fgrep grep kill killall let ls pgrep pidof ping pkill read"
-        " rmdir test type unlink which ";
-    if (command->name[0] == '\0')
-        return assigns_answer(command);
-    if (script_command_is(command, " mkdir "))
-        return script_find_option(command, 'p') == NULL;
-    if (script_command_is(command, " rm ln "))
-        return script_find_option(command, 'f') == NULL;
-    if (script_command_is(command, programs) || fails_if_idle(command))
-        return true;
-    return !mistake_is_work(command) && (has_text(command, "2>/dev/null") || has_text(command, "2> /dev/null"));
-}
-
-static bool prints_status(const struct script_command *command)
-{
-    return script_command_is(command, " echo printf logger ") && has_text(command, "$?") && !command->is_fallback;
-}
-
-/* Its output matters most after a failure. */
-static bool is_report(const struct script_command *command)
-{
-    if (script_command_is(command, " cat tail "))
-        return command->end->kind != WORD_PIPE && !has_text(command, "<<");
-    if (script_command_is(command, " logger "))
-        return has_text(command, "<") || script_find_option(command, 'f') != NULL;
-    return script_command_is(command, " mail mailx sendmail mutt msmtp ssmtp s-nail ");
-}
-
-/* Whether such a command comes in a later line than some work. */
-static bool follows_work(const struct script *script, bool (*is_wanted)(const struct script_command *))
-{
-    bool has_work = false, is_later = false;
-    SCRIPT_EACH_COMMAND(command, script) {
-        if (is_later && is_wanted(command))
-            return true;
-        has_work |= mistake_is_work(command);
-        is_later |= has_work && command->is_status_dropped;
-    }
-    return false;
-}
-
-static bool has_work_after_failure(const struct review *review)
-{
-    const struct script *script = &review->shell.script;
-    return review->shell.cleanup.count > 0 || follows_work(script, prints_status) || follows_work(script, is_report);
-}
-
-bool mistake_expects_failures(const struct script *script)
-{
-    bool may_fail = false; /* a command of the present pipe */
-    SCRIPT_EACH_COMMAND(command, script) {
-        may_fail |= may_fail_in_good_run(command);
-        const bool would_stop = command->is_status_dropped && !command->is_condition;
-        if (would_stop && (may_fail || is_status_handled(script, command)))
-            return true;
-        may_fail &= command->end->kind == WORD_PIPE;
-    }
-
-    const bool breaks_pipe = script_runs(script, " yes head ");
-    return breaks_pipe || follows_work(script, prints_status) || follows_work(script, is_report);
-}
-
-/* The first command for which `matters` is true, in a line whose exit code is lost. *ret_last ends that line. */
+/* The first command for which `matters` is true, in a line whose exit code is lost. *last ends that line.
+ * The search begins after *last, unless that is NULL. */
 static const struct script_command *find_dropped(const struct review *review,
                                                  bool (*matters)(const struct review *, const struct script_command *),
-                                                 const struct script_command **ret_last)
+                                                 const struct script_command **last)
 {
     const struct script *script = &review->shell.script;
     const struct script_command *found = NULL;
     if (strpbrk(script->text, ";\n") == NULL)
         return NULL;
 
-    SCRIPT_EACH_COMMAND(command, script) {
+    for (const struct script_command *command = script_next(script, *last); command != NULL;
+         command = script_next(script, command)) {
         if (found == NULL && matters(review, command))
             found = command;
         if (script_token_is(command->end, " && | |& "))
@@ -309,7 +253,7 @@ static const struct script_command *find_dropped(const struct review *review,
         const bool is_lost = has_status && !is_retried && !is_status_handled(script, command);
         const bool is_mistake = found != NULL && is_lost && !fails_if_idle(command);
         if (is_mistake) {
-            *ret_last = command;
+            *last = command;
             return found;
         }
         found = NULL;
@@ -320,7 +264,83 @@ static const struct script_command *find_dropped(const struct review *review,
 static bool is_work_of_line(const struct review *review, const struct script_command *command)
 {
     const bool replaces_shell = script_token_is(command->first, " exec ");
-    return !replaces_shell && mistake_matters(review, command) && !mistake_is_setup_or_cleanup(review, command);
+    return !replaces_shell && mistake_matters(review, command);
+}
+
+/* Whether a test decides if the command runs, as in "test -e new && import". That test fails in a good run. */
+static bool follows_guard(const struct script *script, const struct script_command *command)
+{
+    for (; command > script->commands && script_token_is(command[-1].end, " && | |& "); command--)
+        if (command[-1].is_negated ||
+            script_command_is(command - 1, " [ [[ test grep pgrep pidof ping cmp diff which type command "))
+            return true;
+    return false;
+}
+
+/* Whether "|| failed=$?" after `last` changes no other command, and the variable reaches the end of the script. */
+static bool can_save_status(const struct script *script, const struct script_command *last)
+{
+    for (const struct script_token *token = script->tokens; token < last->first; token++) {
+        if (token->closing == NULL || token->closing < last->end)
+            continue;
+        const bool reads_pipe = token > script->tokens && token[-1].kind == WORD_PIPE;
+        const bool runs_beside = token->after != NULL && script_token_is(token->after, " | |& & ");
+        const bool is_subshell = token->kind == WORD_GROUP || reads_pipe || runs_beside;
+        if (is_subshell)
+            return false;
+    }
+
+    const struct script_command *next = script_next(script, last);
+    if (script_token_has(&(struct script_token){.begin = last->end->begin, .end = next->end->begin}, "$?"))
+        return false;
+    for (; next != NULL; next = script_next(script, next)) {
+        const bool exits_with_failure = next->is_fallback && script_find_argument(next, " 0 ") == NULL;
+        if (script_token_is(next->first, " exec ") || (script_command_is(next, " exit ") && !exits_with_failure))
+            return false;
+    }
+    return true;
+}
+
+/* Appends the script from *copied up to `place`, and then the text. */
+static void insert_text(const char **copied, const char *place, const char *text, struct buffer *out)
+{
+    buffer_append(out, *copied, (size_t)(place - *copied));
+    buffer_append_string(out, text);
+    *copied = place;
+}
+
+/* Turns "a; b" into "a || failed=$?; b; exit ${failed:-$?}". Other scripts than one plain line get the general form. */
+static void fix_dropped(const struct review *review, struct mistake *out)
+{
+    const struct script *script = &review->shell.script;
+    const struct script_command *final = &script->commands[script->command_count - 1], *last = NULL;
+    bool is_plain = strchr(script->text, '\n') == NULL && !final->is_nested && !script_token_is(final->end, " & ");
+
+    auto_buffer struct buffer line = {.limit = (size_t)2 * SCRIPT_BYTES_MAX};
+    const char *copied = script->text;
+    for (const struct script_command *work = find_dropped(review, is_work_of_line, &last); work != NULL;
+         work = find_dropped(review, is_work_of_line, &last)) {
+        if (!can_save_status(script, last)) {
+            mistake_only_explain(remedy_by_hand, out);
+            return;
+        }
+
+        while (work > script->commands && work[-1].end->kind == WORD_PIPE)
+            work--;
+        const bool is_guarded = follows_guard(script, work);
+        is_plain &= !work->is_nested && !last->is_nested && !work->is_negated;
+        if (is_guarded)
+            out->general_fix = "{ COMMAND || failed=$?; }";
+        insert_text(&copied, work->first->begin, is_guarded ? "{ " : "", &line);
+        insert_text(&copied, last->end[-1].end, is_guarded ? " || failed=$?; }" : " || failed=$?", &line);
+    }
+    if (!is_plain || review->config == NULL) /* the text after "sh -c" is no line of the job */
+        return;
+
+    insert_text(&copied, final->end[-1].end, "; exit ${failed:-$?}", &line);
+    mistake_fix_line(review, script->text, copied, line.data, out);
+    if (mistake_has_own_fix(review, out))
+        out->remedy = "to change only the exit code, write";
 }
 
 bool finds_line_hides_failure(const struct review *review, struct mistake *out)
@@ -328,38 +348,13 @@ bool finds_line_hides_failure(const struct review *review, struct mistake *out)
     if (review->shell.has_errexit)
         return false;
 
-    const struct script_command *last;
+    const struct script_command *last = NULL;
     const struct script_command *command = find_dropped(review, is_work_of_line, &last);
     if (command == NULL)
         return false;
 
     mistake_name_command(review, command, out);
-    if (follows_work(&review->shell.script, prints_status)) {
-        mistake_only_explain(
-            "stopping would skip the command that prints $?, so save the exit code in a variable, print that, and exit with it at the end",
-            out);
-    } else if (review->shell.cleanup.count > 0) {
-        mistake_keep_cleanup(review, out);
-    } else if (follows_work(&review->shell.script, is_report)) {
-        out->remedy =
-            "so that the later report still runs, end the script with `exit ${failed:-0}`, and write each command that must succeed as";
-        out->general_fix = "COMMAND || failed=$?";
-    } else if (has_idle_failure(&review->shell.script)) {
-        out->remedy =
-            "a command such as git commit fails if nothing has changed, so leave that one, and write each other command as";
-        out->general_fix = "COMMAND || exit";
-    } else if (mistake_expects_failures(&review->shell.script)) {
-        out->remedy = "strict would also stop at failures that this script expects, so write";
-        out->general_fix = "COMMAND || exit";
-    } else if (review->shell.is_line) {
-        out->remedy = "begin the command with";
-        out->general_fix = "set -e;";
-    } else if (review->shell.is_argv) {
-        out->remedy = "begin the script after -c with";
-        out->general_fix = "set -e;";
-    } else if (mistake_is_script_file(command)) {
-        out->remedy = remedy_for_file;
-    }
+    fix_dropped(review, out);
     return true;
 }
 
@@ -377,30 +372,46 @@ bool finds_and_hides_failure(const struct review *review, struct mistake *out)
     if (!review->shell.has_errexit)
         return false;
 
-    const struct script_command *last;
+    const struct script_command *last = NULL;
     const struct script_command *command = find_dropped(review, is_work_before_and, &last);
     if (command == NULL || last->end->kind == WORD_GROUP) /* a subshell that fails does stop the script */
         return false;
 
     mistake_name_command(review, command, out);
-    if (mistake_awaits_cleanup(review, command))
-        out->remedy = remedy_before_cleanup;
+    mistake_name_skipped(review, last, out);
     mistake_fix_line(review, last->end[-1].end, last->end[-1].end, " || exit", out);
     return true;
+}
+
+/* After any other program, a request is the ping of a monitoring service, and not a second try. */
+static bool only_reports(const struct script_command *report, const struct script_command *work)
+{
+    if (script_command_is(report, " curl wget "))
+        return !script_command_is(work, " curl wget ");
+    return script_command_is(report, " echo printf logger mail mailx ");
 }
 
 bool finds_or_hides_failure(const struct review *review, struct mistake *out)
 {
     const struct script *script = &review->shell.script;
     SCRIPT_EACH_COMMAND(command, script) {
+        if (!mistake_is_work(command))
+            continue;
+
+        /* As in "work && echo ok || echo failed". */
         const struct script_command *report = script_next(script, command);
-        if (report == NULL || command->end->kind != WORD_ELSE || !mistake_is_work(command))
+        if (report != NULL && script_token_is(command->end, " && ") && only_reports(report, command))
+            report = script_next(script, report);
+        if (report == NULL || report[-1].end->kind != WORD_ELSE)
             continue;
 
         const struct script_command *last = script_end_of_pipe(script, report);
-        const bool only_reports = script_command_is(report, " echo printf logger mail mailx ");
-        if (!only_reports || script_next(script, last) != NULL)
+        if (!only_reports(report, command) || script_next(script, last) != NULL)
             continue;
+        if (command->is_nested) /* exit would end a loop */
+            mistake_only_explain(remedy_by_hand, out);
+        if (follows_guard(script, command))
+            buffer_append_string(&out->effect, "; the run then also fails if the test before && is false");
 
         const char *begin = report->first->begin, *end = last->end[-1].end;
         auto_buffer struct buffer failing = {.limit = SCRIPT_BYTES_MAX};
@@ -441,8 +452,7 @@ bool finds_unchecked_cd(const struct review *review, struct mistake *out)
             continue;
 
         mistake_name_command(review, command, out);
-        if (mistake_awaits_cleanup(review, cd))
-            out->remedy = remedy_before_cleanup;
+        mistake_name_skipped(review, cd, out);
         mistake_fix_line(review, cd->end[-1].end, cd->end[-1].end, " || exit", out);
         return true;
     }
@@ -501,8 +511,7 @@ bool finds_background_command(const struct review *review, struct mistake *out)
             continue;
 
         const bool ends_line = token[1].kind == WORD_END || script_token_is(token + 1, " \n ) ");
-        const char *separator = script_token_is(token + 1, " done fi } ") ? ";" : " &&";
-        mistake_fix_line(review, token[-1].end, token->end, ends_line ? "" : separator, out);
+        mistake_fix_line(review, token[-1].end, token->end, ends_line ? "" : ";", out);
         return true;
     }
     return false;

@@ -11,7 +11,7 @@ enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = 240 };
 /* Most jobs are one simple command, for which the later targets save the time of their checks. */
 enum target { ANY_JOB, HTTP_JOB, SHELL_JOB, VALID_SCRIPT, SEVERAL_COMMANDS, TARGET_COUNT };
 
-/* The message is "SUBJECT CONSEQUENCE; REMEDY `FIX` [CODE]". */
+/* The message is "SUBJECT CONSEQUENCE; REMEDY `FIX`EFFECT [CODE]". */
 struct check {
     const char *code; /* jobs and programs refer to it, so it never changes */
     mistake_check *finds;
@@ -49,13 +49,14 @@ static const struct check checks[] = {
     {CHECK(pipe_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because only the last program of a pipe counts", "set", "strict: true"},
     {CHECK(line_hides_failure), SEVERAL_COMMANDS, NULL,
-     "can fail while the run succeeds, because only the last command counts", "set", "strict: true"},
+     "can fail while the run succeeds, because only the last command counts",
+     "end the script with `exit ${failed:-$?}`, and write each command that must succeed as", "COMMAND || failed=$?"},
     {CHECK(and_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the script continues, because strict and set -e ignore a failure before &&", "write",
      "FIRST && SECOND || exit"},
     {CHECK(or_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because the message after || succeeds", "write",
-     "COMMAND || { echo failed; exit 1; }"},
+     "COMMAND || { MESSAGE; exit 1; }"},
     {CHECK(shell_hides_failure), VALID_SCRIPT, NULL,
      "can fail while the run succeeds, because -c starts another shell, in which only the last program counts even with "
      "strict", "use bash with pipefail, as in", "bash -o pipefail -c '...'"},
@@ -68,9 +69,6 @@ static const struct check checks[] = {
     {CHECK(guard_hides_failure), SHELL_JOB, "/guarded",
      "also counts a failure of the work as a success, if the work exits with 1 and prints nothing or logs to a file",
      "set", "guarded: false"},
-    {CHECK(cleanup_skipped), SEVERAL_COMMANDS, NULL,
-     "can fail, and strict or set -e then skips the cleanup, such as start after stop or umount after mount", "write",
-     "trap 'LAST COMMAND' EXIT"},
     {CHECK(filter_fails_run), SEVERAL_COMMANDS, NULL,
      "grep -v fails if it prints no line, so a good run can fail", "write", "COMMAND | { grep ... || [ $? = 1 ]; }"},
     {CHECK(unchecked_cd), SEVERAL_COMMANDS, NULL,
@@ -166,6 +164,9 @@ static bool is_code(const char *text)
         if (strcmp(checks[i].code, text) == 0)
             return true;
 
+    if (strcmp(text, "cleanup_skipped") == 0) /* released versions had this check */
+        return true;
+
     /* model/effects/values.c gives this advice, because it knows the values and the other jobs. */
     return strcmp(text, "value_not_expanded") == 0 || strcmp(text, "output_may_be_missing") == 0;
 }
@@ -228,6 +229,13 @@ bool mistakes_fits_log(const char *text)
     return strpbrk(text, "\"\\\t\n") == NULL;
 }
 
+bool mistake_has_own_fix(const struct review *review, const struct mistake *mistake)
+{
+    if (mistake->fix.size == 0 || mistake->fix.failed != STATUS_OK)
+        return false;
+    return !review->shell.is_line || mistakes_fits_log(mistake->fix.data); /* only the log shows advice for a crontab */
+}
+
 static void report(const struct review *review, const struct check *check, const struct mistake *mistake,
                    struct warnings *warnings)
 {
@@ -236,10 +244,7 @@ static void report(const struct review *review, const struct check *check, const
         warning.field = review->shell.is_argv ? "/config/argv" : "/config/command";
     if (mistake->general_fix != NULL)
         warning.fix = mistake->general_fix;
-    bool has_own_fix = mistake->fix.size > 0 && mistake->fix.failed == STATUS_OK;
-    if (has_own_fix && review->shell.is_line) /* only the log shows advice for a crontab */
-        has_own_fix = mistakes_fits_log(mistake->fix.data);
-    if (has_own_fix) {
+    if (mistake_has_own_fix(review, mistake)) {
         warning.fix = mistake->fix.data;
         warning.fix_line = mistake->fix_line;
     }
@@ -258,8 +263,8 @@ static void report(const struct review *review, const struct check *check, const
                      check->code);
         return;
     }
-    warnings_put(warnings, &warning, "%s%s; %s `%s` [%s]", front.size > 0 ? front.data : "", consequence, remedy,
-                 warning.fix, check->code);
+    warnings_put(warnings, &warning, "%s%s; %s `%s`%s [%s]", front.size > 0 ? front.data : "", consequence, remedy,
+                 warning.fix, mistake->effect.size > 0 ? mistake->effect.data : "", check->code);
 }
 
 void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
@@ -278,13 +283,15 @@ void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
         if (!applies[check->target])
             continue;
 
-        struct mistake mistake = {.subject.limit = SUBJECT_BYTES_MAX, .fix.limit = FIX_BYTES_MAX};
+        struct mistake mistake = {
+            .subject.limit = SUBJECT_BYTES_MAX, .fix.limit = FIX_BYTES_MAX, .effect.limit = FIX_BYTES_MAX};
         if (check->finds(&review, &mistake))
             report(&review, check, &mistake, warnings);
-        if (mistake.subject.data == NULL && mistake.fix.data == NULL)
+        if (mistake.subject.data == NULL && mistake.fix.data == NULL && mistake.effect.data == NULL)
             continue;
         buffer_deinit(&mistake.subject);
         buffer_deinit(&mistake.fix);
+        buffer_deinit(&mistake.effect);
     }
     script_deinit(&review.shell.script);
 

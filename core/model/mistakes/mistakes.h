@@ -17,6 +17,14 @@ enum mistakes_source {
     MISTAKES_IN_ESCAPED_CRONTAB, /* % needs a backslash */
 };
 
+/* The shells of the machine that runs a job. */
+enum mistakes_shells {
+    MISTAKES_HAS_BASH,
+    MISTAKES_ONLY_BUSYBOX, /* its sh has pipefail, and some other features of bash */
+    MISTAKES_ONLY_SH,
+};
+enum mistakes_shells mistakes_find_local_shells(void); /* looks at /bin */
+
 struct mistakes_job {
     enum mistakes_source source;
     const cJSON *input;  /* with its short forms expanded */
@@ -27,6 +35,7 @@ struct mistakes_job {
     bool is_blind; /* the advice must not depend on stored secrets */
     /* For a crontab: the value that its commands get from the node, or NULL. Optional. */
     const char *(*inherited)(const char *name);
+    enum mistakes_shells (*find_shells)(void); /* NULL: the machine is not known, and probably has bash */
 };
 
 /* Whether the log shows the text without escapes, so that it can be pasted from there. */

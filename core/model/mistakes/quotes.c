@@ -71,13 +71,35 @@ static bool stands_alone(const struct script *script, const struct script_comman
     return begin == script->text || isspace((unsigned char)begin[-1]);
 }
 
-void mistake_name_command(const struct review *review, const struct script_command *command, struct mistake *out)
+static const char *shown_name(const struct review *review, const struct script_command *command)
 {
     const char *end = command->name;
     while (isalnum((unsigned char)*end) || (*end != '\0' && strchr("._-", *end) != NULL))
         end++;
 
     const bool is_plain = *end == '\0' && end > command->name && stands_alone(&review->shell.script, command);
+    return is_plain ? command->name : "a program";
+}
+
+void mistake_name_command(const struct review *review, const struct script_command *command, struct mistake *out)
+{
     out->at = command->first->begin;
-    buffer_append_string(&out->subject, is_plain ? command->name : "a program");
+    buffer_append_string(&out->subject, shown_name(review, command));
+}
+
+void mistake_name_skipped(const struct review *review, const struct script_command *command, struct mistake *out)
+{
+    enum { NAMES_MAX = 3 };
+    const struct script *script = &review->shell.script;
+    buffer_append_string(&out->effect, "; a failure then skips the rest, even a cleanup");
+
+    int count = 0;
+    for (command = script_next(script, command); command != NULL && count <= NAMES_MAX;
+         command = script_next(script, command)) {
+        if (command->name[0] == '\0')
+            continue;
+        buffer_append_string(&out->effect, count == 0 ? ": " : ", ");
+        buffer_append_string(&out->effect, count == NAMES_MAX ? "..." : shown_name(review, command));
+        count++;
+    }
 }

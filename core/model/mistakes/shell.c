@@ -1,4 +1,7 @@
 /* Finds the script of a job, and the shell and options with which the shell executor runs it. */
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
@@ -80,7 +83,6 @@ void job_shell_read_text(const char *text, struct job_shell *shell)
 {
     script_read(text, &shell->script);
     shell->is_elaborate = mistake_is_elaborate(&shell->script);
-    script_cleanup_find(&shell->script, &shell->cleanup);
 
     SCRIPT_EACH_COMMAND(command, &shell->script) {
         if (script_command_is(command, " trap ") && script_find_argument(command, " ERR ") != NULL)
@@ -91,4 +93,25 @@ void job_shell_read_text(const char *text, struct job_shell *shell)
         script_apply_set(command, &options);
         add_options(&options, shell);
     }
+}
+
+enum mistakes_shells mistakes_find_local_shells(void)
+{
+    if (access("/bin/bash", X_OK) == 0)
+        return MISTAKES_HAS_BASH;
+
+    struct stat shell, busybox;
+    if (stat("/bin/sh", &shell) != 0)
+        return MISTAKES_ONLY_SH;
+    if (stat("/bin/busybox", &busybox) != 0)
+        return MISTAKES_ONLY_SH;
+    const bool is_same = shell.st_dev == busybox.st_dev && shell.st_ino == busybox.st_ino;
+    return is_same ? MISTAKES_ONLY_BUSYBOX : MISTAKES_ONLY_SH;
+}
+
+enum mistakes_shells mistake_find_shells(const struct review *review)
+{
+    if (review->job->find_shells == NULL)
+        return MISTAKES_HAS_BASH;
+    return review->job->find_shells();
 }

@@ -37,6 +37,8 @@ bool finds_bash_redirect(const struct review *review, struct mistake *out)
     for (const struct script_token *token = review->shell.script.tokens; token->kind != WORD_END; token++) {
         if (strncmp(token->text, "&>", 2) != 0 || script_token_is(token, " &>1 "))
             continue;
+        if (token->text[2] != '>' && mistake_find_shells(review) == MISTAKES_ONLY_BUSYBOX)
+            continue;
 
         auto_buffer struct buffer portable = {.limit = SCRIPT_BYTES_MAX};
         buffer_appendf(&portable, "%.*s 2>&1", (int)(token->end - token->begin - 1), token->begin + 1);
@@ -158,10 +160,29 @@ static const char *bash_in_expansion(const char *dollar)
     return is_substring || has_operator ? "this form of ${...}" : NULL;
 }
 
-static bool report_bash(const char *at, const char *feature, struct mistake *out)
+static bool is_in_busybox(const char *feature)
+{
+    static const char *const features[] = {"source",   "let",          "[[",      "the keyword function",
+                                           "pipefail", "== in a test", "echo -e", "$'...'",
+                                           "$RANDOM",  "$HOSTNAME"};
+    for (size_t i = 0; i < sizeof features / sizeof *features; i++)
+        if (strcmp(feature, features[i]) == 0)
+            return true;
+    return false;
+}
+
+static bool report_bash(const struct review *review, const char *at, const char *feature, struct mistake *out)
 {
     if (feature == NULL)
         return false;
+
+    const enum mistakes_shells shells = mistake_find_shells(review);
+    if (shells == MISTAKES_ONLY_BUSYBOX && is_in_busybox(feature))
+        return false;
+    if (shells != MISTAKES_HAS_BASH) {
+        out->consequence = "is a feature of bash, and may not work in /bin/sh";
+        mistake_only_explain("this machine has no /bin/bash, so write the command without that feature", out);
+    }
     out->at = at;
     buffer_append_string(&out->subject, feature);
     return true;
@@ -186,7 +207,7 @@ static bool report_bash_variable(const struct review *review, struct mistake *ou
         assignment[size] = '=';
         if (json_get(json_get(review->config, "env"), name + 1) != NULL || strstr(script->text, assignment) != NULL)
             return false;
-        return report_bash(at, name, out);
+        return report_bash(review, at, name, out);
     }
     return false;
 }
@@ -205,17 +226,17 @@ bool finds_bash_syntax(const struct review *review, struct mistake *out)
         buffer_append_string(&out->fix, "/bin/bash");
     }
 
-    if (report_bash(script->bash_at, script->bash_syntax, out))
+    if (report_bash(review, script->bash_at, script->bash_syntax, out))
         return true;
     SCRIPT_EACH_COMMAND(command, script) {
-        if (report_bash(command->first->begin, bash_in_command(command), out))
+        if (report_bash(review, command->first->begin, bash_in_command(command), out))
             return true;
     }
     for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++)
-        if (report_bash(token->begin, bash_in_token(token), out))
+        if (report_bash(review, token->begin, bash_in_token(token), out))
             return true;
     for (uint32_t i = 0; i < script->dollar_count; i++)
-        if (report_bash(script->dollars[i], bash_in_expansion(script->dollars[i]), out))
+        if (report_bash(review, script->dollars[i], bash_in_expansion(script->dollars[i]), out))
             return true;
     return report_bash_variable(review, out);
 }

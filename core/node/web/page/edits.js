@@ -35,7 +35,6 @@ const withCommand = (job, command) => withValue(job, ["config", "command"], comm
 /** The fix of these warnings can be a setting such as "strict: true". Each has the path of that setting. */
 const SETTINGS = {
   pipe_hides_failure: ["config", "strict"],
-  line_hides_failure: ["config", "strict"],
   either_day: ["day_match"],
   backoff_capped: ["retry_policy", "max_interval"],
   timeout_before_grace: ["timeout"],
