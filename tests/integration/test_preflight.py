@@ -8,6 +8,7 @@ import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import unittest
@@ -133,7 +134,29 @@ class Differential(CtlCase):
             for form in ("sudo --new a @", "chroot /srv @", "sudo $OPTIONS @", "eval @", "echo $(@)", "sudo only-in-its-path @", "sudo -i ./relative @",
                          "su -c ./relative - ann", f"{root}/nice @"):
                 self.assertEqual(results(form), ["unknown"] * 2, form)
-            self.assertEqual(results("xargs -r @"), ["ok", "unknown"])
+            self.assertEqual(results("xargs -r @"), ["unknown", "unknown"])
+
+    def test_a_file_among_the_arguments_is_found_or_named(self):
+        with tempfile.TemporaryDirectory() as root:
+            for name in "java uv run-parts wrap python3 env su docker tar good good.py good.jar".split():
+                stand_in(Path(root, name))
+
+            def place(command):
+                return check(self.node, command=command, cwd=root, env={"PATH": root})["places"][0]
+
+            for form in ("java -Xmx1g -jar @.jar", "uv run @.py", "uv run python3 -u @.py", "run-parts --report ./@", f"wrap --id 7 {root}/@"):
+                good, gone = (place(form.replace("@", name)) for name in ("good", "gone"))
+                self.assertEqual((good["result"], gone["result"]), ("ok", "unknown"), form)
+                self.assertIn(f"{root}/gone", gone["message"])
+            for command in ("python3 -m gone", "uv run gone", "env -S 'python3 gone.py'", "env -C /gone good", "PATH=/gone good", "su --command=gone ann",
+                            "su ann --command=gone", "docker exec app gone", "cd $APP && ./good", "cd $APP && ./gone"):
+                found = place(command)
+                self.assertEqual((found["result"], root in found["message"]), ("unknown", False), command)
+            self.assertEqual([place(command)["result"] for command in ("tar cf /new.tar .", "python3 -m a | gone")], ["ok", "cannot_start"])
+
+    def test_a_traceback_in_a_success_gets_a_warning(self):
+        self.node.create(name="scrape", schedule="@manually", command=f"{sys.executable} -c '1/0'; true")
+        self.assertIn("Python printed a traceback", "".join(self.ctl("job", "trigger", "scrape", "--wait")))
 
     def test_a_script_in_a_group_or_behind_an_interpreter(self):
         with tempfile.TemporaryDirectory() as root:

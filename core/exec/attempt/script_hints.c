@@ -17,7 +17,7 @@ enum {
 };
 
 #define LACKS_INTERPRETER "if the file exists, its #! line has a Windows line ending or names a missing interpreter"
-#define CONTINUED ", but continued; see the output; `set -e` in the script makes such a run fail"
+#define CONTINUED ", but continued; see the output; `set -e` in the script makes such a run fail, and skips the rest"
 
 static const char is_php[] = "the shell has read a PHP file; write php before its path";
 static const char has_crlf[] = "the script has Windows line endings; convert it with dos2unix";
@@ -31,6 +31,7 @@ static const char needs_terminal[] =
     "a program needs a terminal, which a job does not have; see the output, and for docker remove -t";
 static const char skipped_command[] = "the shell did not find a command" CONTINUED;
 static const char skipped_file[] = "the shell could not use a file or directory" CONTINUED;
+static const char has_traceback[] = "Python printed a traceback, but the exit code was 0; see the output";
 
 /* The first match of a table counts, even if its text is NULL. A table ends with a NULL pattern. */
 struct hint {
@@ -111,6 +112,9 @@ static const char *warning_of_line(const char *line)
         {"cd: can't cd to *", skipped_file},
         {NULL, NULL},
     };
+
+    if (strcmp(line, "Traceback (most recent call last):") == 0)
+        return has_traceback;
 
     const char *complaint = complaint_of(line);
     return complaint[0] != '\0' ? match(complaints, complaint) : match(terminal_hints, line);

@@ -144,6 +144,7 @@ static void stamp_env_file(const struct probe_subject *subject, struct buffer *o
 void probe_write(const struct probe_subject *subject, struct buffer *out)
 {
     buffer_append_string(out, probe_functions);
+    buffer_append_string(out, probe_argument_functions);
     buffer_append_string(out, subject->wants_script_time ? probe_stamp_functions : "");
     if (subject->wants_script_time && subject->env_file != NULL)
         stamp_env_file(subject, out);
@@ -154,13 +155,14 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
         buffer_append_string(out, "${first:+\"; also, $first\"}\n");
     }
     if (!subject->wants_script_time)
-        buffer_append_string(out, "code=11; [ -z \"$first\" ] || report \"$first\"\n");
+        buffer_append_string(out, "code=11; first=${first:-$unchecked}; [ -z \"$first\" ] || report \"$first\"\n");
     buffer_append_string(out, "exit 0\n");
 }
 
 void probe_begin_screening(struct buffer *out)
 {
     buffer_append_string(out, probe_functions);
+    buffer_append_string(out, probe_argument_functions);
     buffer_append_string(out, probe_screening_functions);
 }
 

@@ -26,6 +26,7 @@ struct checking {
     struct plan plan;
     cJSON *status; /* of the cluster */
     cJSON *results;
+    bool has_good_command;
 };
 
 static bool is_text(const cJSON *value, const char *text)
@@ -397,6 +398,7 @@ static int check_item(struct checking *checking, const struct plan_entry *entry)
         add(result, "problems", "the server does not accept it");
     if (result != NULL)
         (void)cJSON_AddStringToObject(result, "result", name_result(result));
+    checking->has_good_command |= json_has_string(result, "result", "ok") && json_has_string(job, "executor", "shell");
     int shown = result != NULL ? show_result(checking->invocation, result) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK || item->kind != KIND_JOB)
         return code;
@@ -413,6 +415,8 @@ static int check_items(struct checking *checking)
         int one = check_item(checking, &checking->plan.entries[i]);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
     }
+    if (checking->has_good_command && invocation->format == FORMAT_TABLE)
+        complain(NULL, "checked the user, directory, programs and scripts, but not what these programs start");
     int shown = invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML
                     ? invocation_show(invocation, answer)
                     : EXIT_CODE_OK;

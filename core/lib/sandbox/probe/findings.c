@@ -27,7 +27,7 @@ void probe_write_call(const struct reading *r, const char *function, bool is_cer
     buffer_append_char(r->out, '\n');
 }
 
-static void write_path(struct buffer *out, const struct script_token *word)
+void probe_write_path(struct buffer *out, const struct script_token *word)
 {
     buffer_append_string(out, word->has_tilde ? " \"$HOME\"" : " ");
     command_append_quoted(out, word->value + word->has_tilde);
@@ -84,7 +84,7 @@ static void on_fallback(void *arg, const struct script_token *word)
         command_is_among(word->value, PROBE_BUILT_IN) || command_is_among(word->value, PROBE_KEYWORDS);
     if (probe_is_literal(word) && !is_part_of_shell) {
         buffer_append_string(out, "search -x");
-        write_path(out, word);
+        probe_write_path(out, word);
         buffer_append_string(out, " && ");
     }
     buffer_append_string(out, "has_fallback; ");
@@ -117,6 +117,22 @@ static bool is_same_file(const struct reading *r, const char *function, const st
     return !r->has_other_directory;
 }
 
+/* For a word that may mean another file for the command. Says what the check leaves open. */
+static bool can_guess_file(const struct reading *r, const char *function, const struct script_token *word)
+{
+    const bool is_searched = strchr(word->value, '/') == NULL && strcmp(function, "program") == 0;
+    if (!is_searched) {
+        probe_give_up(
+            r, "the check did not look at a relative path, because its directory is known only when the command runs");
+        return false;
+    }
+
+    const bool may_change_path = r->has_other_path || (r->traits & WRAPPER_MOVES) != 0;
+    if (may_change_path && wrapping_begin(word->value).wrapper == NULL)
+        probe_note_unchecked(r, "the check looked for programs in the job's PATH, but the command may change PATH");
+    return true;
+}
+
 void probe_look_at_file(const struct reading *r, const char *function, const struct script_token *word, bool is_work)
 {
     static const char hidden[] = " (the job hides this failure, so its run may count as a success)";
@@ -129,6 +145,9 @@ void probe_look_at_file(const struct reading *r, const char *function, const str
     const bool may_appear = r->is_blind || is_own;
 
     const bool is_same = is_same_file(r, function, word);
+    if (!is_same && !can_guess_file(r, function, word))
+        return;
+
     const bool is_needed = is_same && !r->is_optional && (r->traits & WRAPPER_REPEATS) == 0;
 
     if (may_appear)
@@ -150,7 +169,7 @@ void probe_look_at_file(const struct reading *r, const char *function, const str
     if ((r->traits & WRAPPER_CHANGES_USER) != 0 && is_same)
         function = "foreign";
     buffer_append_string(r->out, function);
-    write_path(r->out, word);
+    probe_write_path(r->out, word);
     buffer_append_char(r->out, '\n');
 }
 

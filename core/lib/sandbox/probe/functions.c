@@ -74,6 +74,12 @@ const char probe_functions[] =
     "  [ -z \"$why\" ] || say \"correct the syntax of the command: ${why%%'\n'*}\"\n"
     "}\n";
 
+/* For arguments.c. */
+const char probe_argument_functions[] =
+    "unchecked=\n"
+    "note() { unchecked=${unchecked:-$1}; }\n"
+    "argument() { whole \"$2\"; [ -e \"$path\" ] || note \"the check did not find $path, which $1 may need\"; }\n";
+
 const char probe_stamp_functions[] =
     "stamp() { printf %s \"$(command -p stat -L -c '%.3Y %n // -%.3Z %n // ' \"$1\" 2>/dev/null)\"; }\n"
     "say() { exit 0; }\n";

@@ -55,12 +55,17 @@ static void look_at_script(const struct reading *r, const struct script_call *ca
     }
 
     const struct interpreter *interpreter = find_interpreter(call->name);
-    if (interpreter == NULL)
+    if (interpreter == NULL) {
+        if (call->wrapping.wrapper == NULL)
+            probe_look_at_arguments(r, call);
         return;
+    }
 
     const struct script_token *argument = script_next_word(call->command, call->program);
     while (argument != NULL && is_switch(argument, interpreter->switches))
         argument = script_next_word(call->command, argument);
+    if (argument != NULL && strcmp(argument->value, "-m") == 0)
+        probe_note_unchecked(r, "the check found the interpreter, but did not look for the module after -m");
     if (argument == NULL || command_is_among(argument->value, interpreter->instead))
         return;
 
@@ -116,6 +121,11 @@ static void enter_wrapper(struct reading *r, const struct script_call *call)
         r->lock_file = call->operand->value;
     if (call->text != NULL && script_next_word(call->command, call->text) != NULL)
         r->traits |= WRAPPER_MOVES; /* su also takes --login after the script */
+
+    if ((traits & WRAPPER_REPEATS) != 0)
+        probe_note_unchecked(r, "the check did not look at the files that xargs reads or passes on");
+    if ((traits & (WRAPPER_MOVES | WRAPPER_CHANGES_USER)) == WRAPPER_MOVES)
+        probe_note_unchecked(r, "the check did not look at the directory or the variables that a wrapper sets");
 
     if (!is_of_system(call->program->value))
         r->traits |= WRAPPER_UNKNOWN;

@@ -50,12 +50,13 @@ static inline bool begins_with(const char *text, const char *prefix)
 
 /* --- functions.c --- */
 
-extern const char probe_functions[], probe_stamp_functions[], probe_screening_functions[];
+extern const char probe_functions[], probe_argument_functions[], probe_stamp_functions[], probe_screening_functions[];
 
 /* --- findings.c; `function` is one of functions.c --- */
 
 void probe_write_certainty(const struct reading *r, bool is_certain, const char *doubt);
 void probe_write_call(const struct reading *r, const char *function, bool is_certain, const char *argument);
+void probe_write_path(struct buffer *out, const struct script_token *word);
 void probe_give_up(const struct reading *r, const char *why);
 bool probe_is_literal(const struct script_token *word);
 /* `is_work`: the file is the program or script that does the work of the command. */
@@ -71,6 +72,13 @@ bool probe_ends_with_failure(const struct script_token *group); /* as "{ echo fa
 bool probe_is_failing_exit(const struct reading *r, const struct script_token *first);
 bool probe_is_decisive(const struct reading *r,
                        const struct script_token *first); /* whether its failure fails the list */
+
+/* --- arguments.c --- */
+
+/* Makes the result unknown unless there is another finding. Unlike probe_give_up, it leaves later findings certain. */
+void probe_note_unchecked(const struct reading *r, const char *why);
+/* For a program that is neither a known wrapper nor an interpreter. */
+void probe_look_at_arguments(const struct reading *r, const struct script_call *call);
 
 /* --- programs.c --- */
 
