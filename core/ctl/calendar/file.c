@@ -6,12 +6,13 @@
 #include <string.h>
 
 #include "ctl/calendar/icalendar_file.h"
+#include "ctl/calendar/table_row.h"
 #include "ctl/manifest/manifest.h"
 #include "lib/base/clock.h"
 #include "lib/base/encoding.h"
 #include "lib/base/limits.h"
 
-enum { DATE_SIZE = 10, YEARLY_SIZE = 5, LINE_SIZE = 512 };
+enum { DATE_SIZE = 10, YEARLY_SIZE = 5, LINE_SIZE = TABLE_ROW_SIZE, TITLE_ROWS_MAX = 16 };
 enum { WORDS_MAX = CALENDAR_DAYS_MAX + CALENDAR_WEEKLY_MAX + CALENDAR_PERIODS_MAX };
 
 /* The next line that is not empty, without its comment and the spaces around it; size 0 at the end. */
@@ -23,7 +24,7 @@ static struct bytes next_line(struct bytes *text)
         while (at < end && isspace((unsigned char)*at))
             at++;
         const char *begin = at, *last = at;
-        for (bool is_comment = false; at < end && *at != '\n'; at++) {
+        for (bool is_comment = false; at < end && *at != '\n' && *at != '\r'; at++) {
             is_comment |= *at == '#';
             last = is_comment || isspace((unsigned char)*at) ? last : at + 1;
         }
@@ -52,9 +53,26 @@ static void copy_line(struct bytes line, char out[LINE_SIZE])
                    (const char *)line.data);
 }
 
+/* As next_line, but it also skips the empty rows and the rules of a table, such as ";;" and "---,---". */
+static struct bytes next_row(struct bytes *text, char out[LINE_SIZE])
+{
+    struct bytes line;
+    do {
+        line = next_line(text);
+        copy_line(line, out);
+    } while (line.size > 0 && strspn(out, ",;|\t \"-=_+`") == line.size);
+    return line;
+}
+
 static bool is_header(const char *line)
 {
-    return strpbrk(line, ":{[0123456789") == NULL && strcasestr(line, "date") != NULL;
+    static const char *const words[] = {"date", "datum", "data", "dato", "fecha"};
+    if (strpbrk(line, ":{[0123456789") != NULL)
+        return false;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasestr(line, words[i]) != NULL)
+            return true;
+    return false;
 }
 
 /* A title, such as "Holidays 2027", has no part of a document or of a day. */
@@ -62,24 +80,6 @@ static bool is_title(const char *line)
 {
     const char *first = line + (*line == '"');
     return isalpha((unsigned char)*first) && strpbrk(line, ":{[-") == NULL;
-}
-
-/* Skips the header of a table (CSV), such as "date,name", and a title above that header. */
-static bool skip_header(struct bytes *text)
-{
-    char first[LINE_SIZE], second[LINE_SIZE];
-    struct bytes after_first = *text;
-    copy_line(next_line(&after_first), first);
-    struct bytes after_second = after_first;
-    copy_line(next_line(&after_second), second);
-
-    if (is_title(first) && is_header(second))
-        *text = after_second;
-    else if (is_header(first))
-        *text = after_first;
-    else
-        return false;
-    return true;
 }
 
 static enum status add_word(struct bytes text, const char *label, int *count, cJSON *words, struct error *err)
@@ -139,6 +139,31 @@ static const char *find_day(const char *line)
     return line + (*line == '"');
 }
 
+/* Skips the header of a table (CSV), such as "date,name", and the titles above that header. It skips no day. */
+static bool skip_header(struct bytes *text, char out[LINE_SIZE])
+{
+    struct bytes rest = *text;
+    bool has_header = false;
+    for (int row = 0; row <= TITLE_ROWS_MAX; row++) {
+        char line[LINE_SIZE];
+        (void)next_row(&rest, line);
+        const char *day = find_day(line);
+        const bool opens_value = line[0] != '\0' && strchr(":|>[{", line[strlen(line) - 1]) != NULL; /* in a document */
+        if (has_header && table_row_reduce(out, SLASH_DAY_FIRST, line))
+            break;
+        if (isdigit((unsigned char)*day) && strchr("-./", day[strspn(day, "0123456789")]) != NULL)
+            break;
+        if (opens_value || strpbrk(line, "[{") != NULL)
+            break;
+        if (is_header(line)) {
+            has_header = true;
+            memcpy(out, line, strlen(line) + 1);
+            *text = rest;
+        }
+    }
+    return has_header;
+}
+
 /* Reduces a day or a range to its entry. Weekly windows and periods stay. Returns the problem, or NULL. */
 static const char *make_entry(char line[LINE_SIZE])
 {
@@ -178,27 +203,61 @@ static bool begins_with_name(struct bytes text)
 bool calendar_file_detect(struct bytes text)
 {
     bool ignored;
+    char header[LINE_SIZE];
     text = text_without_mark(text.data, text.size);
-    return !text_is_utf16(text.data, text.size) &&
-           (ics_file_detect(text) || skip_header(&text) || begins_with_name(text) || begins_with_day(text, &ignored));
+    return !text_is_utf16(text.data, text.size) && (ics_file_detect(text) || skip_header(&text, header) ||
+                                                    begins_with_name(text) || begins_with_day(text, &ignored));
 }
 
 static unsigned line_number(const char *begin, const char *at)
 {
     unsigned number = 1;
     for (; begin < at; begin++)
-        number += *begin == '\n';
+        number += *begin == '\n' || (*begin == '\r' && begin[1] != '\n');
     return number;
 }
 
-/* `begin`: of the file. */
-static enum status read_lines(const char *begin, struct bytes text, const char *label, cJSON *words, struct error *err)
+static enum slash_order find_slash_order(const char *header, struct bytes text)
+{
+    char row[LINE_SIZE];
+    unsigned orders = SLASH_UNKNOWN;
+    for (int count = 0; count < WORDS_MAX && next_row(&text, row).size > 0; count++)
+        orders |= table_row_find_order(header, row);
+    return orders == (SLASH_DAY_FIRST | SLASH_MONTH_FIRST) ? SLASH_UNKNOWN : (enum slash_order)orders;
+}
+
+static bool has_open_quote(const char *line)
+{
+    bool is_open = false;
+    for (; *line != '\0'; line++)
+        is_open ^= *line == '"';
+    return is_open;
+}
+
+/* A quoted name may continue in the next line. A line with a digit stays a row, because it may have a day. */
+static void skip_rest_of_name(const char *row, struct bytes *text)
+{
+    char next[LINE_SIZE];
+    struct bytes rest = *text;
+    (void)next_row(&rest, next);
+    const bool closes_name = has_open_quote(row) && has_open_quote(next);
+    if (closes_name && strpbrk(next, "0123456789") == NULL)
+        *text = rest;
+}
+
+/* `begin`: of the file. `header` is "" unless the file is a table. */
+static enum status read_lines(const char *begin, const char *header, struct bytes text, const char *label, cJSON *words,
+                              struct error *err)
 {
     enum status status = STATUS_OK;
     int count = 0;
-    for (struct bytes line; status == STATUS_OK && (line = next_line(&text)).size > 0;) {
-        char entry[LINE_SIZE];
-        copy_line(line, entry);
+    char entry[LINE_SIZE];
+    const enum slash_order order = find_slash_order(header, text);
+    for (struct bytes line; status == STATUS_OK && (line = next_row(&text, entry)).size > 0;) {
+        if (header[0] != '\0') {
+            skip_rest_of_name(entry, &text);
+            (void)table_row_reduce(header, order, entry); /* make_entry judges the other rows */
+        }
         const char *problem = make_entry(entry);
         status = problem == NULL ? add_word((struct bytes){entry, strlen(entry)}, label, &count, words, err)
                                  : error_set(err, STATUS_MALFORMED, "%s:%u: \"%.48s\" %s", label,
@@ -233,12 +292,13 @@ enum status calendar_file_read(struct bytes text, const struct icalendar_options
     const int before = cJSON_GetArraySize(words);
     enum status status;
     bool is_list;
+    char header[LINE_SIZE] = "";
     text = text_without_mark(text.data, text.size);
     const char *begin = text.data;
     if (ics_file_detect(text))
         status = icalendar_read(text, options, words, out_notes, err);
-    else if (skip_header(&text) || begins_with_name(text) || (begins_with_day(text, &is_list) && !is_list))
-        status = read_lines(begin, text, options->label, words, err);
+    else if (skip_header(&text, header) || begins_with_name(text) || (begins_with_day(text, &is_list) && !is_list))
+        status = read_lines(begin, header, text, options->label, words, err);
     else
         status = read_list(text, options->label, words, err);
     if (status == STATUS_OK && cJSON_GetArraySize(words) == before)

@@ -89,6 +89,13 @@ static void test_lines(void **state)
     check("2027-01-10 22:00/04:00\nSAT,SUN\n22:00-06:00", "2027-01-10 22:00/04:00 SAT,SUN 22:00-06:00", NULL);
     check("# days\n12-25\n\n2027-02-30", "refused", "f:4: \"2027-02-30\" does not begin with a day");
     check("name,date\nNew Year,2027-01-01\n\"Day, May\",\"2027-05-01\"", "2027-01-01 2027-05-01", NULL);
+    check("Holiday dates\rExported: 2026-12-01\r,\rdate,name\r---,---\r2027-01-01,A\r,\r2027-05-01,B",
+          "2027-01-01 2027-05-01", NULL);
+    check("date,name\n01.05.2027,1st May\n2 May 2027,\"two\nlines\"", "2027-05-01 2027-05-02", NULL);
+    check("date,name\n3/4/2027,A\n3/26/2027,B", "2027-03-04 2027-03-26", NULL);
+    check("date,name\n3/4/2027,A", "refused", "does not begin with a day");
+    check("date,name\n26/3/2027,A\n3/26/2027,B", "refused", "does not begin with a day");
+    check("date,name\n30.02.2027,A", "refused", "does not begin with a day");
     check("New Year,2027-01-01", "2027-01-01", NULL);
     check("Holidays 2027\n2027-01-01,New Year", "refused", "f:1: \"Holidays 2027\" does not begin with a day");
     check("Holidays 2027,\nName;Date\nNew Year;2027-01-01", "2027-01-01", NULL);
