@@ -106,13 +106,26 @@ static enum status copy_byte(struct parser *p)
     return append(p, p->at++, 1);
 }
 
+/* The place in file->by_name where the name is, or belongs. */
+static uint32_t rank_of(const struct dotenv *file, const char *name)
+{
+    uint32_t low = 0, high = file->count;
+    while (low < high) {
+        const uint32_t middle = (low + high) / 2;
+        if (strcmp(file->variables[file->by_name[middle]].name, name) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 /* Returns file->count for an unknown name. */
 static uint32_t index_of(const struct dotenv *file, const char *name)
 {
-    uint32_t index = 0;
-    while (index < file->count && strcmp(file->variables[index].name, name) != 0)
-        index++;
-    return index;
+    const uint32_t rank = rank_of(file, name);
+    const bool is_known = rank < file->count && strcmp(file->variables[file->by_name[rank]].name, name) == 0;
+    return is_known ? file->by_name[rank] : file->count;
 }
 
 static enum status store(struct parser *p, struct dotenv_variable variable)
@@ -122,8 +135,14 @@ static enum status store(struct parser *p, struct dotenv_variable variable)
         return refuse(p, "the file has more than 1024 variables");
 
     p->file->variables[index] = variable;
-    if (index == p->file->count)
-        p->file->count++;
+    if (index < p->file->count)
+        return STATUS_OK;
+
+    const uint32_t rank = rank_of(p->file, variable.name);
+    uint16_t *place = &p->file->by_name[rank];
+    memmove(place + 1, place, (p->file->count - rank) * sizeof *place);
+    *place = (uint16_t)index;
+    p->file->count++;
     return STATUS_OK;
 }
 

@@ -18,6 +18,7 @@ struct dotenv_variable {
 /* Each name occurs once, with its last value. */
 struct dotenv {
     struct dotenv_variable variables[DOTENV_VARIABLES_MAX];
+    uint16_t by_name[DOTENV_VARIABLES_MAX]; /* their indexes, sorted by name */
     uint32_t count;
     size_t size;
     char doubt[256];             /* about the first line that Compose or a shell would read differently; "": none */
