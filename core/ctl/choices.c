@@ -23,7 +23,7 @@ static const struct {
     const char *words;
 } lists[] = {
     {"output", NULL, NULL, "table json yaml name"},
-    {"on-conflict", NULL, NULL, "fail skip replace"},
+    {"on-conflict", NULL, NULL, "fail rename skip replace"},
     {"format", NULL, NULL, "user system"},
     {"placement", NULL, NULL, PLACEMENT_TABLE(WORD)},
     {"trigger", NULL, NULL, RUN_TRIGGER_TABLE(WORD)},

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|everyday|ansible]`, as root. The last line is "N passed, N failed".
+# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|everyday|leaving_cron|ansible]`, as root. The last line is "N passed, N failed".
 #
 #   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
 #   upgrade only the upgrade from the packages of the newest release, in an overlay
 #   survival only commands that outlive restarts and upgrades, in clean roots of Debian 12 and 13; $ROOTS keeps these roots
 #   everyday only everyday cron jobs and the service for commands outside the sandbox, in the same roots
+#   leaving_cron only the guide from cron to Chronos and back, in the root of Debian 12
 #   ansible only the Ansible role, with each of $ansible_versions
 #   (none)  all of these, and: the same build twice, rpms, the Ansible role, an upgrade from an earlier commit with its data
 #
@@ -214,6 +215,10 @@ if [ "$mode" = everyday ]; then
         check "everyday jobs on $release" on_server $release everyday.py
         check "commands outside the sandbox on $release" on_server $release as_cron_guests.py
     done
+    finish
+fi
+if [ "$mode" = leaving_cron ]; then
+    check "from cron and back" on_server bookworm leaving_cron.py
     finish
 fi
 if [ "$mode" = ansible ]; then

@@ -27,7 +27,7 @@ static const struct chronos_option shell_options[] = {
     {"strict", CHRONOS_OPTION_BOOL, SINCE_LEVEL_5, NULL, NULL,
      "Fail at the first failing line or pipe element of the command (set -e -o pipefail). Default: false."},
     {"cwd", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
-     "Working directory, an absolute path. Default: the user's home, or / on a node with no user for jobs."},
+     "Working directory: an absolute path, or '~' in quotes for the user's home. Default: that home, or / on a node with no user for jobs."},
     {"umask", CHRONOS_OPTION_STRING, PER_JOB, NULL, NULL, "Octal text such as 027. Default: that of the daemon."},
     {"stdin", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_CONTENT, NULL, NULL, "Text for the standard input."},
     {"success_exit_codes", CHRONOS_OPTION_INT, PER_JOB | CHRONOS_OPTION_LIST, NULL, NULL,

@@ -161,10 +161,15 @@ static int32_t read_umask(struct view *view, const struct chronos_param *param, 
     return CHRONOS_OK;
 }
 
+static bool is_home(const struct chronos_param *cwd)
+{
+    return strcmp(param_text(cwd), "~") == 0;
+}
+
 static int32_t read_cwd(struct view *view, const struct chronos_param *param, bool saving, struct chronos_error *err)
 {
     view->cwd = param;
-    if (param_text(param)[0] != '/' && !is_unresolved(param, saving)) {
+    if (param_text(param)[0] != '/' && !is_home(param) && !is_unresolved(param, saving)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "cwd: \"%.80s\" is not an absolute path", param_text(param));
     }
     return CHRONOS_OK;
@@ -278,7 +283,8 @@ static int32_t check_env_file(const struct view *view, const struct chronos_run 
 
     const char *path = param_text(view->env_file);
     const bool is_relative = path[0] != '/' && !is_unresolved(view->env_file, saving);
-    const bool can_follow_cwd = run_param(run, "cwd") != NULL && path[0] != '~' && path[0] != '$';
+    const struct chronos_param *cwd = run_param(run, "cwd");
+    const bool can_follow_cwd = cwd != NULL && !is_home(cwd) && path[0] != '~' && path[0] != '$';
     if (is_relative && !can_follow_cwd) {
         return plugin_error(err, CHRONOS_INVALID, 0,
                             "env_file: \"%.80s\" must be an absolute path, or relative to the job's cwd", path);
@@ -562,6 +568,18 @@ static struct guardian_spec make_head(const struct view *view, const struct chro
     return head;
 }
 
+/* With "", the guardian chooses: the home of a user to which it changes, or else "/". */
+static const char *directory_of(const struct view *view, const struct shell_node *node, bool is_own)
+{
+    if (view->cwd == NULL) {
+        return "";
+    }
+    if (!is_home(view->cwd)) {
+        return param_text(view->cwd);
+    }
+    return is_own && strcmp(node->user.home, "/nonexistent") != 0 ? node->user.home : "";
+}
+
 static size_t pack_spec(char *out, const struct view *view, const struct shell_node *node,
                         const struct chronos_run *run)
 {
@@ -569,7 +587,7 @@ static size_t pack_spec(char *out, const struct view *view, const struct shell_n
     bool is_own = view->as.user == NULL && view->as.group == NULL;
     struct packer packer = {.at = out, .size = sizeof(head)};
 
-    pack_string(&packer, view->cwd == NULL ? "" : param_text(view->cwd));
+    pack_string(&packer, directory_of(view, node, is_own));
     pack_string(&packer, view->as.user == NULL ? "" : view->as.user);
     pack_string(&packer, view->as.group == NULL ? "" : view->as.group);
     pack_bytes(&packer, run->execution_id, strlen(run->execution_id));

@@ -12,18 +12,19 @@ from harness import wait_for
 PREPARE = """
 mount -t tmpfs none /run && mount -t tmpfs none /etc/cron.d && mount -t tmpfs none /var/spool/cron && mount --bind /dev/null /etc/crontab &&
 mount --bind "$1/pam" /etc/pam.d/cron && mkdir -m 1730 /var/spool/cron/crontabs && cp "$1/crontab" /var/spool/cron/crontabs/root &&
-chmod 600 /var/spool/cron/crontabs/root && shift && exec env "$@" /usr/sbin/cron -f
+chmod 600 /var/spool/cron/crontabs/root && install -m 644 "$1/system" /etc/cron.d && shift && exec env "$@" /usr/sbin/cron -f
 """
 PAM = "auth required pam_permit.so\naccount required pam_permit.so\nsession required pam_permit.so\n"
 
 
 class Cron:
-    """`folder` must exist. The clock starts at `now`, in seconds since 1970."""
+    """`folder` must exist. The clock starts at `now`, in seconds since 1970. `system` has the lines of a file in /etc/cron.d."""
 
-    def __init__(self, folder, crontab, now, timezone="Europe/Berlin"):
+    def __init__(self, folder, crontab, now, timezone="Europe/Berlin", system=""):
         folder = Path(folder)
         (folder / "pam").write_text(PAM)
         (folder / "crontab").write_text(crontab)
+        (folder / "system").write_text(system)
         clock = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0]
         variables = [f"LD_PRELOAD={clock}", f"FAKETIME={now - time.time():+.3f}", f"TZ={timezone}"]
         self.process = subprocess.Popen(["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", PREPARE, "sh", str(folder), *variables],

@@ -520,7 +520,7 @@ class Servers(CtlCase):
                                (["job", "create", "--concurrency", ""], {"forbid", "allow", "replace", "queue", "queue_all"}),
                                (["job", "update", "x", "--missed-run-policy", "execute"], {"execute_one", "execute_all"}),
                                (["job", "create", "--placement", ""], {"any", "spread", "leader", "all"}),
-                               (["job", "import", "--on-conflict", ""], {"fail", "skip", "replace"}),
+                               (["job", "import", "--on-conflict", ""], {"fail", "rename", "skip", "replace"}),
                                (["help", "jo"], {"job"}), (["help", "job", "cre"], {"create"}), (["help", "vers"], {"version"})):
             with self.subTest(words=words):
                 done = subprocess.run(["bash", "-c", script, "bash", *words], capture_output=True, text=True, timeout=DEADLINE_S,

@@ -9,7 +9,7 @@ from harness import wait_for
 from manual import ManualCase, Page
 
 RUN_FAILED = 4
-RECIPE, SECURITY = Page("guides/leaving-cron.md")["Switch over"], Page("operation/security.md")
+RECIPE, SECURITY = Page("guides/leaving-cron.md"), Page("operation/security.md")
 BACKUP = "tar czf /var/backups/etc.tgz -C /etc passwd"  # with /etc/passwd, two processes of tar mix their messages
 REMEDY = "sudo chronos-setup allow-user root"
 SUDO = 'sudo() { "$@"; }\n'  # the shell is root's, and the machine may lack sudo
@@ -80,21 +80,21 @@ class Sandbox(ManualCase):
         host.shell(f"chronosctl job trigger backup --wait && test -s {folder}/etc.tgz && chronosctl job delete backup")
 
     def check_recipe(self):
-        host, change_over = self.host, RECIPE["job check"]
-        consent = re.search("each node: (.*)", host.shell("EDITOR=true\n" + RECIPE["migrate crontab"]))[1]
+        host, change_over = self.host, "date() { echo 10; }\n" + RECIPE["Switch over"]["job check"]  # no line is due, so nothing needs to wait
+        consent = re.search("each node: (.*)", host.shell(RECIPE["Convert and check"]["migrate crontab"]))[1]
         self.assertRegex(host.shell(change_over), f"(?s)cannot start.*{consent}")
-        self.assertIn("work", host.shell("crontab -u ann -l"))
+        self.assertNotIn("#moved", host.shell("crontab -u ann -l"))
         self.assertEqual(self.jobs(host), set())
 
         host.shell(SUDO + consent)
         self.assertIn("/home/ann/work is not executable", host.shell("chmod -x /home/ann/work\n" + change_over))
         host.shell("chmod +x /home/ann/work")
-        self.assertIn("Both cron and Chronos", host.shell("crontab() { false; }\n" + change_over))
+        self.assertIn("Both cron and Chronos", host.shell("sed() { false; }\n" + change_over))
         self.assertNotIn("Both", host.shell(change_over))
-        host.shell("crontab -u ann -l", 1)
+        self.assertIn("#moved: 0 0 1 1", host.shell("crontab -u ann -l"))
         host.shell("test ! -e /home/ann/done; test ! -e /tmp/work.log; chronosctl job trigger work --wait; test -e /tmp/work.log")
         self.assertEqual(host.shell("cat /home/ann/done"), "once\n")
-        self.assertNotIn("work", host.shell(RECIPE["run list"]))
+        self.assertNotIn("work", host.shell(RECIPE["Switch over"]["run list"]))
 
     def check_summary_with_a_drop_in(self):
         self.host.shell("cp /usr/share/chronos/systemd/run-as.conf /etc/systemd/system/chronos.service.d")

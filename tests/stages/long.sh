@@ -115,6 +115,11 @@ part_reboots() { # a rolling reboot of four guests under systemd
     check "a rolling reboot" full python3 -B tests/integration/reboots.py
 }
 
+part_leaving_cron() { # random lines against Debian's cron, and the guide from cron to Chronos and back on a guest
+    check "600 random lines" env CHRONOS_TEST_SEEDS=30 python3 -B tests/integration/test_cron_comparison.py
+    counted sh packaging/tests/run.sh leaving_cron
+}
+
 part_timers() { # timers and units under a real systemd
     check "jobs that start units" full python3 -B tests/integration/units.py
     check "migrated timers" full python3 -B tests/integration/timers.py

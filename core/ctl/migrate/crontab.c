@@ -224,11 +224,15 @@ static void add_environment(struct crontab *tab, cJSON *json)
         return;
     if (home != NULL)
         add_literal(tab, json, "cwd", home);
+    else if (!tab->system && tab->owner == NULL) /* a job without `user` may start in "/" */
+        add_text(tab, json, "cwd", "~");
     cJSON *env = cJSON_AddObjectToObject(json, "env");
     if (variable(tab, "PATH") == NULL) { /* a node's default would find programs in /usr/local first */
         add_text(tab, env, "PATH", CRON_PATH);
         tab->has_default_path = true;
     }
+    if (tab->options->lacks_locale && variable(tab, "LANG") == NULL) /* a node's default is C.UTF-8 */
+        add_text(tab, env, "LANG", "C");
     cJSON_ArrayForEach(one, tab->variables.object)
         if (strcmp(one->string, "LOGNAME") != 0 &&
             (strcmp(one->string, "SHELL") != 0 || strcmp(one->valuestring, "/bin/sh") != 0))
@@ -498,12 +502,14 @@ static void warn_of_file(struct crontab *tab)
     if (tab->system && tab->options->user != NULL)
         migration_warn(to, NULL, 0, "each line names its user, so --user %s has no effect", tab->options->user);
     if (!tab->system && tab->owner == NULL)
-        migration_note(to, "the file does not name its owner, so an installed node runs the jobs in its sandbox; "
-                           "add --user NAME to run them as under cron");
+        migration_note(
+            to,
+            "the file does not name its owner, so the jobs get the account and home directory of the node's jobs, and an installed node runs them in its sandbox; "
+            "add --user NAME to run them as under cron");
     migration_note_users(to);
     migration_note(
         to,
-        "unless root has allowed their user, the jobs get USER and LANG=C.UTF-8, and nothing from PAM or /etc/environment%s",
+        "the jobs get USER, and LANG=C.UTF-8 if nothing sets LANG; unless root has allowed their user, they get nothing from PAM or /etc/environment%s",
         tab->has_default_path ? "; their PATH is that of Debian's cron, and other crons have more in it" : "");
     if (!tab->mailed)
         migration_note(

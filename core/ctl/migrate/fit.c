@@ -82,7 +82,8 @@ static void fit_description(cJSON *job, struct buffer *remarks)
 static void fit_folder(cJSON *job, struct buffer *remarks)
 {
     const char *folder = json_get_string(job, "cwd");
-    if (folder == NULL || (*folder == '/' && strlen(folder) <= FOLDER_MAX))
+    const bool is_home = json_has_string(job, "cwd", "~") && json_get(json_get(job, "env"), "HOME") == NULL;
+    if (folder == NULL || is_home || (*folder == '/' && strlen(folder) <= FOLDER_MAX))
         return;
     buffer_appendf(remarks, MIGRATE_DISABLED "the working directory \"%s\" is not an absolute path of at most %d bytes",
                    text_shown(folder, strlen(folder)).text, FOLDER_MAX);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "ctl/arguments/when.h"
@@ -83,6 +84,26 @@ static const char *crontab_zone(const struct invocation *invocation, struct migr
     return out;
 }
 
+/* Cron gets LANG from these files. */
+static bool machine_has_locale(void)
+{
+    static const char *const paths[] = {"/etc/default/locale", "/etc/environment", "/etc/locale.conf",
+                                        "/etc/security/pam_env.conf"};
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        auto_buffer struct buffer text = {.limit = MIGRATE_FILE_MAX};
+        struct error ignored; /* most machines lack one of the files */
+        if (file_read(paths[i], &text, &ignored) != STATUS_OK)
+            continue;
+
+        for (char *rest = text.data; rest != NULL;) {
+            const char *line = strsep(&rest, "\n");
+            if (memmem(line, strcspn(line, "#="), "LANG", strlen("LANG")) != NULL)
+                return true;
+        }
+    }
+    return false;
+}
+
 static int convert_crontab(struct invocation *invocation, struct migration *migration, struct migrate_text *text)
 {
     char zone[ZONE_SIZE];
@@ -97,6 +118,7 @@ static int convert_crontab(struct invocation *invocation, struct migration *migr
     if (code != EXIT_CODE_OK)
         return code;
     options.placement = placement;
+    options.lacks_locale = cron_path_is_crontab(path) && !machine_has_locale();
     migration->nothing = "the file has no line with a schedule";
     options.timezone = crontab_zone(invocation, migration, zone);
     migrate_crontab(migration, text, &options);
@@ -299,7 +321,7 @@ static int convert_systemd(struct invocation *invocation, struct migration *migr
         (void)cJSON_AddItemToArray(hosts, cJSON_CreateString(host));
     const struct systemd_options options = {.root = "",
                                             .timezone = crontab_zone(invocation, migration, zone),
-                                            .user = user != NULL ? user : "root",
+                                            .user = user,
                                             .hosts = cJSON_GetArraySize(hosts) > 0 ? hosts : NULL};
     enum status status = STATUS_OK;
     if (arguments->operand_count == 0)
@@ -367,8 +389,8 @@ const struct command command_migrate_crontab = {
     .examples = "crontab -l | chronosctl migrate crontab --user ann - > ann.yaml\n"
                 "chronosctl migrate crontab /etc/crontab --dry-run\n",
     .details =
-        "Standard error and comments in the file say how the jobs differ from cron. Remove the lines from the crontab once\n"
-        "the jobs exist, or both schedulers run them.\n",
+        "Standard error and comments in the file say how the jobs differ from cron. Create the jobs with\n"
+        "job import --on-conflict rename. Then remove the lines from the crontab, or both schedulers run them.\n",
 };
 
 static const struct flag migrate_dkron_flags[] = {
@@ -426,7 +448,7 @@ const struct command command_migrate_kubernetes = {
 
 static const struct flag migrate_systemd_flags[] = {
     {"hosts", 0, FLAG_LIST, "PATTERN", "make the jobs autonomous on these hosts; repeatable"},
-    {"user", 0, FLAG_TEXT, "NAME", "user of services that name none (default root)"},
+    {"user", 0, FLAG_TEXT, "NAME", "user of services that name none (default: root, except for a user's timer)"},
     {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of the old machine (default: that of this machine)"},
     MIGRATE_TAG_FLAG,
     {"dry-run", 0, FLAG_SWITCH, NULL, "write no file; show each job's next due times"},

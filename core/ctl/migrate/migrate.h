@@ -17,6 +17,7 @@ struct crontab_options {
     const char *user;           /* owner of the crontab; NULL: unknown */
     const char *timezone;       /* time zone of the machine that ran it; must exist */
     const cJSON *placement;     /* for each job; NULL: not set */
+    bool lacks_locale;          /* cron is known to have given its lines no LANG */
 };
 
 /* Adds the jobs of the file to `migration`, whose `failed` has the first error. Changes the text. */

@@ -30,9 +30,10 @@ static void drop_document_end(struct buffer *out)
 
 enum status migration_append_yaml(const struct migration *migration, struct buffer *out, struct error *err)
 {
-    buffer_appendf(out,
-                   "# %zu job%s for `chronosctl job apply -f`. Lines above a job say what is different from before.\n",
-                   migration->count, migration->count == 1 ? "" : "s");
+    buffer_appendf(
+        out,
+        "# %zu job%s for `chronosctl job import --on-conflict rename -f`. Lines above a job say what is different from before.\n",
+        migration->count, migration->count == 1 ? "" : "s");
     buffer_append(out, migration->head.data, migration->head.size);
     for (size_t i = 0; i < migration->count; i++) {
         const struct migrated_job *job = &migration->jobs[i];

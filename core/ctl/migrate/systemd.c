@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "ctl/migrate/systemd_internal.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
@@ -243,9 +244,52 @@ static enum status check_times(struct timer *t, const cJSON *json, struct error 
     return status;
 }
 
-static bool is_of_system(const struct timer *t)
+static bool is_in_user_directory(const struct unit *unit)
 {
-    return strcmp(t->options->user, "root") == 0 && strstr(t->service.path, "/systemd/user/") == NULL;
+    auto_free char *whole = realpath(unit->path, NULL);
+    const char *path = whole != NULL && unit->path[0] != '/' ? whole : unit->path;
+    return strstr(path, "/systemd/user") != NULL || strncmp(path, "/run/user/", strlen("/run/user/")) == 0;
+}
+
+static bool has_setting_with(const struct unit *unit, const char *part)
+{
+    return unit->settings.size > 0 && memmem(unit->settings.data, unit->settings.size, part, strlen(part)) != NULL;
+}
+
+/* The path of a copied file does not say which service manager has run it. */
+static bool is_copy(const struct timer *t)
+{
+    return t->options->folder != NULL && strstr(t->unit.path, "/systemd/system") == NULL;
+}
+
+static bool may_be_of_user(const struct timer *t)
+{
+    if (is_in_user_directory(&t->unit) || is_in_user_directory(&t->service))
+        return true;
+    if (!is_copy(t) || unit_value(&t->service, "Service.User") != NULL)
+        return false;
+
+    const bool names_home = has_setting_with(&t->service, "%h") || has_setting_with(&t->service, "/home/");
+    return names_home || has_setting_with(&t->service, "default.target") ||
+           has_setting_with(&t->unit, "default.target");
+}
+
+/* For a service that names no user. NULL: it is not known. */
+static const char *choose_user(struct timer *t)
+{
+    if (t->options->user != NULL)
+        return t->options->user;
+    if (may_be_of_user(t)) {
+        buffer_append_string(
+            &t->remarks, MIGRATE_DISABLED
+            "this looks like the timer of a user; convert it again with --user NAME, or with --user root");
+        return NULL;
+    }
+
+    if (is_copy(t) && unit_value(&t->service, "Service.User") == NULL)
+        migration_note(t->migration,
+                       "services without User= become jobs of root; for the timers of a user, add --user NAME");
+    return "root";
 }
 
 static void start_unit(struct timer *t, const char *causes, cJSON *json)
@@ -268,10 +312,12 @@ static void start_unit(struct timer *t, const char *causes, cJSON *json)
 /* The job has a command if that is the same as the service. Otherwise it starts the unit, if it can. */
 static void add_work(struct timer *t, cJSON *json)
 {
+    const char *user = choose_user(t);
+    const bool is_of_root = user != NULL && strcmp(user, "root") == 0;
     struct service s = {.unit = &t->service,
                         .timer = &t->unit,
-                        .user = t->options->user,
-                        .is_of_system = is_of_system(t),
+                        .user = user,
+                        .is_of_system = is_of_root && !is_in_user_directory(&t->service),
                         .job = cJSON_CreateObject()};
     service_convert(&s);
     const char *obstacle = service_find_obstacle(&s);
@@ -314,7 +360,7 @@ static void advise_to_disable(struct timer *t, struct migrated_job *job)
     buffer_init(&name, UNIT_BYTES_MAX);
     script_quote(&name, t->unit.name, strlen(t->unit.name));
     migration_advise(t->migration, job, "once the job exists, disable the timer, or both run: systemctl %s%s --now %s",
-                     strstr(t->unit.path, "/systemd/user/") != NULL ? "--user " : "",
+                     is_in_user_directory(&t->unit) ? "--user " : "",
                      is_of_package && is_static(&t->unit) ? "mask" : "disable", text_of(&name));
     buffer_deinit(&name);
 }

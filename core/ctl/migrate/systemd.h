@@ -8,7 +8,7 @@ struct systemd_options {
     /* Where units lie, as for unit_load. */
     const char *folder, *root;
     const char *timezone; /* of the machine that ran them; must exist */
-    const char *user;     /* of a service that names none */
+    const char *user;     /* of a service that names none; NULL: not given */
     const cJSON *hosts;   /* a list: the jobs are autonomous on these hosts; NULL: they run on nodes */
     bool is_unwanted;     /* the timer is one of this machine, and no link enables it */
 };

@@ -238,6 +238,16 @@ static enum status parse_text(struct manifest *manifest, const struct file_text 
     return as_yaml == STATUS_OK ? STATUS_OK : status;
 }
 
+static void warn_of_next_page(const struct file_text *file, const cJSON *document)
+{
+    static const struct yaml_fault warning = {
+        .warning = "file_incomplete",
+        .key = "",
+        .sentence = "next_cursor shows that this is only one page of a list; chronosctl job export writes all jobs"};
+    if (file->warn != NULL && json_get_text(document, "next_cursor")[0] != '\0')
+        file->warn(file, &warning);
+}
+
 static enum status parse_items(struct manifest *manifest, const struct file_text *file, struct error *err)
 {
     const char *label = file->label;
@@ -261,8 +271,11 @@ static enum status parse_items(struct manifest *manifest, const struct file_text
         return error_no_memory(err);
     }
 
-    cJSON_ArrayForEach(document, documents)
+    cJSON_ArrayForEach(document, documents) {
         TRY(add_document(manifest, label, document, err));
+        if (document->next == NULL)
+            warn_of_next_page(file, document);
+    }
 
     const bool has_list = cJSON_IsArray(json_get(cJSON_GetArrayItem(documents, 0), "jobs"));
     const bool is_one_of_many = manifest->is_in_directory && file->size > 0; /* a failed redirection leaves 0 bytes */
@@ -307,8 +320,8 @@ static enum status refuse_crontab(const struct file_text *file, struct error *er
 
     const bool has_name = name.size > 0 && name.failed == STATUS_OK;
     return error_set(err, STATUS_MALFORMED,
-                     "%s: this is a crontab; convert and apply it with `chronosctl migrate crontab %s | "
-                     "chronosctl job apply -f -`, and then remove its lines from cron",
+                     "%s: this is a crontab; convert and import it with `chronosctl migrate crontab %s | "
+                     "chronosctl job import --on-conflict rename -f -`, and then remove its lines from cron",
                      file->label, has_name ? name.data : "FILE");
 }
 

@@ -263,6 +263,13 @@ static const char *option_of(const struct node_sandbox *node, const cJSON *confi
                                                  : json_get_string(node->defaults, name);
 }
 
+/* NULL: the home of the job's user. */
+static const char *directory_of(const struct node_sandbox *node, const cJSON *config)
+{
+    const char *cwd = option_of(node, config, "cwd");
+    return cwd != NULL && strcmp(cwd, "~") == 0 ? NULL : cwd;
+}
+
 /* NULL: none. If the teams cannot be read, the warnings are those of a job without a team. */
 static const struct team *team_of(struct runner *runner, const char *job, const cJSON *tags)
 {
@@ -302,7 +309,7 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
         return sandbox; /* The command has no obstacles, but the node reads its env_file in the sandbox. */
 
     /* A job whose user this node refuses runs elsewhere, or gets the remedy with that refusal. */
-    const char *user = subject.user.name, *cwd = option_of(node, config, "cwd");
+    const char *user = subject.user.name, *cwd = directory_of(node, config);
     if (!sandbox_has_user(runner, user))
         return NULL;
 
@@ -460,7 +467,7 @@ static struct subject subject_of(const struct node_sandbox *node, const struct a
                               .config = attempt->command};
     if (subject.user.name == NULL)
         subject.user.name = own != NULL ? own : default_user(node);
-    subject.has_cwd = option_of(node, attempt->command, "cwd") != NULL;
+    subject.has_cwd = directory_of(node, attempt->command) != NULL;
     if (attempt->tried == NULL)
         subject.job = attempt->job_name;
     return subject;

@@ -10,6 +10,7 @@
 #include "ctl/terminal/repeats.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "lib/shell/command_uses.h"
 
 static enum import_fate fate_of(const struct plan_entry *entry, bool would)
 {
@@ -34,7 +35,13 @@ static void take_entry(struct import *import, const struct plan *plan, const str
     if (item->gets_ping_url || item->fate == FATE_CREATE)
         item->new_ping_url = job_file_new_url(entry->json, job_file_url(entry->item->json));
     item->gets_ping_url |= item->new_ping_url != NULL;
-    if (json_has_string(problem, "code", status_name(STATUS_EXISTS)))
+    const bool exists = json_has_string(problem, "code", status_name(STATUS_EXISTS));
+    import->has_taken_name |= exists && entry->kind == KIND_JOB;
+    if (exists && item->is_known)
+        complain(
+            entry->item->label,
+            "exists already, and does the same work with other settings; remove it from the file, or delete the stored job, or give it another name and schedule in the file");
+    else if (exists)
         complain(entry->item->label, "%s; --on-conflict skip leaves it as it is, replace overwrites it",
                  json_get_text(problem, "detail"));
     else
@@ -46,12 +53,14 @@ static void take_entry(struct import *import, const struct plan *plan, const str
 static int import_plan(struct import *import, struct plan *plan, const char *on_conflict)
 {
     const bool is_dry_run = arguments_switch(&import->invocation->arguments, "dry-run", false);
-    int code = plan_set(plan, "on_conflict", cJSON_CreateString(on_conflict));
+    int code = plan_set(plan, "on_conflict", cJSON_CreateString(import->renames ? "fail" : on_conflict));
     if (code != EXIT_CODE_OK || (code = plan_set(plan, "allow_past", cJSON_CreateTrue())) != EXIT_CODE_OK ||
         (code = plan_set(plan, "show", cJSON_CreateString("all"))) != EXIT_CODE_OK)
         return code;
     if (arguments_switch(&import->invocation->arguments, "skip-missing-secrets", false))
         code = import_skip_missing_secrets(import, plan);
+    if (code == EXIT_CODE_OK && import->renames)
+        code = import_choose_names(import);
     if (code == EXIT_CODE_OK)
         code = plan_send(plan, !is_dry_run);
     if (code != EXIT_CODE_OK)
@@ -63,6 +72,8 @@ static int import_plan(struct import *import, struct plan *plan, const char *on_
         take_entry(import, plan, &plan->entries[i]);
     repeats_end();
     code = import_show(import);
+    if (import->has_taken_name && !import->renames)
+        import_advise_rename(import);
     if (import_lacks_secrets(plan))
         complain(NULL,
                  "an export has no secrets; --skip-missing-secrets imports everything else, and lists what is missing");
@@ -83,8 +94,9 @@ static int run_job_import(struct invocation *invocation)
     const char *given = arguments_text(&invocation->arguments, "on-conflict"),
                *conflict = given != NULL ? given : "fail";
     arguments_take_operands(&invocation->arguments, "file");
-    if (strcmp(conflict, "fail") != 0 && strcmp(conflict, "skip") != 0 && strcmp(conflict, "replace") != 0)
-        return complain_usage("--on-conflict %s: use fail, skip or replace", conflict);
+    import.renames = strcmp(conflict, "rename") == 0;
+    if (!command_is_among(conflict, " fail rename skip replace "))
+        return complain_usage("--on-conflict %s: use fail, rename, skip or replace", conflict);
     if (!arguments_has(&invocation->arguments, "file"))
         return complain_usage("job import needs -f FILE (-f - for standard input)");
     if (manifest_read_export(&invocation->arguments, &import.manifest, &err) != STATUS_OK) {
@@ -108,7 +120,8 @@ static int run_job_import(struct invocation *invocation)
 
 static const struct flag import_flags[] = {
     JOB_FILES_FLAG,
-    {"on-conflict", 0, FLAG_TEXT, "POLICY", "if a different job of that name exists: fail (default), skip or replace"},
+    {"on-conflict", 0, FLAG_TEXT, "POLICY",
+     "if a different job of that name exists: fail (default), rename, skip or replace"},
     {"skip-missing-secrets", 0, FLAG_SWITCH, NULL,
      "skip and list the jobs and resources whose secrets are masked in the file"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "print what would be done, change nothing"},
@@ -127,5 +140,6 @@ const struct command command_job_import = {
                 "chronosctl job import -f jobs.ndjson --on-conflict replace --dry-run\n",
     .details =
         "The server checks all jobs first. If it refuses one, no job is created. You can repeat an import that was\n"
-        "interrupted: jobs that already match the file are unchanged.\n",
+        "interrupted: jobs that already match the file are unchanged. With --on-conflict rename, a job whose name\n"
+        "belongs to other work gets a name such as backup-2, and a repeated import finds it there.\n",
 };

@@ -8,6 +8,7 @@ enum import_fate { FATE_NOT_DONE, FATE_CREATE, FATE_REPLACE, FATE_SKIP, FATE_UNC
 
 struct import_item {
     enum import_fate fate;
+    bool is_known;            /* with `renames`: a stored job does the same work */
     bool gets_ping_url;       /* a new one, which the senders of its pings lack */
     bool has_hook;            /* the URL is its hook_url */
     const char *new_ping_url; /* NULL: not known; borrowed from the plan */
@@ -18,7 +19,8 @@ struct import {
     struct manifest manifest;
     struct import_item *items; /* one for each item of the manifest */
     cJSON *left_out;           /* {kind, name, needs} of each item that lacks a secret; NULL: nobody has asked */
-    bool would;                /* nothing is changed: a dry run, or the server refuses a job */
+    bool renames, has_taken_name;
+    bool would; /* nothing is changed: a dry run, or the server refuses a job */
 };
 
 /* --- import_secrets.c --- */
@@ -28,6 +30,15 @@ struct plan;
 bool import_lacks_secrets(const struct plan *plan);
 /* Removes these items from the manifest, and those that need them, and lists them. Returns an exit code. */
 int import_skip_missing_secrets(struct import *import, struct plan *plan);
+
+/* --- import_names.c --- */
+
+/* For --on-conflict rename: gives each job a free name, or the name of its earlier import. Returns an exit code. */
+int import_choose_names(struct import *import);
+/* Prints the command that imports the same files with --on-conflict rename. */
+void import_advise_rename(const struct import *import);
+
+/* --- import_show.c --- */
 
 /* Prints the result of each item, and the totals. Returns an exit code. */
 int import_show(struct import *import);

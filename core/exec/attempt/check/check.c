@@ -171,7 +171,7 @@ static bool read_param(const struct chronos_param *param, struct probe_subject *
         subject->files_may_appear |= command_is_among(param->key, " BASH_ENV CDPATH ");
         return command_is_among(param->key, " PATH HOME ");
     }
-    if (strcmp(param->name, "cwd") == 0 && subject->files_may_appear) {
+    if (strcmp(param->name, "cwd") == 0 && subject->files_may_appear && strcmp(value, "~") != 0) {
         subject->cwd = value;
         return false;
     }

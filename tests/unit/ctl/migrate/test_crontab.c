@@ -221,7 +221,7 @@ static void test_home(void **state)
     assert_line("HOME=/srv/app\n0 0 * * * make -f ./Makefile\n", "cwd", "\"/srv/app\"");
     assert_line("HOME=/srv/app\n0 0 * * * x\n", "env", "{" PATH ",\"HOME\":\"/srv/app\"}");
     assert_line("HOME=/${env:A}\n0 0 * * * x\n", "cwd", "\"/$${env:A}\"");
-    assert_line("0 0 * * * x\n", "cwd", "");
+    assert_line("0 0 * * * x\n", "cwd", "\"~\"");
 }
 
 static void test_variables_of_cron(void **state)

@@ -1,0 +1,237 @@
+/* job import --on-conflict rename. Converted jobs are named after their programs, so a name does not identify them.
+ * A job of the file is the same as a stored job if both do the same work, and each stored job counts only once.
+ *
+ * This file only chooses names. The import then refuses each conflict, so it replaces nothing even after a race. */
+#include <stdio.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/job/import.h"
+#include "ctl/plan/plan.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/codec.h"
+#include "lib/base/json_get.h"
+#include "lib/base/limits.h"
+#include "lib/shell/command_uses.h"
+
+enum { SUFFIX_SIZE = 12, COMMAND_BYTES_MAX = 64 * 1024 };
+
+/* A job of the files or of the cluster. */
+struct named {
+    const cJSON *document; /* as the server shows it; NULL: it has refused the job */
+    const char *name;
+    uint64_t command_hash;    /* saves most comparisons */
+    const struct named *twin; /* on the other side */
+};
+
+struct naming {
+    struct import *import;
+    struct named *imported, *stored; /* the first has one for each item of the manifest */
+    size_t stored_count;
+    struct map taken; /* the names of the stored jobs */
+};
+
+/* From the surest to the weakest. The last one leads to a refusal, because the job may have been edited. */
+enum likeness { SAME_NAME_AND_SCHEDULE, SAME_SCHEDULE, SIMILAR_NAME, LIKENESS_COUNT };
+
+/* A new name would lead a job that names another job to the wrong one. */
+static bool can_rename(const struct manifest *manifest)
+{
+    for (size_t i = 0; i < manifest->count; i++) {
+        const cJSON *parents = json_get(manifest->items[i].json, "depends_on");
+        if (cJSON_IsString(parents) || cJSON_GetArraySize(parents) > 0)
+            return false;
+    }
+    return true;
+}
+
+/* --- earlier imports --- */
+
+static struct named make_named(const cJSON *document)
+{
+    const char *command = json_get_text(json_get(document, "config"), "command");
+    return (struct named){.document = document,
+                          .name = json_get_text(document, "name"),
+                          .command_hash = hash64(0, command, strlen(command))};
+}
+
+static bool have_same(const struct named *a, const struct named *b, const char *field)
+{
+    const cJSON *one = json_get(a->document, field), *other = json_get(b->document, field);
+    return one == other || cJSON_Compare(one, other, true);
+}
+
+/* A tag such as crontab=web-1 tells equal lines of two machines apart. */
+static bool do_same_work(const struct named *a, const struct named *b)
+{
+    if (a->command_hash != b->command_hash)
+        return false;
+
+    const cJSON *tag;
+    cJSON_ArrayForEach(tag, json_get(a->document, "tags")) {
+        const cJSON *other = json_get(json_get(b->document, "tags"), tag->string);
+        if (other != NULL && !cJSON_Compare(tag, other, true))
+            return false;
+    }
+    return have_same(a, b, "config") && have_same(a, b, "placement");
+}
+
+static bool are_alike(const struct named *job, const struct named *stored, enum likeness likeness)
+{
+    if (stored->twin != NULL || !do_same_work(job, stored))
+        return false;
+    if (likeness == SAME_NAME_AND_SCHEDULE)
+        return strcmp(job->name, stored->name) == 0 && have_same(job, stored, "schedule");
+    if (likeness == SAME_SCHEDULE) /* a job that reports by ping has no work to compare */
+        return json_get(job->document, "ping") == NULL && have_same(job, stored, "schedule");
+
+    const size_t size = strlen(job->name);
+    return strncmp(job->name, stored->name, size) == 0 && strchr("-", stored->name[size]) != NULL;
+}
+
+static void find_twin(const struct naming *naming, struct named *job, enum likeness likeness)
+{
+    for (size_t i = 0; i < naming->stored_count && job->twin == NULL; i++) {
+        if (!are_alike(job, &naming->stored[i], likeness))
+            continue;
+        job->twin = &naming->stored[i];
+        naming->stored[i].twin = job;
+    }
+}
+
+/* --- new names --- */
+
+/* The old name stays in the manifest's memory, because its index of names still has it as a key. */
+static enum status set_name(struct manifest *manifest, struct manifest_item *item, const char *name)
+{
+    char label[MANIFEST_LABEL_SIZE + JOB_NAME_MAX + SUFFIX_SIZE];
+    (void)snprintf(label, sizeof label, "%s as \"%s\"", item->label, name);
+    char *copy = strdup(label);
+    if (copy == NULL)
+        return STATUS_NO_MEMORY;
+    free(item->label);
+    item->label = copy;
+
+    (void)cJSON_AddItemToArray(manifest->files, cJSON_DetachItemFromObjectCaseSensitive(item->json, "name"));
+    const cJSON *added = cJSON_AddStringToObject(item->json, "name", name);
+    if (added == NULL)
+        return STATUS_NO_MEMORY;
+    return map_put(&manifest->names[KIND_JOB], added->valuestring, strlen(name), item, NULL);
+}
+
+static bool has_name(const struct map *names, const char *name)
+{
+    return map_get(names, name, strlen(name)) != NULL;
+}
+
+static enum status name_job(const struct naming *naming, size_t index)
+{
+    struct manifest *manifest = &naming->import->manifest;
+    const struct named *job = &naming->imported[index];
+    naming->import->items[index].is_known = job->twin != NULL;
+    if (job->twin != NULL && strcmp(job->name, job->twin->name) != 0)
+        return set_name(manifest, &manifest->items[index], job->twin->name);
+    if (job->twin != NULL || !has_name(&naming->taken, job->name))
+        return STATUS_OK;
+
+    char name[JOB_NAME_MAX + 1];
+    unsigned number = 2;
+    do
+        (void)snprintf(name, sizeof name, "%.*s-%u", JOB_NAME_MAX - SUFFIX_SIZE, job->name, number++);
+    while (has_name(&naming->taken, name) || has_name(&manifest->names[KIND_JOB], name));
+    return set_name(manifest, &manifest->items[index], name);
+}
+
+static enum status name_jobs(struct naming *naming, const struct plan *plan, const cJSON *stored)
+{
+    const struct manifest *manifest = &naming->import->manifest;
+    const cJSON *document;
+    cJSON_ArrayForEach(document, stored) {
+        struct named *job = &naming->stored[naming->stored_count++];
+        *job = make_named(document);
+        TRY(map_put(&naming->taken, job->name, strlen(job->name), job, NULL));
+    }
+    for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++)
+        if (entry->item != NULL && entry->kind == KIND_JOB)
+            naming->imported[entry->item - manifest->items] = make_named(json_get(entry->json, "document"));
+
+    for (enum likeness likeness = 0; likeness < LIKENESS_COUNT; likeness++)
+        for (size_t i = 0; i < manifest->count; i++)
+            if (naming->imported[i].document != NULL)
+                find_twin(naming, &naming->imported[i], likeness);
+    for (size_t i = 0; i < manifest->count; i++)
+        if (naming->imported[i].document != NULL)
+            TRY(name_job(naming, i));
+    return STATUS_OK;
+}
+
+/* --- requests --- */
+
+/* A plan shows the jobs of the files in the same form as the stored ones. */
+static int ask_for_documents(struct import *import, struct plan *plan)
+{
+    int code = plan_init(plan, import->invocation, &import->manifest);
+    if (code == EXIT_CODE_OK)
+        code = plan_set(plan, "show", cJSON_CreateString("documents"));
+    if (code == EXIT_CODE_OK)
+        code = plan_set(plan, "recheck", cJSON_CreateTrue());
+    if (code == EXIT_CODE_OK)
+        code = plan_set(plan, "allow_past", cJSON_CreateTrue());
+    if (code == EXIT_CODE_OK)
+        code = plan_send(plan, false);
+
+    for (size_t i = 0; code == EXIT_CODE_OK && i < plan->count; i++) {
+        const struct plan_entry *entry = &plan->entries[i];
+        const bool is_accepted = entry->item != NULL && entry->kind == KIND_JOB && !plan_entry_is(entry, "refuse");
+        if (is_accepted && json_get(entry->json, "document") == NULL)
+            return complain_usage("the files are too large for --on-conflict rename; import them in parts");
+    }
+    return code;
+}
+
+int import_choose_names(struct import *import)
+{
+    if (import->manifest.count == 0 || !can_rename(&import->manifest))
+        return EXIT_CODE_OK;
+
+    auto_json cJSON *list = NULL;
+    __attribute__((cleanup(plan_deinit))) struct plan plan = {.count = 0};
+    int code = ask_for_documents(import, &plan);
+    if (code == EXIT_CODE_OK)
+        code = rest_list(import->invocation, "/api/v1/jobs?consistent=true", "jobs", 0, &list);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *stored = json_get(list, "jobs");
+    auto_free struct named *all = calloc(import->manifest.count + (size_t)cJSON_GetArraySize(stored), sizeof *all);
+    if (all == NULL)
+        return complain_no_memory();
+
+    struct naming naming = {.import = import, .imported = all, .stored = all + import->manifest.count};
+    map_init(&naming.taken);
+    const enum status status = name_jobs(&naming, &plan, stored);
+    map_deinit(&naming.taken);
+    return status == STATUS_OK ? EXIT_CODE_OK : complain_no_memory();
+}
+
+void import_advise_rename(const struct import *import)
+{
+    static const char *const kept[] = {"server", "context", "ca-file", "cert-file", "token-file", "file"};
+    const struct arguments *arguments = &import->invocation->arguments;
+    if (!can_rename(&import->manifest))
+        return;
+
+    auto_buffer struct buffer flags = {.limit = COMMAND_BYTES_MAX};
+    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
+        size_t cursor = 0;
+        for (const char *value = arguments_next(arguments, kept[i], &cursor); value != NULL;
+             value = arguments_next(arguments, kept[i], &cursor)) {
+            buffer_appendf(&flags, " --%s ", kept[i]);
+            command_append_quoted(&flags, value);
+        }
+    }
+    if (import->left_out != NULL)
+        buffer_append_string(&flags, " --skip-missing-secrets");
+    complain(NULL, "if these are different jobs with equal names, %s `chronosctl job import --on-conflict rename%s`",
+             import->manifest.input != NULL ? "pipe the same input into" : "run",
+             flags.failed ? " -f FILE" : flags.data);
+}

@@ -1,0 +1,88 @@
+"""Follows docs/guides/leaving-cron.md as it is printed, from Debian's cron to Chronos and back: `sh tests/run.sh long leaving_cron`, as root.
+
+It takes about six minutes of real time. Each crontab also has a program named `tick`, which records each minute."""
+import time
+
+import everyday_jobs
+from everyday_jobs import JOBS, USERS
+from guests import main
+from harness import wait_for
+from installed import InstalledCase
+from manual import Page
+
+GUIDE = Page("guides/leaving-cron.md").between("Allow the users", "What a crontab becomes")
+OWNERS = (*USERS, None)  # None is the file in /etc/cron.d, whose lines run as ann
+PERIOD_S = 120  # of the everyday jobs
+TICK = '#!/bin/sh\necho $(($(date +%s) / 60)) ${CHRONOS_JOB_ID:+not-}cron $PWD $LOGNAME $(locale charmap) $PATH $(umask) $(id -G) >>/srv/ticks/$(id -un)\n'
+CRONTABS = "cat /var/spool/cron/crontabs/* /etc/cron.d/*; stat -c '%n %U %G %a' /var/spool/cron/crontabs/* /etc/cron.d/*"
+
+
+def crontab_of(owner):
+    column = "" if owner else "ann "
+    lines = ["MAILTO=staff1", f"* * * * * {column}/srv/tick", f"@reboot {column}true"]
+    return "\n".join(lines + [f"*/2 * * * * {column}{job.command}" for job in JOBS if job.user == owner]) + "\n"
+
+
+class LeavingCron(InstalledCase):
+    def follow(self, section, words):
+        return self.server.shell(GUIDE[section][words], timeout_s=600)
+
+    def ticks(self, owner):
+        return [line.split(" ", 2) for line in self.server.path(f"/srv/ticks/{owner or 'ann'}").read_text().splitlines()]
+
+    def mail(self, _):
+        return self.server.shell("grep -v '^Subject: Cron' /var/mail/staff1 || true")
+
+    def output(self, job):
+        name, = (one["name"] for one in self.server.ask("job list")["jobs"] if one["config"]["command"] == job.command)
+        if not self.server.runs(name):
+            return ""
+        run = self.server.ended(name)
+        self.assertTrue(run["status"] == "success" or job.may_fail, run)
+        return self.server.shell(f"chronosctl run output {run['id']} 2>/dev/null")
+
+    def check_next_round(self, output_of):
+        wait_for(lambda: 45 < time.time() % PERIOD_S < 100, "the time between two rounds", PERIOD_S)
+        this_round = time.time() // PERIOD_S
+        everyday_jobs.undo(self.server)
+        wait_for(lambda: time.time() // PERIOD_S > this_round, "the next round", PERIOD_S)
+        for job in JOBS:
+            wait_for(lambda job=job: job.is_done(self.server, output_of(job)), f"the effect of {job.name}")
+
+    def test_there_and_back(self):
+        server = self.server = self.add_node("alder", 1)
+        everyday_jobs.prepare(server)
+        server.path("/srv/tick").write_text(TICK)
+        server.shell("useradd -m ann; chmod 755 /srv/tick; mkdir -m 1777 /srv/ticks")
+        for owner in OWNERS:
+            server.path("/root/lines").write_text(crontab_of(owner))
+            server.shell(f"crontab -u {owner} lines" if owner else "install -m 644 lines /etc/cron.d/shop")
+        server.shell("systemctl start cron")
+        before = server.shell(CRONTABS)
+        self.check_next_round(self.mail)
+
+        self.follow("Allow the users", "allow-user")
+        said = self.follow("Convert and check", "migrate")
+        self.assertEqual([line for line in said.splitlines() if "NOT READY" in line], ["NOT READY: /var/spool/cron/crontabs/staff1"], said)
+        self.assertIn(consent := "sudo chronos-setup allow-user staff1", said)
+        server.shell(consent)
+
+        self.assertNotRegex(self.follow("Switch over", "job import"), "SKIPPED|Both cron")
+        self.follow("Switch over", "job import")
+        self.assertEqual(len(server.ask("job list")["jobs"]), len(JOBS) + 2 * len(OWNERS))
+        self.assertEqual(server.shell(CRONTABS).count("\n@reboot"), len(OWNERS))
+        self.check_next_round(self.output)
+        self.assertNotIn("tick", self.follow("Switch over", "run list"))
+
+        self.follow("Go back", "job delete")
+        self.assertEqual((server.shell(CRONTABS), server.ask("job list")["jobs"]), (before, []))
+        wait_for(lambda: all(self.ticks(owner)[-1][1] == "cron" for owner in OWNERS), "the next minute", PERIOD_S)
+        for owner in OWNERS:
+            minutes, schedulers, surroundings = zip(*self.ticks(owner))
+            self.assertEqual(list(map(int, minutes)), list(range(int(minutes[0]), int(minutes[-1]) + 1)), owner)
+            self.assertEqual((set(schedulers), len(set(surroundings))), ({"cron", "not-cron"}, 1), surroundings)
+        self.assertEqual(GUIDE.untested(), [])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,165 @@
+"""Random lines do the same under Debian's cron, as converted jobs, and under `--jobs --dialect cron`. Their advice keeps its promise.
+
+The programs `good` and `bad` are stand-ins, which record their arguments, user, directory and input in a file for each line."""
+# ctest: once
+import os
+import random
+import re
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from cron import Cron
+from ctl import CtlCase
+from file_node import FileNode, isolate
+from harness import Node
+
+SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 2))
+LINES, RARE, USERS = 20, "0 0 29 2 *", ("daemon", "games")
+STAND_IN = r"""#!/bin/sh
+input=; while IFS= read -r line; do input="$input$line~"; done
+words=; for word; do words="$words[$word]"; done
+printf '%s\n' "${0##*/} $words user=$(id -u) A=$A input=$input$line in $PWD" >>"$OUT/$LINE.calls"
+[ "$1" != loud ] || echo printed
+[ "${0##*/}" = good ]
+"""
+VARIABLES = ["A=one", 'A = " two  words "', "A='$HOME/x'", "A=${env:PATH}", "A=50%", 'A=""', "SHELL=/bin/bash", "SHELL=/bin/sh"]
+GUARDS = ["", "", "", "test -d / && ", "[ -e /missing ] && ", "test -e /missing || ", "flock -n $OUT/$LINE.lock ", "cd /usr && ", "cd /missing; "]
+ARGUMENTS = ["", "", " loud", " $A", ' "$A"', " 'a  b'", r" 80\%", r" 'a\\b'", " ${A:-none}", " '${env:A}'"]
+REDIRECTIONS = ["", "", "", " >/dev/null", " >>$OUT/$LINE.log 2>&1", " 2>/dev/null", " </dev/null"]
+FORMS = ["@", "@", "@; @", "@; @; @", "@ && @", "@ || @", "@ | @", "@ | @; @", "@ | @ && @", "@ || echo failed", "@ && echo ok || echo failed",
+         "@ | grep printed", "@ | grep -v printed", "@; echo done"]
+ENDS = ["", "", "", "", " # note", "%input", r"%one%%50\%"]
+
+
+def make_crontab(draw, has_users):
+    def call(_):
+        return draw.choice(("good", "bad")) + draw.choice(ARGUMENTS) + draw.choice(REDIRECTIONS)
+
+    return "".join(f"LINE={line}\n{draw.choice(VARIABLES)}\n{RARE} {draw.choice(USERS) if has_users else ''} "
+                   f"{draw.choice(GUARDS)}{re.sub('@', call, draw.choice(FORMS))}{draw.choice(ENDS)}\n" for line in range(LINES))
+
+
+def script_of(config):
+    return config.get("command") or config["argv"][2]
+
+
+def follow(config, advice):
+    """Puts each quoted text where the message says."""
+    script, first_line, front, more = script_of(config), "", "", {}
+    for text in re.findall("`([^`]*)`", advice["message"]):
+        if text == "strict: true":
+            more["strict"] = True
+        elif text.startswith("#!"):
+            first_line = text + "\n"
+        elif text == "set -o pipefail;":
+            front = text + " "
+        else:
+            script = text
+    script = first_line + front + script
+    return config | more | ({"command": script} if "command" in config else {"argv": [*config["argv"][:2], script]})
+
+
+def has_failure(calls):
+    return any(call.startswith("bad") for call in calls)
+
+
+@unittest.skipUnless(isolate(), "needs root, for namespaces")
+class Comparison(CtlCase):
+    def setUp(self):
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.records = self.work / "records"
+        self.records.mkdir()
+        for name in ("good", "bad"):
+            (self.work / name).write_text(STAND_IN)
+        for name, mode in ((".", 0o755), ("records", 0o777), ("good", 0o755), ("bad", 0o755)):
+            (self.work / name).chmod(mode)
+        self.followed = set()
+
+    def take_calls(self, line):
+        """They are sorted, because the programs of a pipe run together."""
+        file = self.records / f"{line}.calls"
+        calls = sorted(file.read_text().splitlines()) if file.exists() else []
+        for path in self.records.glob(f"{line}.*"):
+            path.unlink()
+        return calls
+
+    def run_by_cron(self, text, has_users):
+        """Cron starts the lines with @reboot at once, and the first line last."""
+        done = self.records / "done"
+        text = f"@reboot {'root' if has_users else ''} touch {done}\n" + text.replace(RARE, "@reboot")
+        cron = Cron(self.work, "" if has_users else text, time.time(), system=text if has_users else "")
+        try:
+            cron.wait_started(done.exists, "the lines of cron")
+        finally:
+            cron.close()
+        done.unlink()
+        return {str(line): self.take_calls(line) for line in range(LINES)}
+
+    def fails_in_shell(self, config):
+        done = subprocess.run([config["env"].get("SHELL", "/bin/sh"), "-c", script_of(config).replace("$${", "${")], env=config["env"], cwd="/",
+                              input=b"", capture_output=True, check=False)
+        self.take_calls(config["env"]["LINE"])
+        return done.returncode != 0
+
+    def compare(self, node, expected):
+        jobs = node.get("/api/v1/jobs").json["jobs"]
+        self.assertEqual([job["enabled"] for job in jobs], [True] * LINES)
+        for job, started in [(job, node.trigger(job["name"])) for job in jobs]:
+            run, config = node.ended(started["id"]), job["config"]
+            calls = self.take_calls(config["env"]["LINE"])
+            self.assertEqual(calls, expected[config["env"]["LINE"]], config)
+            if not self.fails_in_shell(config):
+                self.assertEqual(run["status"], "success", config)
+            elif has_failure(calls):
+                self.assertEqual(run["status"], "failed", config)
+        return jobs
+
+    def check_advice(self, node, config, before):
+        saved = node.post("/api/v1/jobs?dry_run=true", {"name": "a", "schedule": RARE, "executor": "shell", "config": config}).json
+        found = [one for one in saved.get("warning_details", []) if one.get("advice") and one["code"] != "env_not_expanded"]
+        for advice in (one for one in found if one.get("fix")):
+            corrected = follow(config, advice)
+            run = node.post("/api/v1/executors/shell/test", {"config": corrected}).json
+            calls, story = self.take_calls(config["env"]["LINE"]), (config, advice["message"])
+            self.followed.add(advice["code"])
+            if "skips" in advice["message"]:
+                self.assertLessEqual(set(calls), set(before), story)
+            else:
+                self.assertEqual(calls, before, story)
+
+            is_only_mistake = len(found) == 1 and "/missing ||" not in script_of(config)
+            if has_failure(calls) and is_only_mistake:
+                self.assertEqual(run["status"], "failed", story)
+            if not has_failure(calls) and "also fails" not in advice["message"] and not self.fails_in_shell(config):
+                self.assertEqual(run["status"], "success", story)
+
+    def try_seed(self, seed):
+        for line in range(LINES):  # after a seed that has failed
+            self.take_calls(line)
+        has_users = seed % 2 == 1
+        text = f'MAILTO=""\nPATH={self.work}:/usr/bin:/bin\nOUT={self.records}\nA=first\n' + make_crontab(random.Random(seed), has_users)
+        expected = self.run_by_cron(text, has_users)
+        self.assertGreater(sum(map(len, expected.values())), LINES // 2)
+
+        with Node(f"executors: {{shell: {{allowed_users: [{', '.join(USERS)}]}}}}\n") as node:
+            converted = self.out("migrate", "crontab", "--format", "system" if has_users else "user", "-", stdin=text)
+            self.ctl("job", "import", "--on-conflict", "rename", "-f", "-", stdin=converted, server=f"127.0.0.1:{node.port}")
+            for job in self.compare(node, expected):
+                self.check_advice(node, job["config"], expected[job["config"]["env"]["LINE"]])
+
+        with FileNode(text, arguments=["--dialect", "cron", *["--user-column"] * has_users]) as node:
+            # The lines of the node's own user start in its directory.
+            self.compare(node, {line: [call.replace(" in /root", f" in {node.work}") for call in calls] for line, calls in expected.items()})
+
+    def test_random_lines(self):
+        for seed in range(SEED, SEED + SEEDS):
+            with self.subTest(seed=seed):
+                self.try_seed(seed)
+        self.assertLessEqual({"line_hides_failure", "pipe_hides_failure"}, self.followed)
+
+
+if __name__ == "__main__":
+    unittest.main()

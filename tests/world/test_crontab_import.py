@@ -1,0 +1,84 @@
+"""Importing converted jobs replaces no other job, and a repetition doubles none."""
+import datetime
+import json
+import os
+import random
+import re
+import shlex
+import unittest
+
+from world import CtlCase
+
+from ctl import REFUSED
+
+
+class Import(CtlCase):
+    def convert(self, text, *flags):
+        return self.out("migrate", "crontab", "--timezone", "UTC", "-", *flags, stdin=text)
+
+    def load(self, text, *flags, **more):
+        """Uses the command that the file names."""
+        jobs = self.convert(text, *flags)
+        return self.ctl(*re.search("`chronosctl (.*)`", jobs)[1].split(), "-", stdin=jobs, **more)
+
+    def lines(self):
+        return {job["name"]: f"{job['schedule']} {job['config']['command']}\n" for job in self.node.get("/api/v1/jobs").json["jobs"]}
+
+    def test_a_conflict_prints_a_command_that_keeps_both(self):
+        self.load("@daily /shop/backup\n")
+        said = self.err("job", "import", "-f", self.file("wiki's.yaml", self.convert("@daily /wiki/backup\n")), code=REFUSED)
+        for result in ("created", "unchanged"):
+            self.assertIn(f'as "backup-2": {result}', self.out(*shlex.split(re.search("`chronosctl (.*)`", said)[1])))
+        self.assertEqual(self.lines(), {"backup": "@daily /shop/backup\n", "backup-2": "@daily /wiki/backup\n"})
+
+    def test_an_edited_job_is_neither_replaced_nor_doubled(self):
+        self.load("@daily /shop/backup\n")
+        self.ctl("job", "update", "backup", "--schedule", "@weekly")
+        self.assertIn("same work", self.load("@daily /shop/backup\n", code=REFUSED)[1])
+        self.assertEqual(self.lines(), {"backup": "@weekly /shop/backup\n"})
+
+    def test_variables_and_tags_tell_equal_lines_apart(self):
+        for app, machine in 2 * (("shop", "a"), ("wiki", "a"), ("shop", "b")):
+            self.load(f"APP={app}\nPASSWORD=hush\n@daily /bin/backup\n", "--tag", f"crontab={machine}")
+        self.assertEqual(sorted(self.lines()), ["backup", "backup-2", "backup-3"])
+
+    def test_each_line_has_one_job_in_any_order(self):
+        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", 12))):
+            draw, before = random.Random(seed), self.lines()
+            lines = draw.sample([f"@daily /{app}/{name}\n" for app in "abc" for name in ("backup", "backup-2")], 3)
+            self.load("".join(lines))
+            after = self.lines()
+            self.assertLessEqual(before.items(), after.items(), seed)
+            self.assertEqual(sorted(after.values()), sorted({*before.values(), *lines}), seed)
+            self.node.delete(f"/api/v1/jobs/{draw.choice(sorted(after))}")
+
+    def test_one_page_of_a_list_gets_a_warning(self):
+        self.load("@daily /a\n@daily /b\n")
+        for limit in (1, 3):
+            page = json.dumps(self.node.get(f"/api/v1/jobs?limit={limit}").json)
+            self.assertEqual("only one page" in self.ctl("job", "import", "-f", "-", stdin=page)[1], limit == 1)
+
+    def test_a_table_of_holidays_in_any_spelling(self):
+        for seed in range(int(os.environ.get("CHRONOS_TEST_SEEDS", 12))):
+            draw = random.Random(seed)
+            days = [datetime.date(2040, month, draw.randint(1, 28)) for month in (1, 5)] + [datetime.date(2040, 12, 25)]
+            form = draw.choice(("%Y-%m-%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", '"%b %d, %Y"'))
+            rows = [["Holidays 2040", ""], ["", ""], ["Date", "Name"], *([day.strftime(form), '"Day 1, or 2"'] for day in days)]
+            separator, order = draw.choice(",;\t"), draw.choice((1, -1))
+            text = draw.choice(("\n", "\r", "\r\n")).join(separator.join(row[::order]) for row in rows)
+            self.ctl("calendar", "set", "holidays", "-f", "-", stdin=text)
+            self.assertEqual(self.node.get("/api/v1/calendars/holidays").json["days"], list(map(str, days)), text)
+
+    def test_the_timer_of_a_user_needs_its_owner(self):
+        timer, service = "[Timer]\nOnCalendar=daily\n", "[Service]\nExecStart=/bin/sync\n"
+        self.file("a.service", service.replace("/bin", "/home/ann"))
+        listed = f"# /usr/lib/systemd/user/a.timer\n{timer}# /usr/lib/systemd/user/a.service\n{service}"
+        for source in ("-", self.file("a.timer", timer)):
+            for flags, wanted in (([], (None, False)), (["--user", "ann"], ("ann", True))):
+                job, = json.loads(self.out("migrate", "systemd", source, "--hosts", "pc", "-o", "json", *flags, stdin=listed))["jobs"]
+                self.assertEqual((job.get("user"), job.get("enabled", True)), wanted)
+
+
+if __name__ == "__main__":
+    unittest.main()
