@@ -5,6 +5,7 @@
 
 #include "ctl/validate/executors.h"
 #include "ctl/validate/graph.h"
+#include "ctl/validate/local_start.h"
 #include "lib/base/json_get.h"
 #include "lib/base/zoneinfo.h"
 #include "model/fields.h"
@@ -96,6 +97,15 @@ static void advise_line(const struct checking *c)
     report_warnings(c, &advice, true);
 }
 
+/* Only a note, because a volume or a later step of the build may bring the file. */
+static void note_start(const struct checking *c, const struct job_document *job)
+{
+    char fault[ERROR_MESSAGE_SIZE];
+    const bool runs_here = c->jobs != NULL && c->item->kind == KIND_JOB && strcmp(job->spec.executor, "shell") == 0;
+    if (runs_here && local_start_finds_fault(c->item->json, fault))
+        report(c, FINDING_NOTE, "cannot_start_here", "", fault);
+}
+
 static void warn_of_mask(const struct checking *c, const char *pointer)
 {
     report(c, FINDING_WARNING, "secret_is_masked", pointer,
@@ -165,6 +175,7 @@ static void check_parsed(struct checking *c, const struct job_document *job)
     report_warnings(c, &job->warnings, !is_line);
     if (is_line)
         advise_line(c);
+    note_start(c, job);
     graph_check_names(&c->graph, job->spec.rules.variables, shorthand_of(c), c->findings);
     c->findings->no_memory |= c->item->kind == KIND_JOB && !graph_keep_job(&c->graph, &job->spec.rules);
 }

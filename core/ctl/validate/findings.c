@@ -23,12 +23,13 @@ static void add_text(struct findings *findings, cJSON *json, const char *key, co
 /* NULL: it is only counted. */
 static cJSON *begin_finding(struct findings *findings, enum finding_level level, const char *file, uint32_t line)
 {
+    static const char *const names[FINDING_LEVELS] = {"error", "warning", "note"};
     if (findings->of_level[level]++ >= FINDINGS_MAX)
         return NULL;
     cJSON *json = cJSON_CreateObject();
     findings->items[findings->count] = (struct finding){json, findings->count};
     findings->count++;
-    add_text(findings, json, "level", level == FINDING_ERROR ? "error" : "warning");
+    add_text(findings, json, "level", names[level]);
     add_text(findings, json, "file", file);
     findings->no_memory |= line > 0 && cJSON_AddNumberToObject(json, "line", line) == NULL;
     return json;
@@ -171,8 +172,11 @@ static void append_all(const struct findings *findings, size_t document_count, s
         append_count(out, ", ", findings->advice_count, "piece");
         buffer_append_string(out, " of advice");
     }
-    if (errors + warnings > findings->count)
-        buffer_appendf(out, "; %u are not shown", errors + warnings - findings->count);
+    const uint32_t notes = findings->of_level[FINDING_NOTE];
+    if (notes > 0)
+        append_count(out, ", ", notes, "note");
+    if (errors + warnings + notes > findings->count)
+        buffer_appendf(out, "; %u are not shown", errors + warnings + notes - findings->count);
     buffer_append_char(out, '\n');
 }
 
@@ -198,8 +202,13 @@ static int show_json(const struct findings *findings, size_t document_count, str
             NULL &&
         (findings->advice_count == 0 || cJSON_AddNumberToObject(answer, "advice", findings->advice_count) != NULL) &&
         (list = cJSON_AddArrayToObject(answer, "findings")) != NULL;
-    for (uint32_t i = 0; done && i < findings->count; i++)
-        done = cJSON_AddItemReferenceToArray(list, findings->items[i].json);
+
+    /* Scripts take each element of `findings` for an error or a warning. */
+    cJSON *notes = findings->of_level[FINDING_NOTE] > 0 ? cJSON_AddArrayToObject(answer, "notes") : NULL;
+    for (uint32_t i = 0; done && i < findings->count; i++) {
+        cJSON *json = findings->items[i].json;
+        done = cJSON_AddItemReferenceToArray(json_has_string(json, "level", "note") ? notes : list, json);
+    }
     const int code = done ? invocation_show(invocation, answer) : complain_no_memory();
     cJSON_Delete(answer);
     return code;

@@ -6,9 +6,9 @@
 #include "ctl/manifest/manifest.h"
 #include "lib/base/messages/warnings.h"
 
-enum { FINDINGS_MAX = 1000 }; /* errors that are shown, and as many warnings; all are counted */
+enum { FINDINGS_MAX = 1000 }; /* errors that are shown, and as many of each other level; all are counted */
 
-enum finding_level { FINDING_ERROR, FINDING_WARNING, FINDING_LEVELS };
+enum finding_level { FINDING_ERROR, FINDING_WARNING, FINDING_NOTE /* changes no exit code */, FINDING_LEVELS };
 
 /* Starts zeroed. */
 struct findings {

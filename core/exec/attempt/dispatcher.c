@@ -194,6 +194,9 @@ static int32_t start_check(const struct dispatcher *dispatcher, struct attempt *
         return code;
     }
 
+    if (check_lacks_shell(run))
+        return plugin_error_retryable(err, CHRONOS_INVALID, 0, "the check needs /bin/sh, but the job does not");
+
     struct check_probe probe = {.params = NULL};
     if (env_file != NULL && env_file->doubt[0] != '\0')
         probe.remark = env_file->doubt;

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <as_cron_marks.h>
 #include <chronos/plugin.h>
@@ -182,6 +183,14 @@ static bool read_param(const struct chronos_param *param, struct probe_subject *
 static struct chronos_param make_param(const char *name, const char *value)
 {
     return (struct chronos_param){.name = name, .type = CHRONOS_OPTION_STRING, .value = {value, strlen(value)}};
+}
+
+bool check_lacks_shell(const struct chronos_run *run)
+{
+    for (uint32_t i = 0; i < run->n_params; i++)
+        if (strcmp(run->params[i].name, "argv") == 0)
+            return access("/bin/sh", F_OK) != 0;
+    return false;
 }
 
 bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, struct chronos_run *run)

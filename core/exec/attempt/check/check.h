@@ -60,6 +60,7 @@ struct check_probe {
     struct chronos_param *params;
     const char *remark; /* of the caller; see probe_subject */
 };
+bool check_lacks_shell(const struct chronos_run *run); /* the run has `argv`, and the machine has no /bin/sh */
 /* Replaces the command of a run of the shell executor. The run borrows from `probe`. False: the script is too large,
  * or there is no memory. */
 must_use bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, struct chronos_run *run);

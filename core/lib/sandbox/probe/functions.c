@@ -43,7 +43,11 @@ const char probe_functions[] =
     "}\n"
     "input() { exists \"$1\"; [ -r \"$path\" ] || say \"the user $USER may not read $path; change its permissions\"; }\n"
     "script() { input \"$1\"; stamp \"$path\"; }\n"
-    "shell_script() { [ ! -e \"$1\" ] && search -r \"$1\" || script \"$1\"; }\n"
+    "shell_script() { [ ! -e \"$1\" ] && search -r \"$1\" || script \"$1\"\n"
+    /* Such a script does start, and some of its commands may work. */
+    "  line=; [ -f \"$path\" ] && [ -r \"$path\" ] && IFS= read -r line <\"$path\"\n"
+    "  case $line in *'\r') [ $code = 11 ] || code=12; lacks \"$path\" \"$line\" ;; esac\n"
+    "}\n"
     "node_script() { [ ! -e \"$1\" ] && [ -e \"$1.js\" ] && set -- \"$1.js\"; script \"$1\"; }\n"
     "output() {\n"
     "  whole \"$1\"; up=$path; [ -L \"$path\" ] && return; [ -e \"$path\" ] || up=${path%/*}/\n"

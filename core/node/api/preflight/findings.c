@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/logging.h"
 #include "lib/schedule/zone.h"
 #include "node/api/preflight/preflight.h"
 #include "node/views/delivery.h"
@@ -50,6 +51,19 @@ static enum status add_due_time(struct api *api, const struct job_spec *spec, st
     return STATUS_OK;
 }
 
+enum status finding_log(struct state_view *view, const struct finding *finding, const struct check_result *result,
+                        struct error *err)
+{
+    if (result->verdict != CHECK_CANNOT_START && result->verdict != CHECK_LACKS_PROGRAM)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(state_get_spec(view, finding->job, &spec, err));
+    LOG_WARN("a job cannot start", LOG_STRING("job", spec.name), LOG_STRING("reason", result->text),
+             LOG_STRING("on", finding->place.name));
+    return STATUS_OK;
+}
+
 enum status finding_settle(struct api *api, struct state_view *view, const struct finding *finding,
                            const struct check_result *result, enum finding_sequel *ret, struct error *err)
 {
@@ -83,6 +97,9 @@ enum status finding_settle(struct api *api, struct state_view *view, const struc
     const bool is_same_run = stored.job_version == warning.job_version && stored.due_ms == warning.due_ms;
     if (is_same_run && strcmp(stored.cause, warning.cause) == 0)
         return STATUS_OK;
+
+    if (strcmp(stored.cause, warning.cause) != 0)
+        TRY(finding_log(view, finding, result, err));
     return propose_warning(api, finding->job, &warning, err);
 }
 

@@ -16,6 +16,9 @@ struct finding {
 enum finding_sequel { SEQUEL_NONE, SEQUEL_CONFIRM, SEQUEL_WATCH };
 must_use enum status finding_settle(struct api *api, struct state_view *view, const struct finding *finding,
                                     const struct check_result *result, enum finding_sequel *ret, struct error *err);
+/* Logs the result if it is a fault. */
+must_use enum status finding_log(struct state_view *view, const struct finding *finding,
+                                 const struct check_result *result, struct error *err);
 /* TOO_MANY: a fault on this host would add no warning. */
 must_use enum status finding_find_room(struct state_view *view, uint64_t job, uint32_t host, struct error *err);
 /* `times`: the text of a check with CHECK_SCRIPT_TIME. */

@@ -16,6 +16,7 @@ struct group_members {
 /* What the result of a check is used for. */
 struct check_uses {
     bool warns, places;  /* findings.h, fitness.h */
+    bool logs;           /* a fault of a job of --jobs, without waiting for a second check */
     bool has_other_node; /* that gets the run if this one cannot start it */
 };
 

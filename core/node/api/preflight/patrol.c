@@ -21,6 +21,7 @@
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/preflight/preflight.h"
+#include "state/sources/jobs_file.h"
 
 enum {
     HOUR_MS = 3600 * 1000,
@@ -65,7 +66,8 @@ struct open_check {
 
 struct pass {
     bool is_under_way;
-    bool is_for_fitness; /* follow_node has begun it */
+    bool is_for_fitness; /* it opens no early warnings by itself */
+    bool is_for_file;    /* the file of --jobs was applied before it */
     uint64_t began_ms;
     uint64_t next_job;
     uint64_t job_count, check_count; /* so far */
@@ -85,7 +87,7 @@ struct patrol {
     uint32_t member_count;           /* 0: placement uses no checks */
     bool wants_fitness_pass;
     uint64_t users_hash; /* of the users that this node has announced; 0: none yet */
-    bool wants_extra_pass;
+    bool wants_extra_pass, wants_file_pass;
     struct appointment appointments[APPOINTMENTS_MAX];
     uint32_t appointment_count;
     uint64_t highest_appointed; /* serial of a job; a new job needs no search for a duplicate */
@@ -201,7 +203,7 @@ static void follow_users(struct patrol *patrol, const char *users)
 
 static bool wants_pass(const struct patrol *patrol)
 {
-    return patrol->wants_fitness_pass || patrol->wants_extra_pass;
+    return patrol->wants_fitness_pass || patrol->wants_extra_pass || patrol->wants_file_pass;
 }
 
 /* A node checks all jobs when it starts or joins, when it gets its first peer, and when its allowed users change.
@@ -221,6 +223,12 @@ static void follow_node(struct patrol *patrol, struct bytes row)
         follow_users(patrol, node.users);
     if (wants_pass(patrol))
         wake_by(patrol, now_of(patrol));
+}
+
+void patrol_check_jobs_file(struct patrol *patrol)
+{
+    patrol->wants_file_pass = true;
+    wake_by(patrol, now_of(patrol));
 }
 
 void patrol_changes(struct patrol *patrol, const struct state_changes *changes)
@@ -370,6 +378,20 @@ static bool is_only_for_fitness(const struct patrol *patrol)
     return patrol->visit.purpose == FOR_FITNESS || is_in_short_pass;
 }
 
+static enum status find_use_for_log(struct patrol *patrol, struct state_view *view, const struct job_spec *spec,
+                                    struct error *err)
+{
+    const bool follows_load = patrol->visit.purpose == FOR_PASS && patrol->pass.is_for_file;
+    const bool may_log = follows_load || patrol->visit.purpose == FOR_SUSPICION;
+    if (!may_log || !spec->enabled)
+        return STATUS_OK;
+
+    struct job_row row;
+    TRY(state_get_job(view, &spec->id, &row, err));
+    patrol->group.uses.logs = jobs_file_has_placed(row.document);
+    return STATUS_OK;
+}
+
 /* NOT_FOUND: the result would have no use. */
 static enum status find_uses(struct patrol *patrol, struct state_view *view, const struct job_spec *spec,
                              struct error *err)
@@ -385,7 +407,9 @@ static enum status find_uses(struct patrol *patrol, struct state_view *view, con
 
     patrol->group.uses.warns = status == STATUS_OK;
     patrol->group.uses.places = patrol->member_count > 1 && job_is_checked_on_nodes(spec);
-    return patrol->group.uses.places ? STATUS_OK : status;
+    if (may_warn)
+        TRY(find_use_for_log(patrol, view, spec, err));
+    return patrol->group.uses.places || patrol->group.uses.logs ? STATUS_OK : status;
 }
 
 /* NOT_FOUND: the job gets no check. */
@@ -424,6 +448,8 @@ static enum status take_result(const struct open_check *check, const struct chec
     TRY(state_view_begin(cluster_state(patrol->api->config.cluster), &view, err));
     if (check->purpose == FOR_FAILURE)
         return finding_note_script(patrol->api, &view, finding->job, result->text, err);
+    if (check->uses.logs)
+        TRY(finding_log(&view, finding, result, err));
 
     /* An open warning proves that a check before the restart of this node has found the program. */
     const uint64_t key = check->command_hash + finding->place.host;
@@ -625,9 +651,11 @@ static enum status begin_next_visit(struct patrol *patrol, struct state_view *vi
     patrol->has_nothing_local = patrol->is_exempt = false;
     patrol->group.uses = (struct check_uses){.warns = false};
     if (wants_pass(patrol) && !patrol->pass.is_under_way) {
-        patrol->pass = (struct pass){
-            .is_under_way = true, .is_for_fitness = !patrol->wants_extra_pass, .began_ms = now_of(patrol)};
-        patrol->wants_fitness_pass = patrol->wants_extra_pass = false;
+        patrol->pass = (struct pass){.is_under_way = true,
+                                     .is_for_fitness = !patrol->wants_extra_pass,
+                                     .is_for_file = patrol->wants_file_pass,
+                                     .began_ms = now_of(patrol)};
+        patrol->wants_fitness_pass = patrol->wants_extra_pass = patrol->wants_file_pass = false;
     }
     if (!patrol->pass.is_under_way && now_of(patrol) >= patrol->pass_ms) {
         patrol->pass = (struct pass){.is_under_way = true, .began_ms = now_of(patrol)};

@@ -22,6 +22,7 @@ struct patrol *patrol_new(struct api *api);
 void patrol_changes(struct patrol *patrol, const struct state_changes *changes);
 void patrol_recheck(struct patrol *patrol, const char *job); /* a person may have repaired the job of this name */
 struct sightings *patrol_sightings(struct patrol *patrol);   /* of all checks that this node starts */
+void patrol_check_jobs_file(struct patrol *patrol);          /* logs the jobs of --jobs that cannot start */
 void patrol_close(struct patrol *patrol);
 void patrol_free(struct patrol *patrol);
 
