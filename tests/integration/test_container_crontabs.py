@@ -10,6 +10,7 @@ import unittest
 from clock import Clock
 from file_node import FileNode, isolate
 from harness import BUILD, Receiver, TestCase, instant, wait_for
+from members import free_port
 
 JOBS = "/api/v1/jobs"
 RARE = "0 0 29 2 *"
@@ -75,6 +76,78 @@ class Users(Case):
         self.assertEqual(node.start().output("id"), "root\n")
 
 
+class Owners(Case):
+    def image(self, files, *arguments):
+        """The files lie over /etc and /var/spool."""
+        node = self.make(None, arguments=arguments, environment={"APP": "shop", "SHELL": None})
+        for name in ("etc", "var/spool/cron"):
+            (node.work / name).mkdir(parents=True)
+        for name, text in files.items():
+            (node.work / name).parent.mkdir(exist_ok=True)
+            (node.work / name).write_text(text)
+        node.prefix = ["unshare", "--mount", "sh", "-ec", 'mount -t overlay -o lowerdir=etc:/etc none /etc; mount --bind var/spool /var/spool; exec "$@"', "sh"]
+        return node
+
+    def test_only_the_directories_of_cron_name_a_user(self):
+        places = ("etc/crontabs/daemon", "var/spool/cron/crontabs/bin", "etc/other/daemon", "etc/crontabs/stranger")
+        files = {place: f"ROW={row}\n{RARE} echo $(id -un) $PWD $APP\n" for row, place in enumerate(places)}
+        node = self.image(files, "--jobs=/etc/./crontabs/", "--jobs=var/spool/cron", "--jobs=/etc/other").start()
+        outputs = {job["config"]["env"]["ROW"]: node.ended(node.trigger(job["name"])["id"])["output"].strip() for job in node.jobs()}
+        as_released = f"root {node.work} shop"
+        self.assertEqual(outputs, {"0": "daemon /usr/sbin shop", "1": f"bin {os.path.realpath('/bin')}", "2": as_released, "3": as_released})
+        self.logged(node, "stranger.*no user has the name")
+        self.assertEqual(node.log().count("APP is empty"), 1)
+
+    def test_a_column_chooses_no_other_user(self):
+        node = self.image({"etc/crontabs/bin": f"{RARE} root id\n{RARE} bin whoami\n"}, "--jobs=/etc/crontabs", "--user-column").start()
+        self.assertEqual({job["config"]["command"]: job["config"]["user"] for job in node.jobs()}, {"root id": "bin", "whoami": "bin"})
+        self.logged(node, "root is a user and no program; the name of this file")
+
+    def test_loading_names_the_differences_from_busybox(self):
+        same = ["*/5 8-22/2 2-31/2 */2 mon-fri date +%F # a comment", "0 0 * * 1-7 date", "@daily echo '#'"]
+        other = ["A=1", "0 0 */2 * * date", "0 0 * * 7 date", "5/10 * * * * date", "0 0 L * * date", "0 0 1 * 0-6 date", f"{RARE} echo 'a #b'", f"{RARE} rm ./a"]
+        node = self.image({"etc/crontabs/root": "\n".join(["PATH=/usr/bin", *other, *same, ""])}, "--jobs=/etc/crontabs", "--dialect=supercronic").start()
+        warned = re.findall(r"line=(\d+) .*(?:BusyBox|start it in HOME)", node.log())
+        self.assertEqual(warned, [str(row + 2) for row in range(len(other))])
+
+
+class Reboot(Case):
+    def test_once_for_each_start(self):
+        def runs():
+            return len(node.executions(name))
+
+        text = "@reboot cat gate\n@reboot echo last\n"
+        node = self.make(text).start()
+        self.logged(node, "text=last")
+        self.assertNotIn("check the jobs file", node.log())
+        name = node.job("cat")["name"]
+        node.reload("@reboot date\n" + text)
+        node.reload("@reboot date\n" + text)
+        self.assertEqual((runs(), node.executions(node.job("date")["name"])), (1, []))
+
+        node.crash()
+        node.start()
+        wait_for(lambda: runs() == 2 and node.executions(name)[0]["status"] == "running", "the second run")
+        (node.work / "gate").write_text("")
+        node.ctl("job", "disable", name)
+        node.stop()
+        self.logged(node.start(), "@reboot is skipped.*disabled")
+        self.assertEqual(runs(), 2)
+
+    def test_a_cluster_skips_only_that_line(self):
+        rest = f"{RARE} echo other\n"
+        first = self.make("@reboot date\n" + rest, environment={"CHRONOS_CLUSTER_NODE_ID": "a"}).start()
+        self.logged(first, "run ended")
+        token = first.ctl("node", "token", "create", "--address", f"127.0.0.1:{free_port('127.0.0.1')}", "-o", "name").split()[-1]
+        second = self.make("@reboot date\n" + rest, arguments=["--join-token", token], environment={"CHRONOS_CLUSTER_NODE_ID": "b"},
+                           config=f"cluster: {{raft: {{address: '127.0.0.1:{free_port('127.0.0.1')}'}}}}\n").start()
+        wait_for(lambda: ["crontab:1: a cluster skips @reboot" in problem for problem in first.file_problems()] == [True, True], "the problems")
+        self.assertEqual((second.output("echo"), len(first.executions(first.job("date")["name"]))), ("other\n", 1))
+        for node in (first, second):
+            node.hang_up(rest)
+        wait_for(lambda: not first.file_problems(), "the end of the problems")
+
+
 class Zones(Case):
     def test_a_line_follows_date(self):
         def image(localtime):
@@ -103,6 +176,33 @@ class Zones(Case):
 
 
 class Log(Case):
+    def test_scripts_that_cannot_start(self):
+        faults = {"absent": "does not exist", "plain": "is not executable", "windows": "has Windows line endings", "read": "has Windows line endings"}
+        node = self.make("".join(f"* * * * * {start}\n" for start in ("./good", "./absent", "./plain", "./windows", "sh read")),
+                         files={"good": "#!/bin/sh\n", "plain": "#!/bin/sh\n", "windows": "#!/bin/sh\r\n", "read": "date\r\n"})
+        for name in ("good", "windows"):
+            (node.work / name).chmod(0o755)
+        notes = subprocess.run([BUILD / "bin/chronosctl", "validate", "--fail-on", "advice", "crontab"], cwd=node.work, text=True, check=True,
+                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+        self.assertEqual(len(node.start().jobs()), 5)
+        for name, fault in faults.items():
+            self.assertRegex(notes, f"note: .*/{name} {fault}")
+            self.logged(node, f"a job cannot start.*/{name} {fault}")
+        self.assertNotIn("/good ", notes + node.log())
+
+    def test_an_edit_over_the_due_time(self):
+        clock = self.enterContext(Clock(instant("2031-01-01T02:00:00Z")))
+        node = self.make("0 3 * * * echo keep 7\n0 3 * * * date\n0 9 * * * id -u\n0 3 * * * pwd\n", clock=clock, arguments=["--dialect", "cron"]).start()
+        node.stop()
+        node.write("0 3 * * * echo keep 14\n0 3 * * * date\n0 9 * * * id -g\n0 1 * * * pwd\n")
+        clock.set(instant("2031-01-01T03:01:00Z"))
+        self.logged(node.start(), "run ended +job=date")
+        self.logged(node, "run ended +job=pwd")
+        missed = dict(re.findall(r'due time missed.* job=([a-z]+).* due=2031-01-01T03:00.*"chronosctl (.*)"', node.log()))
+        self.assertEqual((set(missed), node.log().count("due time missed")), ({"echo"}, 1))
+        node.ctl(*missed["echo"].split())
+        self.logged(node, 'text="keep 14"')
+
     def test_jobs_skipped_files_and_results(self):
         files = {"jobs/a": f"{RARE} date\n", "jobs/named.txt": f"{RARE} false\n", "jobs/Backup": f"A=1\n{RARE} id\n", "jobs/README": "Jobs\n",
                  "jobs/.old": "", "jobs/run": "#!/bin/sh\n"}
@@ -185,6 +285,22 @@ class Stop(Case):
         self.assertEqual(node.wait_exit(), 0)
         self.assertIn(b"exited with code 3", b"".join(request[3] for request in receiver.received))
         self.assertFalse((node.work / "due").exists())
+
+    def test_a_second_signal_reaches_the_script(self):
+        receiver = self.enterContext(Receiver())
+        files = {"alerts.yaml": f"notifiers: [{{name: ops, webhook: '{receiver.url}'}}]\n"}
+        for number, arguments in ((signal.SIGQUIT, []), (signal.SIGTERM, ["--jobs", "alerts.yaml"])):
+            node = self.make(f"{RARE} trap 'echo cleaned; exit 0' TERM; echo began; cat gate & wait\n", files=files, arguments=arguments).start()
+            run = node.trigger(node.job("")["name"])
+            self.logged(node, "text=began")
+            node.process.send_signal(number)
+            self.logged(node, "waiting for runs.*server.shutdown_timeout")
+            node.process.send_signal(number)
+            self.assertEqual(node.wait_exit(), 1)
+            self.assertIn("text=cleaned", node.log())
+            self.assertNotEqual(node.start().ended(run["id"])["status"], "success")
+            self.assertEqual(len(node.get("/api/v1/problems").json["problems"]), 1)
+        self.assertTrue(receiver.received)
 
     def test_neither_a_run_nor_a_receiver_holds_it_for_ever(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -54,7 +54,6 @@ class Loading(FileCase):
                 ("crontab", "CRON_TZ=Europe/Bonn\n\n* * * * * true\n", "crontab:3: .*Europe/Bonn"),
                 ("crontab", "0 0 9 * * 1-5 true\n", "crontab:1: a field stands where the command"),
                 ("crontab", "* * * * * true x\n* * * * * root true\n", "crontab:1: true is no user .*line 2 names root"),
-                ("crontab", "@reboot true\n", "crontab:1: @reboot is not supported"),
                 ("crontab", "\n", "crontab is empty"),
                 ("a.yaml", "name: a\ncommand: 'true'\nschedule: '@daily'\ntimeout: soon\n", 'a.yaml:4: job "a": timeout'),
                 ("a.yaml", "name: a\ncommand: 'true'\nschedule: '@daily'\nplacement: leader\n", "a.yaml:1: .*only on nodes with that option")):

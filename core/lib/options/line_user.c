@@ -12,6 +12,11 @@ const char *line_user_of(const cJSON *tags, const cJSON *config)
     return user != NULL && json_has_string(config, "user", user) ? user : NULL;
 }
 
+bool line_user_keeps_environment(const cJSON *tags)
+{
+    return json_has_string(tags, LINE_ENVIRONMENT_TAG, LINE_ENVIRONMENT_VALUE);
+}
+
 /* The value is compared, because a reference or an override may have replaced it. */
 void line_user_allow(const char *user, struct chronos_param *params, uint32_t count)
 {

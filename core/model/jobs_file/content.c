@@ -163,6 +163,7 @@ static enum status read_crontab(struct reading *r, const struct buffer *text, st
         return error_set(err, STATUS_INVALID, "%s: the last line has no newline, so the file may be incomplete",
                          r->file);
 
+    r->crontab.origin = cron_process_find_origin(r->file);
     r->crontab.has_column_by_root = r->previous != NULL && json_get(r->previous->column_files, r->file) != NULL;
     if (crontab_jobs_read(&r->crontab, buffer_bytes(text), err) != STATUS_OK)
         return error_wrap(err, "%s:%u", r->file, r->crontab.line);
@@ -349,6 +350,7 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
                                     .has_default_user = settings->has_default_user,
                                     .find_user = cron_process_find_user,
                                     .has_program = cron_process_has_program,
+                                    .remark_on_directory = cron_process_remark_on_directory,
                                     .remark_on_inherited = cron_process_remark_on_inherited},
                         .content = content,
                         .settings = settings,

@@ -2,6 +2,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/options/line_user.h"
 #include "model/mistakes/mistakes.h"
 
 static const char *inherit_nothing(const char *name)
@@ -20,12 +21,13 @@ void jobs_review_line(const cJSON *job, enum cron_dialect dialect, const char *(
         return;
     }
 
-    const struct job_spec spec = {.executor = "shell"};
+    const bool inherits = json_get(job, "user") == NULL || line_user_keeps_environment(json_get(job, "tags"));
+    const struct job_spec spec = {.executor = "shell", .on_node_loss = NODE_LOSS_FAIL};
     const struct mistakes_job line = {
         .source = dialect == CRON_DIALECT_CRON ? MISTAKES_IN_ESCAPED_CRONTAB : MISTAKES_IN_CRONTAB,
         .input = input,
         .find_shells = mistakes_find_local_shells,
         .spec = &spec,
-        .inherited = json_get(job, "user") != NULL ? inherit_nothing : inherited};
+        .inherited = inherits ? inherited : inherit_nothing};
     mistakes_warn(&line, warnings);
 }

@@ -3,6 +3,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/options/line_user.h"
 #include "lib/options/secret_name.h"
 #include "lib/options/secret_text.h"
 #include "lib/shell/command_uses.h"
@@ -149,7 +150,9 @@ bool finds_unset_variable(const struct review *review, struct mistake *out)
         out->consequence = "is empty, because neither the crontab nor the environment of Chronos sets it";
         mistake_only_explain("set it in one of them", out);
     }
-    if (review->shell.is_line && json_get(review->config, "user") != NULL) {
+    const bool loses_environment =
+        json_get(review->config, "user") != NULL && !line_user_keeps_environment(json_get(review->job->input, "tags"));
+    if (review->shell.is_line && loses_environment) {
         out->consequence = "is empty, because a line for another user does not get the environment of Chronos";
         mistake_only_explain("set it in the crontab", out);
     }

@@ -6,6 +6,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/crontab/standalone/jobs.h"
 #include "model/mistakes/checks.h"
 
 static const char remedy_for_file[] =
@@ -499,7 +500,8 @@ bool finds_background_command(const struct review *review, struct mistake *out)
 
     const bool is_supervised =
         script_runs(script, " wait kill pkill pgrep pidof ps ") || strstr(script->text, "$!") != NULL;
-    const bool starts_service = strncmp(json_get_text(review->job->input, "schedule"), "@reboot", 7) == 0;
+    const bool starts_service = strncmp(json_get_text(review->job->input, "schedule"), "@reboot", 7) == 0 ||
+                                crontab_job_is_at_start(review->job->input);
     if (is_supervised || starts_service || find_cut_url(script) != NULL)
         return false;
 

@@ -24,6 +24,7 @@
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
 #include "node/daemon/warnings.h"
+#include "node/runner/jobs_file/hooks.h"
 #include "node/runner/runner.h"
 #include "node/web/web.h"
 #include "replication/cluster/cluster.h"
@@ -54,6 +55,8 @@ static void on_cluster_stopped(void *arg)
     close_handle((uv_handle_t *)&node->terminate);
     close_handle((uv_handle_t *)&node->interrupt);
     close_handle((uv_handle_t *)&node->hangup);
+    if (node->sources->jobs != NULL)
+        close_handle((uv_handle_t *)&node->quit);
     close_handle((uv_handle_t *)&node->insecure);
     close_handle((uv_handle_t *)&node->drill);
     shutdown_handover_close(&node->handover);
@@ -113,18 +116,37 @@ static bool means_restart(int number)
     return number == SIGINT && name != NULL && strcmp(name, "SIGINT") == 0;
 }
 
+/* The end of a container kills its commands without a warning, so under --jobs they get their signal first. */
+static void interrupt_stop(struct node *node, int number)
+{
+    if (!node->config->jobs.is_used) {
+        LOG_WARN("second signal: exiting immediately", LOG_INT("signal", number));
+        _exit(1);
+    }
+    if (node->end.why == DAEMON_INTERRUPTED) {
+        LOG_WARN("third signal: exiting immediately", LOG_INT("signal", number));
+        _exit(1);
+    }
+
+    LOG_WARN("second signal: cancelling the runs; a third signal exits immediately", LOG_INT("signal", number));
+    node->end.why = DAEMON_INTERRUPTED;
+    node->last_alerts.cancel_ms = 0;
+    runner_end_wait(node->runner);
+}
+
 static void on_stop_signal(uv_signal_t *handle, int number)
 {
     struct node *node = handle->data;
     if (node->stopping) {
-        LOG_WARN("second signal: exiting immediately", LOG_INT("signal", number));
-        _exit(1);
+        interrupt_stop(node, number);
+        return;
     }
     if (means_restart(number))
         runner_keep_commands(node->runner);
     LOG_INFO(means_restart(number) ? "stopping for a restart: commands continue, and other runs may end first"
                                    : "stopping: waiting for runs to end",
-             LOG_INT("signal", number), LOG_MS("at_most", node->config->server.shutdown_timeout_ms));
+             LOG_INT("signal", number), LOG_MS("at_most", node->config->server.shutdown_timeout_ms),
+             LOG_STRING("setting", "server.shutdown_timeout"));
     service_stopping(&node->service);
     begin_stopping(node);
 }
@@ -254,6 +276,14 @@ static enum status start_jobs_file(struct node *node, struct error *err)
     TRY(jobs_process_keep_name(node->config, err));
     TRY(inherited_record(node->sources->environment, plugin_secret_resolver_jobs.arg, err));
     TRY(echo_start(err));
+
+    /* Supercronic stops at SIGQUIT, and the images of nginx and PHP make it their stop signal. */
+    int failed = uv_signal_init(&node->loop, &node->quit);
+    node->quit.data = node;
+    if (failed == 0)
+        failed = uv_signal_start(&node->quit, on_stop_signal, SIGQUIT);
+    if (failed != 0)
+        return error_set(err, STATUS_INTERNAL, "install signal handlers");
     return jobs_watch_start(&node->jobs_watch, node, begin_stopping, err);
 }
 

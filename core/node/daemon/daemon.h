@@ -11,7 +11,8 @@ enum daemon_why {
     /* Its cluster was restored elsewhere, and its data was moved aside: it starts again empty and must not create a
      * cluster. */
     DAEMON_BEGINS_ANEW,
-    DAEMON_IS_SECOND, /* it had created a cluster but belongs to another one */
+    DAEMON_IS_SECOND,   /* it had created a cluster but belongs to another one */
+    DAEMON_INTERRUPTED, /* a second signal has cancelled the runs of --jobs */
 };
 
 struct daemon_end {

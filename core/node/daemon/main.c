@@ -297,9 +297,10 @@ static int run(const struct options *options, const struct config *config, char 
             return EXIT_FAILURE;
     }
     if (daemon_run(config, &sources, &options->jobs, &restore, print_problem, &count, &end, &err) == STATUS_OK)
-        return end.why == DAEMON_BEGINS_ANEW ? begin_anew(argv, end.join)
-               : end.why == DAEMON_IS_SECOND ? EXIT_SECOND_CLUSTER
-                                             : EXIT_SUCCESS;
+        return end.why == DAEMON_BEGINS_ANEW   ? begin_anew(argv, end.join)
+               : end.why == DAEMON_IS_SECOND   ? EXIT_SECOND_CLUSTER
+               : end.why == DAEMON_INTERRUPTED ? EXIT_FAILURE
+                                               : EXIT_SUCCESS;
     if (count > 0) /* problems of the configuration, already reported */
         return EXIT_CONFIG;
     (void)fprintf(stderr, "chronos: cannot start: %s\n", err.message);

@@ -51,7 +51,7 @@ struct node {
     struct api *api;
     struct http_server *server;
     char page_url[PAGE_URL_SIZE]; /* ends with "/"; "": the node has no port */
-    uv_signal_t terminate, interrupt, hangup;
+    uv_signal_t terminate, interrupt, hangup, quit;
     uv_timer_t insecure, drill;
     struct service service;
     struct starting starting;

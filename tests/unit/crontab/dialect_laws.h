@@ -53,6 +53,7 @@ static inline cJSON *read_dialect(enum cron_dialect dialect, struct bytes text)
                                    .names = names,
                                    .add = collect,
                                    .warn = check_warning,
+                                   .origin = {.owner = "root", .is_of_busybox = true},
                                    .find_user = find_user,
                                    .has_program = has_program},
                                   cJSON_CreateObject()};

@@ -7,6 +7,7 @@
 #include "lib/shell/command_uses.h"
 
 static struct inherited process; /* stays until the process ends: a thread that was abandoned may use it */
+static struct inherited only_variables;
 
 static bool is_of_node(const char *name, const struct reference_guard *guard)
 {
@@ -47,6 +48,7 @@ enum status inherited_record(const char *const *environment, const struct refere
         else
             process.variables[process.count++] = (struct dotenv_variable){name, name + size + 1};
     }
+    only_variables = (struct inherited){.variables = process.variables, .count = process.count};
     return STATUS_OK;
 }
 
@@ -54,7 +56,11 @@ const struct inherited *inherited_of(const struct job *job)
 {
     static const struct inherited nothing;
     const bool is_command_of_file = job->is_of_jobs_file && strcmp(job->executor, "shell") == 0;
-    return is_command_of_file && line_user_of(job->tags, job->config) == NULL ? &process : &nothing;
+    if (!is_command_of_file)
+        return &nothing;
+    if (line_user_of(job->tags, job->config) == NULL)
+        return &process;
+    return line_user_keeps_environment(job->tags) ? &only_variables : &nothing;
 }
 
 const char *inherited_get(const struct inherited *inherited, const char *name)

@@ -101,14 +101,21 @@ static bool compare_variable(void *arg, enum variable_use use, const char *text,
     return false;
 }
 
-void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out)
+void cron_process_remark_on_directory(const struct cron_entry *entry, struct buffer *out)
 {
-    struct comparison c = {.entry = entry, .out = out, .set.limit = CRON_ENTRY_SIZE_MAX};
+    struct comparison c = {.entry = entry, .out = out};
     find_home(&c);
     if (!is_same_file(".", c.home) && command_needs_directory(entry->command))
         buffer_append_string(
             out,
             "\nthe command has a relative path, and starts in the working directory of Chronos, but cron would start it in HOME; begin it with `cd ~ || exit;`, or name another directory there");
+}
+
+void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out)
+{
+    struct comparison c = {.entry = entry, .out = out, .set.limit = CRON_ENTRY_SIZE_MAX};
+    find_home(&c);
+    cron_process_remark_on_directory(entry, out);
 
     command_uses_find(entry->command, &(struct command_reader){.found = compare_program, .arg = &c});
     const bool only_prints = !c.has_work && strpbrk(entry->command, ">(`") == NULL && entry->command[0] != '$';

@@ -14,9 +14,12 @@
 #include "lib/crontab/lines.h"
 #include "lib/crontab/masks.h"
 #include "lib/crontab/reader/line.h"
+#include "lib/crontab/standalone/busybox.h"
 #include "lib/options/line_user.h"
+#include "lib/shell/command_uses.h"
 
 #define BLANKS " \t"
+#define REBOOT_TAG "chronos/reboot"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 
 enum { USER_NAME_SIZE = 64 };
@@ -25,6 +28,7 @@ struct reading {
     struct crontab_jobs *jobs;
     bool is_second_pass, had_column;
     uint32_t root_line; /* the first line that names the user root; 0: none */
+    const char *owner;  /* the other user as whom all lines run, because the file has that name; or NULL */
     cJSON *all, *above; /* the variables of the whole file, and those above the present line */
     struct error *err;
 };
@@ -63,6 +67,8 @@ static enum status set_variable(const struct reading *r, const char *name, const
         r->jobs->warn(r->jobs, "MAILTO sends no mail; add a notifier");
     if (strcmp(name, "TZ") == 0 && json_get(r->all, "CRON_TZ") == NULL && strcmp(value, r->jobs->zone) != 0)
         r->jobs->warn(r->jobs, "TZ does not change the time zone of the schedules; set CRON_TZ");
+    if (r->jobs->origin.is_of_busybox && !command_is_among(name, " MAILTO SHELL PATH "))
+        r->jobs->warn(r->jobs, "BusyBox's crond ignores this variable, but Chronos applies it");
 
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
     crontab_remark_on_variable(name, value, &remarks);
@@ -128,9 +134,9 @@ static void warn_of_user_as_program(const struct reading *r, const char *command
     if (r->jobs->has_program(word, json_get_string(variables, "PATH")) || r->jobs->find_user(word) == CRON_USER_UNKNOWN)
         return;
 
-    (void)snprintf(message, sizeof message,
-                   "%s is a user and no program; if the lines name their user, as in /etc/cron.d, add --user-column",
-                   word);
+    const char *remedy = r->owner != NULL ? "the name of this file chooses the user, so remove that word"
+                                          : "if the lines name their user, as in /etc/cron.d, add --user-column";
+    (void)snprintf(message, sizeof message, "%s is a user and no program; %s", word, remedy);
     r->jobs->warn(r->jobs, message);
 }
 
@@ -158,11 +164,69 @@ static enum status refuse_unknown_user(const struct reading *r, const char *user
                      word, r->root_line);
 }
 
+static bool has_user_column(const struct reading *r)
+{
+    return r->owner == NULL && (r->jobs->has_user_column || r->root_line > 0);
+}
+
+/* A user's crontab has no column, because it must not choose another user. Versions up to 0.6.0 needed a column that
+ * repeats the owner, so that still works. */
+static bool repeats_owner(const struct reading *r, const char *line)
+{
+    struct cron_timing timing = {.command = ""};
+    struct error ignored; /* the caller reads the line again */
+    if (r->owner == NULL || !r->jobs->has_user_column)
+        return false;
+    if (cron_timing_read(line, r->jobs->dialect, &timing, &ignored) != STATUS_OK)
+        return false;
+
+    char word[USER_NAME_SIZE];
+    const char *rest = take_user_name(timing.command, word);
+    return *rest != '\0' && strcmp(word, r->owner) == 0;
+}
+
+static void find_owner(struct reading *r)
+{
+    const char *name = r->jobs->origin.owner;
+    if (name == NULL)
+        return;
+
+    const enum cron_user found = strlen(name) < USER_NAME_SIZE ? r->jobs->find_user(name) : CRON_USER_UNKNOWN;
+    if (found == CRON_USER_OTHER)
+        r->owner = name;
+    if (has_user_column(r))
+        return;
+
+    if (found == CRON_USER_UNKNOWN)
+        r->jobs->warn(
+            r->jobs,
+            "no user has the name of this file, so cron would ignore it; its lines run as the user of Chronos");
+    if (found == CRON_USER_DENIED)
+        r->jobs->warn(
+            r->jobs,
+            "this is the crontab of another user, but its lines run as the user of Chronos; to change that, start Chronos as root");
+}
+
+static void warn_of_pid_1(const struct reading *r, const char *command)
+{
+    if (strstr(command, "/proc/1/fd/") != NULL)
+        r->jobs->warn(
+            r->jobs,
+            "only the user of PID 1 may open /proc/1/fd; remove the redirection, because the output goes to the log anyway");
+}
+
 /* `user` is "" if the job needs no change of the user. */
 static enum status read_user(const struct reading *r, const struct crontab_entry *line, char user[USER_NAME_SIZE])
 {
+    if (r->owner != NULL) {
+        (void)snprintf(user, USER_NAME_SIZE, "%s", r->owner);
+        warn_of_user_as_program(r, line->text);
+        warn_of_pid_1(r, line->text);
+        return STATUS_OK;
+    }
+
     r->jobs->has_column_by_root = r->root_line > 0;
-    if (!r->jobs->has_user_column && r->root_line == 0) {
+    if (!has_user_column(r)) {
         TRY(check_lost_column(r, line->text));
         warn_of_user_as_program(r, line->text);
         return STATUS_OK;
@@ -181,20 +245,53 @@ static enum status read_user(const struct reading *r, const struct crontab_entry
 
     if (found == CRON_USER_OWN && !r->jobs->has_default_user)
         user[0] = '\0';
-    if (found == CRON_USER_OTHER && strstr(line->text, "/proc/1/fd/") != NULL)
-        r->jobs->warn(
-            r->jobs,
-            "only the user of PID 1 may open /proc/1/fd; remove the redirection, because the output goes to the log anyway");
+    if (found == CRON_USER_OTHER)
+        warn_of_pid_1(r, line->text);
     return STATUS_OK;
 }
 
-static void write_user(const char *user, struct json_writer *job)
+/* --- BusyBox --- */
+
+static bool owner_keeps_environment(const struct reading *r)
 {
-    json_member_string(job, "user", user);
-    json_key(job, "tags");
-    json_object_begin(job);
-    json_member_string(job, LINE_USER_TAG, user);
-    json_object_end(job);
+    return r->owner != NULL && r->jobs->origin.is_of_busybox;
+}
+
+static void compare_file_with_busybox(const struct reading *r)
+{
+    if (r->jobs->dialect == CRON_DIALECT_CRON)
+        r->jobs->warn(
+            r->jobs,
+            "BusyBox's crond lets no runs overlap, and reads % as text; for the same, use --dialect supercronic");
+    if (r->jobs->origin.is_ignored)
+        r->jobs->warn(r->jobs, "BusyBox's crond ignores this file, because root does not own it, but Chronos runs it");
+    if (r->jobs->origin.has_other_shell && json_get(r->all, "SHELL") == NULL)
+        r->jobs->warn(
+            r->jobs,
+            "BusyBox's crond uses the SHELL of its environment, but Chronos uses /bin/sh; set SHELL in the crontab");
+}
+
+static bool is_set_later(const struct reading *r, const char *name)
+{
+    return r->jobs->dialect != CRON_DIALECT_CRON &&
+           strcmp(json_get_text(r->all, name), json_get_text(r->above, name)) != 0;
+}
+
+static void compare_line_with_busybox(const struct reading *r, const struct crontab_entry *line)
+{
+    const char *const differences[] = {busybox_compare_schedule(line->line, &line->timing),
+                                       busybox_compare_command(line->line, &line->timing)};
+    for (size_t i = 0; i < sizeof differences / sizeof *differences; i++)
+        if (differences[i] != NULL)
+            r->jobs->warn(r->jobs, differences[i]);
+
+    if (is_set_later(r, "SHELL") || is_set_later(r, "PATH"))
+        r->jobs->warn(
+            r->jobs,
+            "BusyBox's crond does not apply a later SHELL or PATH to this line, but Chronos does; move that variable to the top");
+    if (line->user.size > 0)
+        r->jobs->warn(r->jobs,
+                      "BusyBox's crond takes the word after the schedule for a program, but Chronos for the user");
 }
 
 /* --- the job --- */
@@ -272,6 +369,24 @@ static enum status write_years(const struct reading *r, const struct cron_timing
     return give(r, "calendars", &text);
 }
 
+static void write_tags(const struct reading *r, const char *user, bool is_at_start, struct json_writer *job)
+{
+    json_key(job, "tags");
+    json_object_begin(job);
+    if (user[0] != '\0')
+        json_member_string(job, LINE_USER_TAG, user);
+    if (owner_keeps_environment(r))
+        json_member_string(job, LINE_ENVIRONMENT_TAG, LINE_ENVIRONMENT_VALUE);
+    if (is_at_start)
+        json_member_string(job, REBOOT_TAG, "true");
+    json_object_end(job);
+}
+
+bool crontab_job_is_at_start(const cJSON *job)
+{
+    return json_get(json_get(job, "tags"), REBOOT_TAG) != NULL;
+}
+
 static enum status write_job(const struct reading *r, const struct cron_timing *timing, const struct cron_entry *entry)
 {
     /* Neither program has a timeout or retries. The window covers the restart of a container. */
@@ -280,6 +395,8 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
     auto_buffer struct buffer name = {.limit = JOB_NAME_MAX};
     TRY(make_name(r, entry->command, &name));
 
+    /* After a kill of the container, the run of the previous start may still count as running. */
+    const bool may_overlap = r->jobs->dialect == CRON_DIALECT_CRON || timing->at_boot;
     const char *zone = cron_entry_variable(entry, "CRON_TZ");
     auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
     struct json_writer w = json_writer_on(&text);
@@ -287,7 +404,7 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
     json_member_string(&w, "name", name.data);
     json_member_string(&w, "schedule", timing->schedule);
     json_member_string(&w, "timezone", zone != NULL && *zone != '\0' ? zone : r->jobs->zone);
-    json_member_string(&w, "concurrency", r->jobs->dialect == CRON_DIALECT_CRON ? "allow" : "forbid");
+    json_member_string(&w, "concurrency", may_overlap ? "allow" : "forbid");
     if (timing->needs_both_days)
         json_member_string(&w, "day_match", "vixie");
     if (timing->has_years)
@@ -296,7 +413,9 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
         json_member_bool(&w, "observe_guards", true);
     const bool has_user = entry->user[0] != '\0';
     if (has_user)
-        write_user(entry->user, &w);
+        json_member_string(&w, "user", entry->user);
+    if (has_user || timing->at_boot)
+        write_tags(r, entry->user, timing->at_boot, &w);
     cron_job_write_work(&w, entry, has_user ? cron_entry_variable(entry, "HOME") : NULL);
     buffer_append_string(&text, policies);
     json_object_end(&w);
@@ -306,9 +425,7 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
 static enum status read_entry(const struct reading *r, const char *text)
 {
     auto_crontab_entry struct crontab_entry line = {.line = NULL};
-    TRY(crontab_read_entry(text, r->jobs->dialect, r->jobs->has_user_column || r->root_line > 0, &line, r->err));
-    if (line.timing.at_boot)
-        return error_set(r->err, STATUS_INVALID, "@reboot is not supported; run that command before you start chronos");
+    TRY(crontab_read_entry(text, r->jobs->dialect, has_user_column(r) || repeats_owner(r, text), &line, r->err));
 
     /* People switch a line off in this way. Without a dialect, the plan refuses it as a mistake. */
     if (line.timing.is_never && r->jobs->dialect != CRON_DIALECT_UNNAMED) {
@@ -322,7 +439,7 @@ static enum status read_entry(const struct reading *r, const char *text)
 
     const bool inherits = user[0] == '\0';
     auto_buffer struct buffer environment = {.limit = CRON_ENTRY_SIZE_MAX};
-    TRY(write_environment(r, inherits, &environment));
+    TRY(write_environment(r, inherits || owner_keeps_environment(r), &environment));
     const struct cron_entry entry = {.command = cron_text_of(&line.command),
                                      .input = cron_text_of(&line.input),
                                      .user = user,
@@ -331,9 +448,14 @@ static enum status read_entry(const struct reading *r, const char *text)
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
     crontab_remark_on_entry(&line, &remarks);
     const bool may_differ_from_cron = inherits && r->jobs->dialect == CRON_DIALECT_CRON;
+    const bool may_differ_from_busybox = inherits && r->jobs->origin.is_of_busybox;
     if (may_differ_from_cron && r->jobs->remark_on_inherited != NULL)
         r->jobs->remark_on_inherited(&entry, &remarks);
+    else if (may_differ_from_busybox && r->jobs->remark_on_directory != NULL)
+        r->jobs->remark_on_directory(&entry, &remarks);
     warn_of_remarks(r, &remarks);
+    if (r->jobs->origin.is_of_busybox)
+        compare_line_with_busybox(r, &line);
     return write_job(r, &line.timing, &entry);
 }
 
@@ -405,6 +527,12 @@ enum status crontab_jobs_read(struct crontab_jobs *jobs, struct bytes text, stru
     struct reading reading = {
         .jobs = jobs, .had_column = jobs->has_column_by_root, .all = all, .above = above, .err = err};
     TRY(read_lines(&reading, text));
+
+    jobs->line = 1; /* for the warnings about the whole file */
+    find_owner(&reading);
+    if (jobs->origin.is_of_busybox)
+        compare_file_with_busybox(&reading);
+
     reading.is_second_pass = true;
     return read_lines(&reading, text);
 }

@@ -25,9 +25,13 @@ struct crontab_jobs {
     enum cron_user (*find_user)(const char *name);
     bool (*has_program)(const char *name, const char *path);
     void (*remark_on_inherited)(const struct cron_entry *entry, struct buffer *out); /* optional */
+    void (*remark_on_directory)(const struct cron_entry *entry, struct buffer *out); /* likewise */
+    struct cron_origin origin;                                                       /* of the present file */
 };
 
 /* Stops at the first mistake: INVALID, TOO_LARGE, NO_MEMORY, or an error of `add`. */
 must_use enum status crontab_jobs_read(struct crontab_jobs *jobs, struct bytes text, struct error *err);
+/* The job of a line with @reboot has no schedule, but a tag. */
+bool crontab_job_is_at_start(const cJSON *job);
 
 #endif

@@ -4,12 +4,14 @@
 
 #include <pwd.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/file.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/shell/command_uses.h"
 
 #define LOCAL_FILE "/etc/localtime"
 
@@ -98,6 +100,39 @@ const char *cron_process_zone(char name[CRON_ZONE_MAX + 1])
 }
 
 /* --- users and programs --- */
+
+static bool is_directory_at(const struct stat *directory, const char *path)
+{
+    struct stat other;
+    if (stat(path, &other) != 0)
+        return false;
+    return other.st_dev == directory->st_dev && other.st_ino == directory->st_ino;
+}
+
+/* It compares directories and not paths, because a path may be relative, and Alpine's spool is a link. */
+struct cron_origin cron_process_find_origin(const char *path)
+{
+    const char *name = command_base_name(path), *shell = getenv("SHELL");
+    char parent[FILE_PATH_SIZE];
+    (void)snprintf(parent, sizeof parent, "%.*s.", (int)(name - path), path);
+
+    struct stat directory = {.st_ino = 0}, file = {.st_uid = 0};
+    (void)stat(parent, &directory); /* the caller has just read the file */
+    (void)stat(path, &file);
+    if (is_directory_at(&directory, "/etc/crontabs")) {
+        const bool has_shell = shell != NULL && shell[0] != '\0';
+        return (struct cron_origin){
+            .owner = name,
+            .is_of_busybox = true,
+            .is_ignored = file.st_uid != 0,
+            .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash ")};
+    }
+
+    for (const char *const *spool = cron_spools; *spool != NULL; spool++)
+        if (is_directory_at(&directory, *spool))
+            return (struct cron_origin){.owner = name};
+    return (struct cron_origin){.owner = NULL};
+}
 
 enum cron_user cron_process_find_user(const char *name)
 {

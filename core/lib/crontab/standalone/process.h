@@ -9,6 +9,14 @@
  * a warning, or NULL. Call it before any thread loads a zone. */
 const char *cron_process_zone(char name[CRON_ZONE_MAX + 1]);
 
+/* What the place of a crontab says about it. */
+struct cron_origin {
+    const char *owner;                /* the name of a file in cron's spool or in /etc/crontabs; otherwise NULL */
+    bool is_of_busybox;               /* in /etc/crontabs */
+    bool is_ignored, has_other_shell; /* by BusyBox: root does not own the file; SHELL of this process is not sh */
+};
+struct cron_origin cron_process_find_origin(const char *path); /* borrows from the path */
+
 enum cron_user {
     CRON_USER_UNKNOWN,
     CRON_USER_OWN,
@@ -22,5 +30,6 @@ bool cron_process_find_program(const char *name, const char *path, char file[FIL
 /* Appends a warning, after a newline, for each way in which the directory and the environment of this process make
  * the command differ from its run under cron (inherited.c). */
 void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out);
+void cron_process_remark_on_directory(const struct cron_entry *entry, struct buffer *out); /* only that part */
 
 #endif

@@ -11,6 +11,7 @@
 #include "lib/schedule/schedule.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
+#include "node/daemon/jobs_file/reboot.h"
 #include "state/hosts/rows.h"
 #include "state/sources/jobs_file.h"
 #include "state/tables.h"
@@ -458,8 +459,14 @@ static bool is_about(const char *subject, const char *node)
 }
 
 /* Such a node ends its own problem. */
-static bool has_jobs_file(const struct condition_facts *facts, const char *subject)
+static bool has_jobs_file(const struct condition_facts *facts, const char *whole_subject)
 {
+    char subject[FINDING_SUBJECT_SIZE];
+    (void)snprintf(subject, sizeof subject, "%s", whole_subject);
+    char *suffix = strstr(subject, REBOOT_SUBJECT_SUFFIX);
+    if (suffix != NULL)
+        *suffix = '\0';
+
     for (uint32_t i = 0; i < facts->cluster->member_count; i++) {
         const char *name = facts->cluster->members[i].name;
         struct node_row node;

@@ -8,9 +8,11 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
+#include "model/document.h"
 #include "model/jobs_file/content.h"
 #include "node/daemon/jobs_file/line_names.h"
 #include "state/jobs/selection.h"
+#include "state/scheduler/scheduler.h"
 #include "state/sources/jobs_file.h"
 #include "state/sources/sources.h"
 #include "state/tables.h"
@@ -23,6 +25,7 @@ enum {
 struct search {
     struct line_edits *edits;
     struct state_view *view;
+    struct scheduler *waiting;
     struct map in_file; /* the documents of jobs, by name */
     cJSON *new_lines;   /* likewise, as references */
     uint32_t idle_count;
@@ -109,6 +112,55 @@ static enum status add(const struct search *s, const char *job, const char *pred
     return STATUS_OK;
 }
 
+/* --- due times that an edit loses --- */
+
+/* `old` is the stored job of the line. */
+static enum status note_due_time(const struct search *s, const struct job_row *old, const char *line)
+{
+    struct job_marks marks;
+    struct job_spec spec;
+    if (s->waiting == NULL || !old->enabled)
+        return STATUS_OK;
+    TRY(state_get_marks(s->view, old->serial, &marks, s->err));
+    TRY(state_get_spec(s->view, old->serial, &spec, s->err));
+
+    struct schedule *schedule = NULL;
+    struct error ignored; /* the edit may be the repair of this schedule */
+    if (job_spec_compile(&spec, s->waiting, &schedule, &ignored) != STATUS_OK)
+        return STATUS_OK;
+    int64_t due_ms, until_ms;
+    const bool has_time = schedule_next(schedule, marks.mark_ms, &due_ms);
+    schedule_free(schedule);
+
+    if (!has_time || scheduler_job_is_paused(s->waiting, old->serial, due_ms, &until_ms))
+        return STATUS_OK;
+    if (cJSON_AddNumberToObject(s->edits->due_times, line, (double)due_ms) == NULL)
+        return error_no_memory(s->err);
+    return STATUS_OK;
+}
+
+void line_edits_log_missed(const struct line_edits *edits, const struct state *state)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct error ignored; /* the list of the jobs has reported it */
+    if (state_view_begin(state, &view, &ignored) != STATUS_OK)
+        return;
+
+    const cJSON *time;
+    cJSON_ArrayForEach(time, edits->due_times) {
+        struct job_row row;
+        const int64_t due_ms = (int64_t)time->valuedouble;
+        if (!find_job(&view, time->string, &row) || due_ms > row.updated_ms)
+            continue;
+
+        char due[TIME_TEXT_SIZE], command[sizeof "chronosctl job trigger " + JOB_NAME_MAX];
+        time_format(due_ms, due);
+        (void)snprintf(command, sizeof command, "chronosctl job trigger %s", time->string);
+        LOG_WARN("due time missed: the line was edited while Chronos was stopped", LOG_STRING("job", time->string),
+                 LOG_STRING("due", due), LOG_STRING("to_run_it", command));
+    }
+}
+
 /* --- pairs --- */
 
 /* Counts the words of `old` that `new` has too. */
@@ -153,10 +205,15 @@ static enum status pair(struct search *s, const char *name)
 
     struct job_row row;
     auto_json cJSON *job = NULL;
-    if (find_job(s->view, name, &row))
-        TRY(document_parse_members(row.document, keys, &job, s->err));
+    if (!find_job(s->view, name, &row))
+        return STATUS_OK;
+    TRY(document_parse_members(row.document, keys, &job, s->err));
     const char *successor = find_successor(s, job);
     if (successor == NULL)
+        return STATUS_OK;
+
+    TRY(note_due_time(s, &row, successor));
+    if (!json_has_string(json_get(s->new_lines, successor), "concurrency", "forbid"))
         return STATUS_OK;
 
     /* The line may be edited twice during one run. */
@@ -171,8 +228,7 @@ static enum status index_job(struct search *s, const struct manifest_item *item,
     if (map_put(&s->in_file, name, strlen(name), item->json, NULL) != STATUS_OK)
         return error_no_memory(s->err);
 
-    const bool can_wait = jobs_item_is_line(item) && json_has_string(item->json, "concurrency", "forbid");
-    if (!can_wait || is_active(s->view, name))
+    if (!jobs_item_is_line(item) || is_active(s->view, name))
         return STATUS_OK;
     if (!cJSON_AddItemReferenceToObject(s->new_lines, name, item->json))
         return error_no_memory(s->err);
@@ -186,10 +242,13 @@ static void search_deinit(struct search *s)
 }
 
 enum status line_edits_find(struct line_edits *edits, struct state_view *view, const struct manifest *manifest,
-                            const cJSON *renames, struct error *err)
+                            const cJSON *renames, struct scheduler *waiting, struct error *err)
 {
+    cJSON_Delete(edits->due_times);
+    edits->due_times = cJSON_CreateObject();
+
     __attribute__((cleanup(search_deinit))) struct search s = {
-        .edits = edits, .view = view, .new_lines = cJSON_CreateObject(), .err = err};
+        .edits = edits, .view = view, .waiting = waiting, .new_lines = cJSON_CreateObject(), .err = err};
     map_init(&s.in_file);
     for (size_t i = 0; i < manifest->count; i++)
         if (manifest->items[i].kind == KIND_JOB)
@@ -237,4 +296,5 @@ bool line_edits_hold(struct line_edits *edits, const struct state *state, const 
 void line_edits_deinit(struct line_edits *edits)
 {
     free(edits->items);
+    cJSON_Delete(edits->due_times);
 }

@@ -6,6 +6,8 @@
 #include "model/files/items.h"
 #include "state/state.h"
 
+struct scheduler;
+
 /* Begins zeroed. */
 struct line_edits {
     struct line_edit {
@@ -13,11 +15,15 @@ struct line_edits {
         struct id logged; /* the last run whose wait is in the log */
     } * items;
     uint32_t count, capacity;
+    cJSON *due_times; /* by the name of an edited line: the first time of its old version that is not decided */
 };
 
-/* Call it before each plan. `renames` are those of line_names.h. */
+/* Call it before each plan. `renames` are those of line_names.h. `waiting` is the scheduler if it decides no due time
+ * until the plan has ended; otherwise NULL. */
 must_use enum status line_edits_find(struct line_edits *edits, struct state_view *view, const struct manifest *manifest,
-                                     const cJSON *renames, struct error *err);
+                                     const cJSON *renames, struct scheduler *waiting, struct error *err);
+/* Call it after the plan is applied. */
+void line_edits_log_missed(const struct line_edits *edits, const struct state *state);
 /* True while any node has an older run of a predecessor. */
 bool line_edits_hold(struct line_edits *edits, const struct state *state, const struct open_run *run);
 void line_edits_deinit(struct line_edits *edits);

@@ -30,6 +30,7 @@ static enum status list_job(const struct jobs_watch *watch, const struct manifes
     for (uint32_t i = 0; i < spec.schedule_count; i++)
         buffer_appendf(&schedule, "%s%s", i > 0 ? "; " : "", spec.schedules[i]);
     state_view_end(&view);
+    const bool is_at_start = jobs_item_is_line(item) && crontab_job_is_at_start(item->json);
 
     char next[TIME_TEXT_SIZE] = "none";
     int64_t next_ms;
@@ -38,7 +39,7 @@ static enum status list_job(const struct jobs_watch *watch, const struct manifes
 
     auto_buffer struct buffer place = {.limit = JOB_DOCUMENT_MAX};
     buffer_appendf(&place, "%s:%u", item->file, manifest_line_of(item, NULL, ""));
-    ECHO_INFO("job loaded", LOG_STRING("name", name), LOG_STRING("schedule", schedule.data),
+    ECHO_INFO("job loaded", LOG_STRING("name", name), LOG_STRING("schedule", is_at_start ? "@reboot" : schedule.data),
               LOG_STRING("timezone", spec.timezone), LOG_STRING("next_run", row.enabled ? next : "disabled"),
               LOG_STRING("user", jobs_item_is_line(item) ? json_get_string(item->json, "user") : NULL),
               LOG_STRING("file", place.data));

@@ -174,6 +174,9 @@ static void on_planned(void *arg, const struct http_response *response)
         watch->is_wanted = watch->may_revert = false;
         watch->retry_ms = now_of(watch) + RETRY_MS; /* on a full disk, the state does not record a deployment */
         log_changes(watch, plan);
+        line_edits_log_missed(&watch->edits, cluster_state(watch->node->cluster));
+        reboot_take_file(watch, watch->is_alone);
+        watch->wants_checks = true;
     }
     set_loading(watch, false);
 }
@@ -188,7 +191,10 @@ static enum status name_lines(struct jobs_watch *watch, struct error *err)
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     TRY(state_view_begin(cluster_state(watch->node->cluster), &view, err));
     TRY(line_names_find(&view, &watch->content.manifest, renames, err));
-    TRY(line_edits_find(&watch->edits, &view, &watch->content.manifest, renames, err));
+
+    /* Otherwise the leader decides the due times of the old lines until the plan replaces them. */
+    struct scheduler *waiting = watch->is_loading && watch->is_alone ? watch->node->scheduler : NULL;
+    TRY(line_edits_find(&watch->edits, &view, &watch->content.manifest, renames, waiting, err));
     return jobs_content_write_request(&watch->content, renames, watch->level, err);
 }
 
@@ -259,15 +265,15 @@ static bool find_cause(struct jobs_watch *watch, const struct jobs_agreement *ag
     return ret->code != STATUS_OK && now_of(watch) - watch->well_ms >= LASTING_MS;
 }
 
-static enum status follow_problem(struct jobs_watch *watch, struct state_view *view,
-                                  const struct jobs_agreement *agreement, struct error *err)
+static enum status follow_problem(struct jobs_watch *watch, struct state_view *view, const char *suffix,
+                                  struct error cause, struct error *err)
 {
-    struct error cause;
-    if (!find_cause(watch, agreement, &cause) || watch->is_reporting)
+    if (watch->is_reporting)
         return STATUS_OK;
 
     char subject[FINDING_SUBJECT_SIZE];
-    (void)snprintf(subject, sizeof subject, "node %.*s", NODE_NAME_MAX, cluster_node_id(watch->node->cluster));
+    (void)snprintf(subject, sizeof subject, "node %.*s%s", NODE_NAME_MAX, cluster_node_id(watch->node->cluster),
+                   suffix);
     struct problem stored;
     const enum status status = state_get_system_problem(view, SYSTEM_JOBS_FILE, subject, &stored, err);
     TRY(or_absent(status));
@@ -285,7 +291,40 @@ static enum status follow_problem(struct jobs_watch *watch, struct state_view *v
     return STATUS_OK;
 }
 
+static enum status follow_problems(struct jobs_watch *watch, struct state_view *view,
+                                   const struct jobs_agreement *agreement, struct error *err)
+{
+    struct error cause;
+    if (find_cause(watch, agreement, &cause))
+        TRY(follow_problem(watch, view, "", cause, err));
+
+    /* An older leader does not know this subject, and would end the problem. */
+    if (watch->reboot.waiting == NULL || watch->level < LEVEL_MACHINES)
+        return STATUS_OK;
+    cause = watch->is_alone ? (struct error){.code = STATUS_OK} : watch->reboot.skipped;
+    return follow_problem(watch, view, REBOOT_SUBJECT_SUFFIX, cause, err);
+}
+
 /* --- a step --- */
+
+/* The first plan can come before the state has this session of the node, and its tag. */
+static bool is_announced(const struct node *node, struct state_view *view)
+{
+    struct node_row own, stored;
+    struct error ignored; /* the next step looks again */
+    runner_node(node->runner, &own);
+    if (state_get_node(view, own.name, &stored, &ignored) != STATUS_OK)
+        return false;
+    return stored.session == own.session;
+}
+
+static void follow_load(struct jobs_watch *watch)
+{
+    reboot_step(watch);
+    if (watch->wants_checks)
+        api_check_jobs_file(watch->node->api);
+    watch->wants_checks = false;
+}
 
 static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
 {
@@ -310,6 +349,7 @@ static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
     }
     watch->is_wanted |= level != watch->level;
     watch->level = level;
+    watch->is_alone = cluster.member_count <= 1;
     runner_announce_jobs(node->runner, watch->digest);
 
     struct state_view view;
@@ -318,8 +358,11 @@ static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
     enum status status =
         jobs_agreement_find(&view, &cluster, cluster_node_id(node->cluster), watch->digest, &agreement, err);
     if (status == STATUS_OK)
-        status = follow_problem(watch, &view, &agreement, err);
+        status = follow_problems(watch, &view, &agreement, err);
+    const bool takes_runs = is_announced(node, &view);
     state_view_end(&view);
+    if (takes_runs)
+        follow_load(watch);
     TRY(status);
 
     watch->may_revert &= !agreement.is_applied;
@@ -380,16 +423,14 @@ static void on_run_ended(void *arg, const struct state_change *change)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct jobs_watch *watch = handle->data;
-    if (number != SIGQUIT)
-        watch->has_signal = true;
-    else if (!watch->node->stopping)
-        watch->stop(watch->node);
+    (void)number;
+    watch->has_signal = true;
 }
 
 enum status jobs_watch_start(struct jobs_watch *watch, struct node *node, void (*stop)(struct node *node),
                              struct error *err)
 {
-    static const int numbers[JOBS_WATCH_SIGNALS] = {SIGHUP, SIGUSR2, SIGQUIT}; /* supercronic has the last two */
+    static const int numbers[JOBS_WATCH_SIGNALS] = {SIGHUP, SIGUSR2}; /* supercronic has the second */
     for (size_t i = 0; i < JOBS_WATCH_SIGNALS; i++) {
         int failed = uv_signal_init(&node->loop, &watch->signals[i]);
         watch->signals[i].data = watch;
@@ -427,5 +468,6 @@ void jobs_watch_deinit(struct jobs_watch *watch)
 {
     jobs_content_deinit(&watch->content);
     cJSON_Delete(watch->renames);
+    cJSON_Delete(watch->reboot.waiting);
     line_edits_deinit(&watch->edits);
 }

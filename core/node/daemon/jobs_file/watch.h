@@ -6,8 +6,9 @@
 
 #include "model/jobs_file/content.h"
 #include "node/daemon/jobs_file/edits.h"
+#include "node/daemon/jobs_file/reboot.h"
 
-enum { JOBS_WATCH_SIGNALS = 3 };
+enum { JOBS_WATCH_SIGNALS = 2 };
 
 struct node;
 struct jobs_watch {
@@ -25,7 +26,9 @@ struct jobs_watch {
     uint64_t seen_stamp, seen_ms; /* the newest stamp, and when it was first seen */
     cJSON *renames;               /* of the last plan; see line_names.h */
     struct line_edits edits;
+    struct reboot_lines reboot;
     bool has_explained_overlap;
+    bool is_alone, wants_checks; /* the node has no peer; nothing has checked whether the applied jobs can start */
 
     /* The present look: */
     uv_work_t work;

@@ -51,6 +51,11 @@ void runner_cancel_work(struct runner *runner)
             attempt_cancel(runner, runner->attempts.slots[i], REASON_SHUTDOWN);
 }
 
+void runner_end_wait(struct runner *runner)
+{
+    runner->drain.cancel_at_ms = runner_now_ms(runner);
+}
+
 bool runner_has_reported(const struct runner *runner)
 {
     return reports_idle(runner);

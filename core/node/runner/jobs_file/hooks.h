@@ -18,6 +18,7 @@ void runner_set_hooks(struct runner *runner, struct runner_hooks hooks);
 /* "Work" is each attempt that is no notification. `detachable`: that which can continue without this node counts. */
 bool runner_has_work(const struct runner *runner, bool detachable);
 void runner_cancel_work(struct runner *runner); /* spares the detachable attempts */
+void runner_end_wait(struct runner *runner);    /* as if the timeout of runner_drain were over */
 bool runner_has_reported(const struct runner *runner);
 
 /* For the runner itself. */
