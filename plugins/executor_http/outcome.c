@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../system_authorities.h"
 #include "answer_outputs.h"
 #include "doubts.h"
 
@@ -122,6 +123,9 @@ static void name_reason(struct transfer *t, CURLcode code)
 static const char *error_advice(const struct transfer *t, CURLcode code, const struct chronos_result *result)
 {
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
+        if (t->job.ca_file == NULL && system_authorities_file() == NULL) {
+            return "; this system has no CA file: install ca-certificates, or set tls.ca_file";
+        }
         return t->job.ca_file == NULL ? "; for a private CA, set tls.ca_file" : "";
     }
     if (t->is_notification && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)) {

@@ -10,6 +10,7 @@
 
 #include "../curl_multi.h"
 #include "../plugin_thread.h"
+#include "../system_authorities.h"
 #include "login.h"
 #include "recipients.h"
 #include "oauth.h"
@@ -345,6 +346,9 @@ static const char *connection_hint(const struct transfer *t, CURLcode code)
                    : "; check host and port";
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CACERT_BADFILE:
+        if (t->job.ca_file == NULL && system_authorities_file() == NULL) {
+            return "; this system has no CA file: install ca-certificates, or set ca_file";
+        }
         return "; set host to the name in its certificate, and ca_file to its CA";
     default:
         return tls_hint(t, code);
