@@ -4,7 +4,8 @@
 #   sh packaging/release.sh [--out FOLDER] [--key KEY] [PART]...
 #   sh packaging/release.sh [--out FOLDER] [--key KEY] --from-build BUILD
 #
-#   PART          amd64 or arm64 (archives), deb, rpm, image, chart, site; default: all
+#   PART          amd64 or arm64 (archives and layer), deb, rpm, image, chart, site; default: all
+#                 layer stands for the architecture of this machine
 #   --out         default: build-release
 #   --key         a key of gpg, which signs SHA256SUMS
 #   --from-build  packs an existing build, for tests: these archives need the libraries of this machine
@@ -15,6 +16,7 @@ source=$(cd "$(dirname "$0")/.." && pwd)
 steps=$source/packaging/release
 # Compilers, libraries and objects stay here for the next call.
 work=${RELEASE_WORK:-$source/build-release-work}
+native=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 
 fail() {
     echo "packaging/release.sh: $1" >&2
@@ -34,7 +36,9 @@ pack() { python3 -B "$steps/archives.py" --version "$version" --commit "$commit"
 
 make_archives() { # ARCHITECTURE
     logged "$1" sh "$steps/compile.sh" "$work" "$1"
-    STRIP=$(echo "$work/$1"/tools/bin/*-strip) pack --architecture "$1" --libraries "$work/$1/usr/lib/chronos" "$work/$1/build"
+    logged "glibc-$1" sh "$steps/glibc.sh" "$work" "$1"
+    STRIP=$(echo "$work/$1"/tools/bin/*-strip) PATCHELF=$work/$1/tools/bin/patchelf \
+        pack --architecture "$1" --libraries "$work/$1/usr/lib/chronos" --glibc "$work/$1/glibc" "$work/$1/build"
 }
 
 make_packages() { # deb|rpm
@@ -92,6 +96,7 @@ while [ $# -gt 0 ]; do
         shift
         ;;
     amd64 | arm64 | deb | rpm | image | chart | site) parts="$parts $1" ;;
+    layer) parts="$parts $native" ;;
     -h | --help) sed -n 's/^#   //p' "$0" && exit ;;
     *) fail "unknown argument $1; see --help" 2 ;;
     esac
@@ -129,7 +134,7 @@ if [ "$(cat "$out/.commit" 2>/dev/null)" != "$commit${build:+ from a build}" ]; 
 fi
 rm -f "$out/SHA256SUMS" "$out/SHA256SUMS.asc"
 
-[ -z "$build" ] || pack --architecture "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')" "$build"
+[ -z "$build" ] || pack --architecture "$native" "$build"
 for part in $parts; do
     echo "packaging/release.sh: making $part" >&2
     case $part in

@@ -2,6 +2,7 @@
 """Packs a build as the archives of node and agent, each with its SBOM. release.sh calls it.
 
 With --libraries, the prefix of libraries.sh, the archives get the private libraries, and must run on old systems and keep their size limits.
+With --glibc, the folder of glibc.sh, it also packs the layer for container images.
 The same input gives the same bytes."""
 import argparse
 import gzip
@@ -19,6 +20,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[1]
 SIZE_MAX = {"chronos": 12_000_000, "chronos-agent": 5_000_000}
+LAYER_EXTRA_MAX = 3_000_000  # beyond the node's archive
+LAYER_HOME = "/opt/chronos"  # the kernel needs the absolute path of a program's loader
 GLIBC_MAX = (2, 17)
 GLIBC_FILES = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so\.\d|ld-linux.*")
 PRIVATE = "lib/chronos/private"
@@ -136,9 +139,34 @@ def add_libraries(files: Files, prefix: Path) -> list[Component]:
     components = []
     for _, package, _, names, _, licence in rows:
         if any(f"{PRIVATE}/libchronos-{name}.so" in files for name in names.split(",")):
-            purl = (prefix / "origins" / package / "purl").read_text()
-            components.append(Component(package, re.split("[@?]", purl)[1], licence, purl, (prefix / "origins" / package / "licence").read_bytes()))
+            components.append(component_of(package, licence, prefix / "origins" / package))
     return components
+
+
+def with_loader(file: File, loader: str) -> File:
+    """RPATH, unlike RUNPATH, also applies to plugins and their libraries. Unlike a variable, it reaches no job."""
+    if not file.content.startswith(b"\x7fELF"):
+        return file
+    with tempfile.NamedTemporaryFile() as copy:
+        Path(copy.name).write_bytes(file.content)
+        if " INTERP " not in output("readelf", "--wide", "--program-headers", copy.name):
+            return file
+        folder = f"{LAYER_HOME}/{PRIVATE}"
+        output(os.environ.get("PATCHELF", "patchelf"), "--set-interpreter", f"{folder}/{loader}", "--force-rpath", "--set-rpath", folder, copy.name)
+        return File(Path(copy.name).read_bytes(), file.mode)
+
+
+def layer_files(node: Files, glibc: Path) -> Files:
+    """The node with a C library of its own, and without what only systemd needs."""
+    [loader] = (glibc / "lib").glob("ld-linux*")
+    wanted = ("bin/", "lib/", "libexec/chronos/chronos-", f"{DOCS}/LICENSE")
+    files = {name: with_loader(file, loader.name) for name, file in node.items() if name.startswith(wanted)}
+    return files | {f"{PRIVATE}/{path.name}": File(path.read_bytes(), 0o755) for path in (glibc / "lib").iterdir()}
+
+
+def component_of(name: str, licence: str, origin: Path) -> Component:
+    purl = (origin / "purl").read_text()
+    return Component(name, re.split("[@?]", purl)[1], licence, purl, (origin / "licence").read_bytes())
 
 
 def compiled_in() -> list[Component]:
@@ -176,26 +204,39 @@ def pack(top: str, files: Files, level: int) -> bytes:
     return gzip.compress(packed.getvalue(), level, mtime=0)
 
 
+def publish(given: argparse.Namespace, name: str, top: str, files: Files, components: list[Component], size_max: int) -> int:
+    """Writes an archive with its licences, and its SBOM. Returns the size of the archive."""
+    contents = sbom(name, given.version, given.commit, components)
+    licences = {f"{DOCS}/licences/{part.name}.txt": File(part.licence_text) for part in components}
+    archive = pack(top, files | licences | {f"{DOCS}/sbom.cdx.json": File(contents)}, 9)
+    if len(archive) > size_max:
+        sys.exit(f"archives.py: {top}.tar.gz has {len(archive):,} bytes; the limit is {size_max:,}")
+    (given.out / f"{top}.cdx.json").write_bytes(contents)
+    (given.out / f"{top}.tar.gz").write_bytes(archive)
+    return len(archive)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     for flag in ("--version", "--commit", "--architecture"):
         parser.add_argument(flag, required=True)
     parser.add_argument("--libraries", type=Path)
+    parser.add_argument("--glibc", type=Path)
     parser.add_argument("build", type=Path)
     parser.add_argument("out", type=Path)
     given = parser.parse_args()
     agent = agent_files(given.build)
     for name, files in (("chronos", node_files(given.build, agent)), ("chronos-agent", agent)):
         top = f"{name}-{given.version}-linux-{given.architecture}"
-        if given.libraries:
-            components = add_libraries(files, given.libraries) + (compiled_in() if name == "chronos" else [])
-            files |= {f"{DOCS}/licences/{part.name}.txt": File(part.licence_text) for part in components}
-            files[f"{DOCS}/sbom.cdx.json"] = File(sbom(name, given.version, given.commit, components))
-            (given.out / f"{top}.cdx.json").write_bytes(files[f"{DOCS}/sbom.cdx.json"].content)
-        archive = pack(top, files, 9 if given.libraries else 1)
-        if given.libraries and len(archive) > SIZE_MAX[name]:
-            sys.exit(f"archives.py: {top}.tar.gz has {len(archive):,} bytes; the limit is {SIZE_MAX[name]:,}")
-        (given.out / f"{top}.tar.gz").write_bytes(archive)
+        if not given.libraries:
+            (given.out / f"{top}.tar.gz").write_bytes(pack(top, files, 1))
+            continue
+        components = add_libraries(files, given.libraries) + (compiled_in() if name == "chronos" else [])
+        size = publish(given, name, top, files, components, SIZE_MAX[name])
+        if name == "chronos" and given.glibc:
+            components.append(component_of("glibc", "LGPL-2.1-or-later", given.glibc))
+            publish(given, "chronos-layer", f"chronos-layer-{given.version}-{given.architecture}", layer_files(files, given.glibc), components,
+                    size + LAYER_EXTRA_MAX)
 
 
 if __name__ == "__main__":

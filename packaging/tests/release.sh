@@ -4,6 +4,7 @@
 #   amd64       the archives on old systems; the tests of the bundled libraries; the time of a first run
 #   again       after amd64: a second build, in another folder and without a cache, gives the same files
 #   installer   the archives for amd64 under systemd: install.sh, and the page for three machines
+#   layer       the layer for amd64 under Docker, on three bases; crontabs beside BusyBox's crond
 #   arm64       the archives on old systems, under qemu-user
 #   published   packages, chart, site, checksums and signature
 #   rpms        after published: rpm.sh with its rpms
@@ -41,7 +42,7 @@ check_amd64() {
 check_again() (
     export CCACHE_DISABLE=1
     umask 077
-    release second/clone amd64 && cd "$out" && grep -- -linux-amd64 "$work/second/clone/build-release/SHA256SUMS" | sha256sum --check
+    release second/clone amd64 && cd "$out" && grep -- -amd64 "$work/second/clone/build-release/SHA256SUMS" | sha256sum --check
 )
 
 check_installer() {
@@ -49,6 +50,11 @@ check_installer() {
     for name in test_installer three_machines; do
         RELEASE_FOLDER=$out CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/$name.py || return
     done
+}
+
+check_layer() {
+    release first layer && python3 -B tests/docker/beside_crond.py "$out" && RELEASE_FOLDER=$out /usr/bin/python3 -B tests/docker/layer.py &&
+        REAL_BUSYBOX=$(sh tests/docker/busybox.sh)/bin/busybox python3 -B tests/integration/test_guards.py -k busybox
 }
 
 # qemu comes from Debian 13: version 7.2 cannot map a file that is larger than the memory.

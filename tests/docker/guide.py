@@ -1,4 +1,4 @@
-"""Runs docs/guides/container-cron.md as it is written, under a real Docker. Part of `tests/run.sh long`.
+"""Runs the sidecar of docs/guides/container-cron.md as it is written, under a real Docker. Part of `tests/run.sh long`.
 
 No registry is needed: the images are stand-ins, made of BusyBox, this build and this machine's libraries."""
 import os
@@ -14,7 +14,7 @@ from test_docker import BUILD, WORK, call
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/guides/container-cron.md").read_text(), re.DOTALL)
-CRONTAB, DOCKERFILE, START, LOOK, _, COMPOSE, JOBS, UP = BLOCKS
+CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP = BLOCKS
 PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
 PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
 # Debian 12 has Compose only as a program of its own.
@@ -51,11 +51,9 @@ def make_images():
     (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\n")
     for library in set(re.findall(r"(/\S+) \(0x", call("ldd", *(BUILD / name for name in PROGRAMS)).decode())):
         copy(library, root / library[1:])
-    shell(f"tar -C {root} -c . | docker import - glibc")
 
     for name in PROGRAMS:
         copy(BUILD / name, root / "usr" / name)
-        copy(BUILD / name, WORK / "shop" / DOCKERFILE.split()[1] / name)
     copy(ROOT / "packaging/container/chronos.yaml", root / "etc/chronos/chronos.yaml")
     entrypoint = re.search("ENTRYPOINT .*", (ROOT / "packaging/container/Dockerfile").read_text())[0].replace('"/usr/bin/tini", "--", ', "")
     shell(f"tar -C {root} -c . | docker import --change '{entrypoint}' - {re.search(r'image: (chronos:.*)', COMPOSE)[1]}")
@@ -71,15 +69,6 @@ def setUpModule():
 
 
 class Guide(unittest.TestCase):
-    def test_own_image(self):
-        (WORK / "shop/crontab").write_text(CRONTAB)
-        (WORK / "shop/Dockerfile").write_text("FROM glibc\n" + DOCKERFILE)
-        shell(START)
-        self.addCleanup(shell, "docker rm --force shop")
-        self.assertIn('text="hello from shop"', log_until_a_run("shop"))
-        self.assertRegex(shell(LOOK), r"(?m)^echo\S+ +\* \*")
-        self.assertEqual(shell("docker wait shop"), "0\n")
-
     def test_sidecar(self):
         (WORK / "shop/compose.yaml").write_text(COMPOSE)
         (WORK / "shop/compose.override.yaml").write_text("services: {app: {network_mode: none}, cron: {network_mode: none}}\n")  # no bridge here
@@ -90,6 +79,7 @@ class Guide(unittest.TestCase):
         self.assertIn("job=release text=3.stand-in", log_until_a_run(cron))
 
 
-if os.environ.get("IN_MACHINE"):
-    unittest.main()
-sys.exit(test_docker.run_in_machine(__file__, memory="3G") if test_docker.uml.is_available() else 0)
+if __name__ == "__main__":
+    if os.environ.get("IN_MACHINE"):
+        unittest.main()
+    sys.exit(test_docker.run_in_machine(__file__, memory="3G") if test_docker.uml.is_available() else 0)

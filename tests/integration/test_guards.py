@@ -2,6 +2,7 @@
 # ctest: once
 import fcntl
 import json
+import os
 import re
 import shutil
 import unittest
@@ -89,9 +90,13 @@ class Guards(TestCase):
 
     @unittest.skipUnless(shutil.which("busybox"), "needs busybox")
     def test_with_busybox(self):
-        (self.node.work / "sh").symlink_to(shutil.which("busybox"))
-        (self.node.work / "flock").write_text(SMALL_FLOCK)
-        (self.node.work / "flock").chmod(0o755)
+        real = os.environ.get("REAL_BUSYBOX")  # `long layer` compiles one with flock
+        (self.node.work / "sh").symlink_to(real or shutil.which("busybox"))
+        if real:
+            (self.node.work / "flock").symlink_to(real)
+        else:
+            (self.node.work / "flock").write_text(SMALL_FLOCK)
+            (self.node.work / "flock").chmod(0o755)
         self.start(LINES, "SHELL=@/sh\nPATH=@:/usr/bin:/bin\n")
         self.assert_results(LINES)
         self.assertEqual(self.result(self.create("a", "flock -n /absent/a true 2>/dev/null", observe_guards=True, env={"PATH": str(self.node.work)})), FAILED)

@@ -203,6 +203,10 @@ part_archives() { # the archives for amd64 on old systems; a second build gives 
     counted sh packaging/tests/release.sh amd64 again
 }
 
+part_layer() { # the layer for images: the guide's Dockerfile on three bases, and crontabs beside BusyBox's crond
+    check "tools for the bases" sh packaging/install-dependencies.sh long && counted sh packaging/tests/release.sh layer
+}
+
 part_archives_arm64() { # the archives for arm64 on old systems, under qemu
     counted sh packaging/tests/release.sh arm64
 }
