@@ -124,17 +124,22 @@ static bool mend(struct sim *sim, struct state_view *view, struct buffer *comman
     return false;
 }
 
+/* A drain aims at a home, because otherwise few runs would have a reason to move. */
 static bool disturb(struct sim *sim, struct state_view *view, struct buffer *command)
 {
+    const uint64_t job = sim->model->jobs[sim_below(sim, sim->model->job_count)].serial;
+    struct job_home home;
+    STACK_OK(sim, row_get_or_zeros(view, KEY(&homes_table, job), &home, &stack_error));
     const struct node_row row = row_of(sim, view, (uint32_t)sim_below(sim, sim->node_count));
-    if (row.name[0] == '\0' || sim_below(sim, 3) > 0)
+    if (home.node[0] == '\0' || row.name[0] == '\0')
         return false;
 
-    if (row.drained_ms != 0 || sim_below(sim, 4) == 0)
-        node_maintenance_encode(row.name, row.drained_ms == 0, command);
+    if (row.drained_ms != 0)
+        node_maintenance_encode(row.name, false, command);
+    else if (sim_below(sim, 2) == 0)
+        node_maintenance_encode(home.node, true, command);
     else
-        unfit_node_encode(sim->model->jobs[sim_below(sim, sim->model->job_count)].serial, row.name, "no script",
-                          command);
+        unfit_node_encode(job, row.name, sim_below(sim, 2) == 0 ? "no script" : "", command);
     return true;
 }
 
