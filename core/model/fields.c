@@ -166,7 +166,7 @@ const struct job_field job_fields[] = {
      .label = "Every run counts",
      .help = "`true`: each due time needs a success of its own, or it stays a [problem](../guides/failures.md#problems)."},
     {.name = "failover_after", DURATION(0, FAILOVER_MAX_MS), .level = 7, AT(rules.failover_after.ms), .keeps_zero = true,
-     FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves (default: 5m; 0s for frequent jobs)"),
+     FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves (default: 5m; 0s for frequent jobs); '' removes it"),
      .label = "Wait for its node", .hint = "Such as 20m.",
      .help = "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away) if that is down or drained. Without "
              "this field, `scheduler.failover_after` applies."},

@@ -86,7 +86,7 @@ class Backlog(CtlCase):
         self.assertNotIn("failover_after", self.out("job", "export"))
         self.ctl("job", "update", "job", "--failover-after", "0s")
         self.assertIn('failover_after: "0"', self.out("job", "export"))
-        self.ctl("job", "update", "job", "--unset", "failover_after")
+        self.ctl("job", "update", "job", "--failover-after", "")
         self.assertNotIn("failover_after", self.out("job", "export"))
         self.assertEqual(self.node.patch("/api/v1/jobs/job", {"failover_after": "8d"}).status, 422)
 

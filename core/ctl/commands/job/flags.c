@@ -212,8 +212,9 @@ static enum status put_value(const struct arguments *arguments, const struct fla
         return put(object, key, cJSON_CreateNumber(arguments_decimal(arguments, flag->name, 0)), err);
     if (flag->kind == FLAG_TEXT && (strcmp(field, "/rollout") == 0 || strcmp(field, "/calls") == 0))
         return put_share(arguments, flag->name, object, key, err);
-    if ((strcmp(key, "deadline") == 0 || strcmp(field, "/hook") == 0) &&
-        arguments_text(arguments, flag->name)[0] == '\0')
+    const bool is_removable =
+        strcmp(key, "deadline") == 0 || strcmp(key, "failover_after") == 0 || strcmp(field, "/hook") == 0;
+    if (is_removable && arguments_text(arguments, flag->name)[0] == '\0')
         return put(object, key, cJSON_CreateNull(), err);
     return put_text(arguments, flag->name, object, key, err);
 }
