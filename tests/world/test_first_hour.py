@@ -61,7 +61,7 @@ class FirstHour(CtlCase):
     def test_the_defaults_are_shown(self):
         said = self.ctl("add", "dump", "0 3 1 1 *", "sleep 5")[1]
         for text in (said, self.out("status", "dump")):
-            self.assertRegex(text, "any node, as .*UTC\n.*times out after 1h; .* is skipped\n.*alerts nobody")
+            self.assertRegex(text, "runs on node-1, as .*UTC\n.*times out after 1h; .* is skipped\n.*alerts nobody")
         self.ctl("notifier", "set", "ops", "--command", "true")
         self.ctl("notifier", "set", "db", "--command", "true", "--tag", "team=db")
         self.assertIn("a failure alerts ops\n", self.out("job", "get", "dump"))

@@ -356,6 +356,23 @@ static bool add_header(struct curl_slist **headers, const char *line)
     return true;
 }
 
+/* A run or a pod is on its machine by chance, and many machines are called localhost. */
+static bool add_machine(struct curl_slist **headers)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    if (getenv("CHRONOS_EXECUTION_ID") != NULL || getenv("KUBERNETES_SERVICE_HOST") != NULL)
+        return true;
+
+    char name[128] = "", line[160];
+    (void)gethostname(name, sizeof name - 1); /* or it stays empty */
+    const bool is_plain = name[0] != '\0' && name[strspn(name, plain)] == '\0';
+    if (!is_plain || strncmp(name, "localhost", strlen("localhost")) == 0)
+        return true;
+
+    (void)snprintf(line, sizeof line, "X-Chronos-Machine: %s", name);
+    return add_header(headers, line);
+}
+
 /* Also disables "Expect: 100-continue", which costs a round trip, and the content type of a form for a POST without a
  * body. */
 static bool make_headers(const struct client *client, bool has_token, const struct request *request,
@@ -370,6 +387,8 @@ static bool make_headers(const struct client *client, bool has_token, const stru
                 (client->key_header[0] == '\0' || add_header(headers, client->key_header));
     if (made && strcmp(request->method, "GET") != 0) /* a deletion or cancel then lists the work that it drops */
         made = add_header(headers, "Prefer: return=representation");
+    if (made && request->names_machine)
+        made = add_machine(headers);
     if (request->if_match == NULL)
         return made;
     (void)snprintf(match, sizeof match, "If-Match: %s", request->if_match);

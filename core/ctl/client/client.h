@@ -42,6 +42,7 @@ struct request {
     /* A POST that must take effect only once: it gets an Idempotency-Key, and is then repeated like a PUT, also after a
      * lost response. */
     bool once;
+    bool names_machine; /* new commands belong to this machine, if it has a node */
 };
 
 struct response {

@@ -10,6 +10,7 @@ struct plan {
     struct invocation *invocation;
     const struct manifest *manifest; /* NULL: `request` has the documents */
     cJSON *request;                  /* the caller adds options */
+    bool is_restore;                 /* the jobs come from an export, so they do not belong to this machine */
 
     cJSON *answer;
     struct json_arena *arena; /* holds a large answer, so no part of that outlives it; or NULL */
@@ -57,6 +58,11 @@ void plan_report_warnings(const struct plan_entry *entry);
 /* Adds `warning_details` to plan->json: the warnings about the files, and all that the changes bring. False: no memory.
  */
 must_use bool plan_gather_warnings(const struct plan *plan);
+
+/* --- homes.c --- */
+
+bool plan_has_only_exported_jobs(const struct plan *plan);
+void plan_report_homes(const struct plan *plan); /* of the jobs that it has created; on standard error */
 
 /* --- file_changes.c --- */
 

@@ -225,7 +225,8 @@ static int send_once(struct plan *plan, bool applies, bool *ret_is_interrupted)
                                     .path = applies ? "/api/v1/plans:apply" : "/api/v1/plans",
                                     .body = body.data,
                                     .more_ms = (int64_t)body.size / BYTES_PER_MS + lease_wait_ms(plan, applies),
-                                    .repeatable = true};
+                                    .repeatable = true,
+                                    .names_machine = !plan->is_restore};
     const enum status status =
         body.failed ? error_no_memory(&err) : client_call(plan->invocation->client, &request, &response, &err);
     buffer_deinit(&body);
@@ -247,7 +248,11 @@ int plan_send(struct plan *plan, bool applies)
     if (code == EXIT_CODE_OK && first != NULL && !plan_merge_earlier(plan->json, first))
         code = complain_no_memory();
     cJSON_Delete(first);
-    return code == EXIT_CODE_OK ? read_entries(plan) : code;
+    if (code == EXIT_CODE_OK)
+        code = read_entries(plan);
+    if (code == EXIT_CODE_OK && plan->invocation->format == FORMAT_TABLE)
+        plan_report_homes(plan);
+    return code;
 }
 
 int64_t plan_count(const struct plan *plan, const char *name)

@@ -14,6 +14,8 @@ enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_EDITOR, ROLE_ADMINISTRAT
 const char *role_name(enum role role);             /* "viewer"; ROLE_NONE: "none" */
 bool role_parse(const char *text, enum role *ret); /* false: no role has this name */
 
+enum { CALLER_MACHINE_SIZE = 65 };
+
 struct caller {
     char name[TOKEN_NAME_MAX + 1]; /* of the token or person; "": the caller sent none, or none is needed */
     enum role role;
@@ -24,7 +26,8 @@ struct caller {
     /* chronosctl 0.1 or 0.2, whose `apply` and `diff` mistake each unknown member of a job, lock or notifier for a
      * change */
     bool is_old_chronosctl;
-    struct scope scope; /* the jobs that the role is for */
+    char machine[CALLER_MACHINE_SIZE]; /* the host name in X-Chronos-Machine, which grants nothing; "": none */
+    struct scope scope;                /* the jobs that the role is for */
 };
 
 #endif

@@ -190,6 +190,15 @@ static bool is_old_chronosctl(const struct http_request *request)
            (memcmp(agent.data, "chronosctl/0.1.", size) == 0 || memcmp(agent.data, "chronosctl/0.2.", size) == 0);
 }
 
+/* No node has a longer host name. */
+static void read_machine(const struct http_request *request, char ret[CALLER_MACHINE_SIZE])
+{
+    const struct bytes name = http_header_get(request, "X-Chronos-Machine");
+    memset(ret, 0, CALLER_MACHINE_SIZE);
+    if (name.size > 0 && name.size < CALLER_MACHINE_SIZE)
+        memcpy(ret, name.data, name.size);
+}
+
 /* False: an answer was sent, or follows. Authenticate before routing, so that a 404 reveals no path. */
 static bool authenticate(struct api *api, const struct http_request *request)
 {
@@ -202,6 +211,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
         return false;
     }
     api->caller.is_old_chronosctl = is_old_chronosctl(request);
+    read_machine(request, api->caller.machine);
     api->caller.scope.hides_watched = watched_are_hidden(api, api->caller.role);
     if (api->is_confirmed)
         limiter_forgive(api->wrong_tokens, &key, api_monotonic_ns(api));

@@ -374,7 +374,8 @@ struct forecast_hosts {
 must_use enum status forecast_hosts_load(struct forecast_hosts *ret, struct forecast_model *m, struct bytes patterns);
 void forecast_hosts_deinit(struct forecast_hosts *hosts);
 bool forecast_host_runs(struct forecast_model *m, const struct forecast_host *host, const struct job_spec *spec);
-void forecast_place_of(const struct job_spec *spec, char out[PLACE_SIZE]);
+must_use enum status forecast_place_of(const struct forecast_model *m, const struct job_spec *spec,
+                                       char out[PLACE_SIZE]);
 
 /* Simulates each line and timer that one of these hosts runs by itself. */
 must_use enum status forecast_cron_lines(struct forecast_model *m, const struct forecast_hosts *hosts,

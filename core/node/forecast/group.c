@@ -138,7 +138,7 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
 {
     char place[PLACE_SIZE];
     struct error ignored; /* the job is held: it is due at no time */
-    forecast_place_of(spec, place);
+    TRY(forecast_place_of(g->model, spec, place));
     job->exists = true;
     job->is_enabled = spec->enabled;
     job->id = spec->id;

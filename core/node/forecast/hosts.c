@@ -7,6 +7,7 @@
 #include "lib/base/cleanup.h"
 #include "node/forecast/forecast_internal.h"
 #include "node/index/host_table.h"
+#include "state/homes/homes.h"
 #include "state/hosts/match.h"
 #include "state/tables.h"
 #include "state/words/placement.h"
@@ -62,10 +63,14 @@ bool forecast_host_runs(struct forecast_model *m, const struct forecast_host *ho
     return host_matches(&row, spec);
 }
 
-void forecast_place_of(const struct job_spec *spec, char out[PLACE_SIZE])
+enum status forecast_place_of(const struct forecast_model *m, const struct job_spec *spec, char out[PLACE_SIZE])
 {
     enum { WORDS_BYTES_MAX = 8192 };
+    struct job_home home;
+    TRY(state_get_used_home(m->view, spec, &home, m->err));
+
     auto_buffer struct buffer words = {.limit = WORDS_BYTES_MAX};
-    placement_describe(spec, PLACEMENT_IN_BRIEF, &words);
+    placement_describe(spec, home.node, PLACEMENT_IN_BRIEF, &words);
     (void)snprintf(out, PLACE_SIZE, "%s", words.size > 0 ? words.data : "");
+    return STATUS_OK;
 }

@@ -157,7 +157,7 @@ void announce(struct runner *runner)
     else if (cluster_feature_level(runner->cluster) < LEVEL_REPAIRS)
         runner->untold_level = LEVEL_REPAIRS;
     else
-        (void)gethostname(node.host_name, sizeof node.host_name - 1); /* the name is only shown */
+        (void)gethostname(node.host_name, sizeof node.host_name - 1); /* or it stays empty */
     name_users(runner, &node);
     memcpy(node.jobs_digest, runner->jobs_digest, sizeof node.jobs_digest);
     name_keys(runner, node.keys);

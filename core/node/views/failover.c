@@ -91,7 +91,7 @@ static bool lacks_consent(const struct survey *survey, const struct job_spec *sp
     if (!node_lacks_consent(node->users, account))
         return false;
 
-    bool uses_consent = account->must_leave_sandbox || spec->rules.saved_on.size > 0;
+    bool uses_consent = account->must_leave_sandbox || spec->rules.had_consent != 0;
     for (uint32_t i = 0; i < survey->node_count; i++)
         uses_consent |= node_lets_out(survey->nodes[i].users, account);
     return uses_consent;

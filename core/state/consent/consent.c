@@ -166,7 +166,7 @@ enum status consent_follow_edit(struct state_view *view, const struct job_spec *
     /* Only an administrator changes the user. Choosing a user without a consent is the agreement to the sandbox. */
     bool stays_outside = true;
     if (strcmp(before->rules.user, rules->user) == 0)
-        rules->saved_on = before->rules.saved_on;
+        rules->had_consent = before->rules.had_consent;
     else
         TRY(state_find_consent(view, rules->user, &stays_outside, err));
 

@@ -25,6 +25,10 @@ struct job_home {
 /* The present name of the job's home; "": it has none, or its node has left. */
 must_use enum status state_get_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
                                     struct error *err);
+/* For views: the home to which the job's runs go, also for a job that is about to be saved. "": its placement does not
+ * select the home, or chooses by another rule. `spec` must not borrow from the view. */
+must_use enum status state_get_used_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
+                                         struct error *err);
 
 /* --- lists of texts in which a text follows each name of a node --- */
 

@@ -1,8 +1,10 @@
 /* The tables and the command of homes, and which jobs have a home. */
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/cleanup.h"
 #include "state/homes/homes.h"
+#include "state/nodes/match.h"
 #include "state/nodes/replacement.h"
 #include "state/state_internal.h"
 #include "state/trials/names.h"
@@ -95,6 +97,25 @@ enum status state_get_home(struct state_view *view, const struct job_spec *spec,
     *ret = (struct job_home){.node = ""};
     if (!is_removed)
         memcpy(ret->node, node.name, sizeof ret->node);
+    return STATUS_OK;
+}
+
+enum status state_get_used_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
+                                struct error *err)
+{
+    *ret = (struct job_home){.node = ""};
+    if (spec_named_node(spec) != NULL || spec->rules.has_hook != 0) /* calls are spread */
+        return STATUS_OK;
+
+    TRY(state_get_home(view, spec, ret, err));
+    if (ret->node[0] != '\0') {
+        struct node_row node;
+        TRY(state_get_node(view, ret->node, &node, err));
+        if (!node_is_selected(&node, spec, NULL))
+            ret->node[0] = '\0';
+    }
+    if (ret->node[0] == '\0' && spec->rules.first_home.size > 0)
+        (void)snprintf(ret->node, sizeof ret->node, "%s", texts_next(spec->rules.first_home, NULL));
     return STATUS_OK;
 }
 

@@ -176,6 +176,10 @@ enum rule {
 
     /* No command leaves the sandbox: a job's rules lack its user, and the cause `other_version` is a failure. */
     RULE_CONSENT = 7,
+    RULE_FIRST_HOME = 7,         /* a job gets its home only by a success */
+    RULE_LOCAL_AGENTS = 7,       /* no step follows a parent on a local agent, and no local join replaces a lost host */
+    RULE_RANGE_ENDS_DELETED = 7, /* a run of a deleted job stays open if its agent drops the retry */
+    RULE_HOSTS_END_REPLACED = 7, /* only a success on all hosts at once closes the problem of replaced runs */
     /* No run waits for a node that is down or drained. Due times that wait for a node pile up, and start together. */
     RULE_FAILOVER = 7,
 };

@@ -79,9 +79,10 @@ static const struct member_field rule_fields[] = {
     INT(146, job_rules, hook_in_order),
     INT(150, job_rules, skips_empty),
     STRING(160, job_rules, user),
-    TEXTS(161, job_rules, saved_on),
+    INT(161, job_rules, had_consent),
     INT(162, job_rules, has_left_sandbox),
     TEXTS(163, job_rules, sandboxed_on),
+    TEXTS(164, job_rules, first_home),
     INT(170, job_rules, failover_after.is_set),
     INT(171, job_rules, failover_after.ms),
 };

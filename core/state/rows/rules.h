@@ -89,9 +89,11 @@ struct job_rules {
     int64_t notify_after_failures, notify_after_ms;
     /* Level 7, of a command on nodes (state/consent/consent.h): */
     char user[JOB_USER_SIZE];  /* that its config names */
-    struct bytes saved_on;     /* one text: the node that was asked to save that user, and had the consent */
+    int64_t had_consent;       /* 1: the node that saved that user had the consent */
     int64_t has_left_sandbox;  /* 1: it has run outside the sandbox */
     struct bytes sandboxed_on; /* texts: the nodes on which its runs of `placement: all` have never left it */
+    /* Level 7, one text, only in JOB_PUT: the home for a job that has none (state/homes/homes.h). */
+    struct bytes first_home;
 
     struct failover_after failover_after; /* level 7 */
 };

@@ -44,15 +44,15 @@ void demands_deinit(struct scheduler *s)
 struct demand_parts {
     struct demand_head head;
     const char *team, *executor;
-    const char *node;            /* the only one, under `placement: all` */
-    const char *home;            /* a job keeps it also while it is spread */
-    const char *unfit;           /* names, each followed by a space */
-    const char *user, *saved_on; /* as in struct job_rules */
-    struct bytes tags;           /* texts */
+    const char *node;  /* the only one, under `placement: all` */
+    const char *home;  /* a job keeps it also while it is spread */
+    const char *unfit; /* names, each followed by a space */
+    const char *user;  /* as in struct job_rules */
+    struct bytes tags; /* texts */
 };
 
 enum {
-    DEMAND_KEY_MAX = sizeof(struct demand_head) + JOB_NAME_TEXT_SIZE + 3 * NODE_TEXT_SIZE + JOB_USER_SIZE +
+    DEMAND_KEY_MAX = sizeof(struct demand_head) + JOB_NAME_TEXT_SIZE + 2 * NODE_TEXT_SIZE + JOB_USER_SIZE +
                      NODE_LIST_SIZE + EXECUTOR_TEXT_SIZE + NODE_TAGS_MAX * NODE_TAG_TEXT_SIZE
 };
 
@@ -85,7 +85,6 @@ static void key_begin(struct demand_key *key, const struct demand_parts *parts)
     append_text(key, parts->home);
     append_text(key, parts->unfit);
     append_text(key, parts->user);
-    append_text(key, parts->saved_on);
     append(key, parts->tags.data, parts->tags.size);
 }
 
@@ -98,8 +97,7 @@ static const char *text_after(const char *text)
 static struct demand_parts parts_of(const struct demand *demand)
 {
     if (demand == NULL)
-        return (struct demand_parts){
-            .team = "", .executor = "", .node = "", .home = "", .unfit = "", .user = "", .saved_on = ""};
+        return (struct demand_parts){.team = "", .executor = "", .node = "", .home = "", .unfit = "", .user = ""};
 
     struct demand_parts parts = {.head = demand->head, .team = demand->key + sizeof demand->head};
     parts.executor = text_after(parts.team);
@@ -107,8 +105,7 @@ static struct demand_parts parts_of(const struct demand *demand)
     parts.home = text_after(parts.node);
     parts.unfit = text_after(parts.home);
     parts.user = text_after(parts.unfit);
-    parts.saved_on = text_after(parts.user);
-    const char *tags = text_after(parts.saved_on);
+    const char *tags = text_after(parts.user);
     parts.tags = (struct bytes){tags, (size_t)(demand->key + demand->key_size - tags)};
     return parts;
 }
@@ -160,8 +157,6 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job *job, 
     parts.team = membership.team;
     parts.executor = spec->executor;
     parts.user = spec->rules.user;
-    const struct bytes saved_on = spec->rules.saved_on;
-    parts.saved_on = saved_on.size > 0 && saved_on.size <= NODE_TEXT_SIZE ? saved_on.data : "";
     parts.tags.size = 0;
 
     struct demand_key key;
@@ -477,10 +472,6 @@ static void avoid_nodes_without_consent(const struct scheduler *s, const struct 
     demand->unfit |= lacking;
     if ((demand->nodes & ~demand->unfit) == 0)
         demand->unfit = lacking;
-
-    const bool seeks_home = parts->head.keeps_home && parts->head.home_source == HOME_OF_JOB;
-    if (seeks_home)
-        demand->saved_on = nodes_named(s, parts->saved_on) & consenting;
 }
 
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
@@ -488,7 +479,7 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
     if (demand->nodes_version == s->nodes_version)
         return demand->nodes;
     demand->nodes_version = s->nodes_version;
-    demand->nodes = demand->nodes_without_team = demand->unfit = demand->saved_on = 0;
+    demand->nodes = demand->nodes_without_team = demand->unfit = 0;
     const struct demand_parts parts = parts_of(demand);
     demand->home = parts.head.keeps_home ? nodes_named(s, parts.home) : 0;
     for (uint32_t i = 0; i < s->node_count; i++) {

@@ -331,9 +331,8 @@ static struct candidates find_other_nodes(const struct scheduler *s, const struc
         return (struct candidates){.nodes = substitute, .is_narrowed = true};
 
     const bool avoids_nodes = able != 0 && (open & demand->unfit) != 0 && !demand_is_for_all(demand);
-    return (struct candidates){.nodes = avoids_nodes ? able : open,
-                               .preferred = home != 0 ? substitute : demand->saved_on,
-                               .is_narrowed = avoids_nodes};
+    return (struct candidates){
+        .nodes = avoids_nodes ? able : open, .preferred = substitute, .is_narrowed = avoids_nodes};
 }
 
 /* If no member has the keys or passes the check, any node may take the run, which then fails and says why. */

@@ -100,7 +100,6 @@ struct demand {
     uint32_t nodes,
         nodes_without_team; /* bits of the nodes that fit, as of nodes_version; also if the team's tags do not */
     uint32_t home, unfit;   /* likewise, the bits of these nodes */
-    uint32_t saved_on;      /* likewise; it gets the runs until the job has a home */
     uint64_t nodes_version;
     struct demand_head head;
     struct team_share *team;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "state/homes/homes.h"
 #include "state/nodes/match.h"
 #include "state/rows/members.h"
 #include "state/hosts/match.h"
@@ -85,7 +86,18 @@ static void append_further_conditions(const struct job_rules *rules, struct buff
         list_add(&scope, tag);
 }
 
-void placement_describe(const struct job_spec *spec, enum placement_extent extent, struct buffer *out)
+static void append_home(const struct job_spec *spec, const char *home, enum placement_extent extent, struct buffer *out)
+{
+    if (job_follows_parent(spec))
+        buffer_append_string(out, "its parent's node or ");
+    buffer_append_string(out, home);
+
+    /* A pipeline ends on its node, even in a drain. */
+    if (extent == PLACEMENT_WITH_FAILOVER)
+        buffer_appendf(out, "; if that stays down%s, another node", job_follows_parent(spec) ? "" : " or drained");
+}
+
+void placement_describe(const struct job_spec *spec, const char *home, enum placement_extent extent, struct buffer *out)
 {
     if (spec->rules.ping_grace_ms > 0) {
         buffer_append_string(out, "elsewhere");
@@ -95,6 +107,8 @@ void placement_describe(const struct job_spec *spec, enum placement_extent exten
     const char *node = spec_named_node(spec);
     if (node != NULL)
         buffer_appendf(out, "only %s", node);
+    else if (home[0] != '\0')
+        append_home(spec, home, extent, out);
     else
         append_machines(spec, extent, out);
 
@@ -104,6 +118,6 @@ void placement_describe(const struct job_spec *spec, enum placement_extent exten
     list_end(&tags);
 
     append_patterns(spec->rules.hosts, true, (struct name_list){.opening = " except ", .extent = extent, .out = out});
-    if (extent == PLACEMENT_IN_FULL)
+    if (extent != PLACEMENT_IN_BRIEF)
         append_further_conditions(&spec->rules, out);
 }

@@ -7,9 +7,12 @@
 enum placement_extent {
     PLACEMENT_IN_BRIEF, /* for a cell of a table: only patterns and tags, and at most three of a kind */
     PLACEMENT_IN_FULL,
+    PLACEMENT_WITH_FAILOVER, /* in full, and where a job goes without its home */
 };
 
-/* Appends a text such as "any node with zone=b", "db-1", "one of web-*" or "each host except vault-1". */
-void placement_describe(const struct job_spec *spec, enum placement_extent extent, struct buffer *out);
+/* Appends a text such as "any node with zone=b", "db-1", "one of web-*" or "each host except vault-1".
+ * `home`: from state_get_used_home. */
+void placement_describe(const struct job_spec *spec, const char *home, enum placement_extent extent,
+                        struct buffer *out);
 
 #endif

@@ -257,7 +257,8 @@ static int send_check(struct invocation *invocation, const cJSON *job, const cha
 
     struct response response;
     struct error err;
-    const struct request request = {.method = "POST", .path = path, .body = body.data, .repeatable = true};
+    const struct request request = {
+        .method = "POST", .path = path, .body = body.data, .repeatable = true, .names_machine = true};
     if (client_call(invocation->client, &request, &response, &err) != STATUS_OK) {
         complain(NULL, "%s", err.message);
         return 0;

@@ -72,7 +72,8 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
     const struct request request = {.method = "POST",
                                     .path = dry_run ? "/api/v1/jobs?dry_run=true" : "/api/v1/jobs",
                                     .repeatable = dry_run,
-                                    .once = !dry_run};
+                                    .once = !dry_run,
+                                    .names_machine = true};
     auto_json cJSON *created = NULL;
     int code = send_job(invocation, prefix, &request, job, &created, NULL);
     if (code != EXIT_CODE_OK)
@@ -86,11 +87,12 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
     locks_warn_of_typos(invocation, created);
 
     auto_json cJSON *overview = NULL;
-    const bool has_summary = is_alone && !dry_run && invocation->format == FORMAT_TABLE;
-    if (has_summary)
+    if (!dry_run && invocation->format == FORMAT_TABLE)
         overview = rest_peek(invocation, "jobs", json_get_text(created, "name"), "?overview=true&consistent=true");
+    if (!is_alone && json_get(overview, "home") != NULL)
+        complain(prefix, "runs on %s", json_get_text(overview, "placement_description"));
     code = show_job_with_schedule(invocation, prefix, created, dry_run ? "is valid and would be created" : "created",
-                                  overview);
+                                  is_alone ? overview : NULL);
     if (is_alone)
         job_view_check_start(invocation, created);
     return code;

@@ -53,6 +53,7 @@ static void take_entry(struct import *import, const struct plan *plan, const str
 static int import_plan(struct import *import, struct plan *plan, const char *on_conflict)
 {
     const bool is_dry_run = arguments_switch(&import->invocation->arguments, "dry-run", false);
+    plan->is_restore = plan_has_only_exported_jobs(plan);
     int code = plan_set(plan, "on_conflict", cJSON_CreateString(import->renames ? "fail" : on_conflict));
     if (code != EXIT_CODE_OK || (code = plan_set(plan, "allow_past", cJSON_CreateTrue())) != EXIT_CODE_OK ||
         (code = plan_set(plan, "show", cJSON_CreateString("all"))) != EXIT_CODE_OK)

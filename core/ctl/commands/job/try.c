@@ -44,7 +44,8 @@ static int send_trial(struct invocation *invocation, const struct manifest_item 
     if (path.failed || path.size > HTTP_TARGET_MAX)
         return complain_usage("the values of a trial must fit into a URL of %d KiB", HTTP_TARGET_MAX / 1024);
 
-    const struct request request = {.method = "POST", .path = path.data, .repeatable = is_dry_run, .once = !is_dry_run};
+    const struct request request = {
+        .method = "POST", .path = path.data, .repeatable = is_dry_run, .once = !is_dry_run, .names_machine = true};
     return send_job(invocation, item->label, &request, item->json, ret, NULL);
 }
 

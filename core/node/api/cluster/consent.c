@@ -115,6 +115,8 @@ static enum status count_nodes(const struct api *api, const struct validated_job
     TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
     if (job->before != NULL && job_keeps_home(job->spec))
         TRY(state_get_home(&view, job->before, &home, err));
+    if (home.node[0] == '\0' && job->spec->rules.first_home.size > 0)
+        (void)stpcpy(home.node, job->spec->rules.first_home.data);
 
     struct node_row node;
     struct rows rows = rows_of(&view, KEY(&nodes_table), err);
@@ -242,13 +244,12 @@ void consent_note_node(const struct api *api, struct bytes document, struct job_
     char user[JOB_USER_SIZE];
     config_read_user(document_member(document, "config"), user);
     if (user[0] != '\0' && runner_job_user(api->config.runner, user, NULL).is_outside)
-        spec->rules.saved_on = texts_one(cluster_node_id(api->config.cluster));
+        spec->rules.had_consent = 1;
 }
 
 enum status consent_follow_saved(const struct api *api, const struct job_spec *saved, struct bytes document,
                                  struct job_spec *spec, struct buffer *kept, struct error *err)
 {
-    consent_note_node(api, document, spec);
     if (saved == NULL || cluster_feature_level(api->config.cluster) < LEVEL_MACHINES)
         return STATUS_OK;
 
@@ -302,7 +303,7 @@ enum status consent_check_return(const struct api *api, struct state_view *view,
 static enum status warn_of_job(const struct api *api, struct state_view *view, const struct job_spec *spec,
                                struct warnings *warnings, struct error *err)
 {
-    bool needs_consent = spec->rules.has_left_sandbox != 0 || spec->rules.saved_on.size > 0;
+    bool needs_consent = spec->rules.has_left_sandbox != 0 || spec->rules.had_consent != 0;
     if (!needs_consent)
         TRY(state_find_consent(view, spec->rules.user, &needs_consent, err));
     if (!needs_consent)

@@ -17,7 +17,7 @@ struct validated_job {
  * outside of it, here or on another node. */
 must_use enum status consent_validate(const struct api *api, const struct validated_job *job, struct error *err);
 
-/* Sets rules.saved_on, if this node has the consent for the job's user. */
+/* Sets rules.had_consent, if this node has the consent for the job's user. */
 void consent_note_node(const struct api *api, struct bytes document, struct job_spec *spec);
 /* For a check or trial: gives `spec` the rules that saving it would give. `saved` may be NULL. `spec` then borrows from
  * `kept`. */

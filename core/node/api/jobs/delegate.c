@@ -47,6 +47,8 @@ static void encode_request(const struct api *api, const struct http_request *req
     put_blob(out, request->body.data, request->body.size);
     if (cluster_feature_level(api->config.cluster) >= LEVEL_ROUNDS)
         buffer_append(out, caller->digest, sizeof caller->digest);
+    if (cluster_feature_level(api->config.cluster) >= LEVEL_MACHINES)
+        put_string(out, caller->machine);
 }
 
 struct passed_request {
@@ -84,6 +86,8 @@ static bool decode_request(struct bytes message, struct passed_request *ret)
     request->body = take_blob(&r);
     if (r.at < r.end)
         take_raw(&r, caller->digest, sizeof caller->digest);
+    if (r.at < r.end)
+        take_string(&r, caller->machine, sizeof caller->machine);
     if (!reader_done(&r) || method >= METHOD_COUNT || role >= ROLE_COUNT || tags.size > sizeof caller->scope.tags ||
         request->path.size == 0)
         return false;

@@ -87,9 +87,10 @@ struct edit {
     struct team_reservation reservation;
     struct id executions[COMMAND_NODES_MAX]; /* runs on all nodes; the first is `execution` */
     uint32_t execution_count;
-    char name[JOB_NAME_TEXT_SIZE]; /* the job's new name */
-    struct edit_queue *queue;      /* the queue of its job, or NULL */
-    struct buffer request;         /* of delegate_keep */
+    char name[JOB_NAME_TEXT_SIZE];   /* the job's new name */
+    char first_home[NODE_TEXT_SIZE]; /* see edit_choose_home; "": none */
+    struct edit_queue *queue;        /* the queue of its job, or NULL */
+    struct buffer request;           /* of delegate_keep */
     struct edit *next_in_queue;
     uint64_t waits_until_ns; /* monotonic */
     bool is_watched;         /* a timer ends its wait */
@@ -149,6 +150,13 @@ must_use enum status edit_ask_executor(struct edit *edit, const struct job_curre
     .has_document = true
 must_use enum status edit_read_unsaved(struct change *change, const struct http_request *request, struct error *err);
 must_use enum status edit_build_unsaved(struct change *change, struct state_view *unused, struct error *err);
+
+/* --- first_home.c --- */
+
+/* Sets rules.had_consent and rules.first_home, which borrows from the edit. It needs `check.team`. `present` NULL: a
+ * new job. */
+must_use enum status edit_choose_home(struct edit *edit, const struct job_current *present, struct job_document *job,
+                                      struct error *err);
 
 /* --- edit_queue.c: makes the edits of one job on this node wait for each other --- */
 

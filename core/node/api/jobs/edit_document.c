@@ -34,6 +34,7 @@
 #include "node/views/coverage.h"
 #include "node/views/dropped_work.h"
 #include "node/views/managed.h"
+#include "state/homes/homes.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
@@ -322,6 +323,9 @@ static enum status preview(struct edit *edit, const struct job_current *present,
     find_ping_key(edit, present, job);
     if (edit->change.part != NULL) {
         struct plan_part *part = edit->change.part;
+        const bool runs_at_home = !job_follows_parent(&job->spec) && !job->spec.rules.has_hook;
+        if (present == NULL && runs_at_home)
+            memcpy(part->home, edit->first_home, sizeof part->home);
         part->job = edit->job;
         plan_part_keep(part, buffer_bytes(&job->text), &job->spec, buffer_bytes(&edit->depends));
     }
@@ -453,7 +457,6 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
         return status;
     if (is_too_early(edit, &put.spec))
         return change_wait(&edit->change, err);
-    consent_note_node(edit->change.api, put.document, &put.spec);
     encode_put(edit, &put, present);
     return STATUS_OK;
 }
@@ -490,6 +493,8 @@ static enum status store(struct edit *edit, const struct job_current *present, s
     const bool is_run = !job->spec.rules.watched;
     enum status status = is_run ? check_team(edit, present, job, err) : STATUS_OK;
     allow_user_of_line(edit, present, job);
+    if (status == STATUS_OK && is_run)
+        status = edit_choose_home(edit, present, job, err);
     if (status == STATUS_OK && is_run)
         status = edit_ask_executor(edit, present, &job->spec, job->executor, &job->params, err);
     if (status)

@@ -8,7 +8,6 @@
 #include "node/api/request/context.h"
 #include "node/views/run_history.h"
 #include "state/homes/homes.h"
-#include "state/nodes/match.h"
 #include "state/scheduler/compile.h"
 #include "state/words/placement.h"
 
@@ -16,43 +15,22 @@ enum { WORDS_MAX = 64 * 1024 };
 
 /* --- one job --- */
 
-/* "": the job has no home that its placement selects, or no second node. */
-static enum status find_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
-                             struct error *err)
-{
-    uint32_t nodes = 0;
-    const bool has_other_rule = spec_named_node(spec) != NULL || spec->rules.has_hook != 0; /* calls are spread */
-    if (job_keeps_home(spec) && !has_other_rule)
-        TRY(rows_count(view, KEY(&nodes_table), 2, &nodes, err));
-    if (nodes > 1)
-        TRY(state_get_home(view, spec, ret, err));
-    if (ret->node[0] == '\0')
-        return STATUS_OK;
-
-    struct node_row node;
-    TRY(state_get_node(view, ret->node, &node, err));
-    if (!node_is_selected(&node, spec, NULL))
-        ret->node[0] = '\0';
-    return STATUS_OK;
-}
-
 static enum status append_placement(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
     struct job_home home = {.node = ""};
     TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
-    TRY(find_home(view, &spec, &home, err));
+    TRY(state_get_used_home(view, &spec, &home, err));
+
+    uint32_t nodes = 0;
+    if (home.node[0] != '\0')
+        TRY(rows_count(view, KEY(&nodes_table), 2, &nodes, err));
+    if (nodes > 1)
+        buffer_appendf(out, ",\"home\":\"%s\"", home.node); /* the name of a node needs no escapes */
 
     auto_buffer struct buffer words = {.limit = WORDS_MAX};
-    if (home.node[0] != '\0') {
-        buffer_appendf(out, ",\"home\":\"%s\"", home.node); /* the name of a node needs no escapes */
-        if (job_follows_parent(&spec))
-            buffer_appendf(&words, "its parent's node, last %s; while that is down, ", home.node);
-        else
-            buffer_appendf(&words, "%s; while that is down or drained, ", home.node);
-    }
-    placement_describe(&spec, PLACEMENT_IN_FULL, &words);
+    placement_describe(&spec, home.node, nodes > 1 ? PLACEMENT_WITH_FAILOVER : PLACEMENT_IN_FULL, &words);
 
     struct json_writer w = json_writer_on(out);
     buffer_append_string(out, ",\"placement_description\":");

@@ -12,6 +12,7 @@
 #include "node/runner/node_sandbox.h"
 #include "node/views/delivery.h"
 #include "state/consent/consent.h"
+#include "state/homes/homes.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
@@ -44,9 +45,12 @@ static const char *default_user(const struct api *api, struct state_view *view, 
 static enum status describe_place(const struct api *api, struct state_view *view, const struct job_spec *spec,
                                   struct buffer *out, struct error *err)
 {
+    struct job_home home;
+    TRY(state_get_used_home(view, spec, &home, err));
+
     const bool is_ping = spec->rules.ping_grace_ms > 0;
     buffer_append_string(out, is_ping ? "runs " : "runs on ");
-    placement_describe(spec, PLACEMENT_IN_BRIEF, out);
+    placement_describe(spec, home.node, PLACEMENT_IN_BRIEF, out);
 
     /* Anonymous readers see no option of a job. */
     const bool shows_user =

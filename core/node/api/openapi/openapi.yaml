@@ -61,6 +61,7 @@ parameters:
     Prefer: text - return=representation makes the response list the work that the request drops, as warnings
     X-Chronos-Min-Index: integer 0.. - the response waits until this node has applied the log entry with this index
     Last-Event-ID: text - id of the last event that the client has received
+    X-Chronos-Machine: text - the host name of the client; if exactly one node has it, that node becomes the home of each new command
     traceparent: text - W3C trace context of the caller, which the trace of the run links to
 
 headers:
@@ -297,7 +298,7 @@ routes:
   POST /api/v1/jobs:
     id: createJob
     summary: Create a job
-    takes: dry_run allow_past copy
+    takes: dry_run allow_past copy X-Chronos-Machine
     body: NewJob
     "200": Job - with dry_run
     "201": Job
@@ -331,12 +332,14 @@ routes:
   POST /api/v1/plans:
     id: makePlan
     summary: Validate definitions of jobs and resources, and show what applying them would change. Nothing is stored
+    takes: X-Chronos-Machine
     body: PlanRequest
     "200": Plan
     refuses: 409
   POST /api/v1/plans:apply:
     id: applyPlan
     summary: Validate definitions of jobs and resources, and store them if all are valid. If the request fails halfway, the error response shows which changes were stored
+    takes: X-Chronos-Machine
     body: PlanRequest
     "200": Plan
     refuses: 404 409 412 504
@@ -359,7 +362,7 @@ routes:
   PUT /api/v1/jobs/{job}:
     id: putJob
     summary: Replace a job. To create a job instead, set the header If-None-Match to `*`
-    takes: dry_run allow_past copy If-Match If-None-Match
+    takes: dry_run allow_past copy If-Match If-None-Match X-Chronos-Machine
     body: NewJob
     "200": Job
     "201": Job
@@ -445,6 +448,7 @@ routes:
   POST /api/v1/jobs:check:
     id: checkJob
     summary: Check whether a job could start on each node or host that may run it, without saving the job
+    takes: X-Chronos-Machine
     query:
       job: text - the saved job that it would replace; by default the one with its name
       incomplete: boolean - true means that earlier jobs of the pipeline are not included, so a missing file gives the result `unknown`
@@ -454,7 +458,7 @@ routes:
   POST /api/v1/jobs:try:
     id: tryJob
     summary: Run an unsaved job once
-    takes: dry_run
+    takes: dry_run X-Chronos-Machine
     query:
       job: text - the saved job that it would replace; by default the one with its name
       "on": text - the host or node
@@ -1783,6 +1787,7 @@ types:
     effects?: list of Effect
     result?: done|not_done|failed|unknown - only in the response to an apply
     secrets_differ?: boolean
+    home?: text - in a cluster, the node on which a new command will run
     undoes_drift?: boolean - true if the change only restores the document as it was last deployed; its warnings then do not count
     secrets_not_compared?: boolean
     new_ping_url?: boolean - the job gets a ping URL

@@ -374,6 +374,18 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
         plan_compare_deployed(plan, item, response->body);
 }
 
+/* With a single node, the home is no news. */
+static void take_home(const struct plan_step *step)
+{
+    if (step->part.home[0] == '\0')
+        return;
+
+    struct cluster_status cluster;
+    cluster_status_get(step->plan->api->config.cluster, &cluster);
+    if (cluster.member_count > 1)
+        memcpy(step->item->home, step->part.home, sizeof step->item->home);
+}
+
 void plan_check_end(struct plan_step *step, const struct http_response *response)
 {
     struct state_view view;
@@ -390,6 +402,7 @@ void plan_check_end(struct plan_step *step, const struct http_response *response
         take_problem(step, response, answer);
     } else {
         plan_find_old_warnings(step->plan, step->item, answer, &old);
+        take_home(step);
         plan_prepare(step);
         if (step->item->prepared != NULL) {
             take_success(step, NULL, response, answer, &old);

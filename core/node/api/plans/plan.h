@@ -80,6 +80,7 @@ struct plan_item {
     } looks;     /* of a new or deleted job: hashes of what a viewer sees */
     char *locks; /* of a job that is written, as JSON; NULL: none */
 
+    char home[NODE_TEXT_SIZE];     /* as in struct plan_part */
     struct prepared_job *prepared; /* NULL: the write parses `text` */
     uint32_t edit;                 /* its key in `edits`; 0: none */
 

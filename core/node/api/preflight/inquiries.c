@@ -154,6 +154,8 @@ static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *co
     TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
     TRY(find_consenting_node(inquiry, &view, &account, err));
     TRY(or_absent(read_home(&view, *spec, &home, err)));
+    if (home.node[0] == '\0' && spec->rules.first_home.size > 0)
+        (void)snprintf(home.node, sizeof home.node, "%s", texts_next(spec->rules.first_home, NULL));
 
     cJSON *item;
     cJSON_ArrayForEach(item, inquiry->listed[CHECK_CANNOT_START]) {

@@ -86,18 +86,21 @@ static enum status walk_places(const struct trial_request *trial, const struct c
     return STATUS_OK;
 }
 
-/* A trial of a saved job goes to the machine on which the job runs, if the placement of the trial allows that. */
+/* A trial goes to the machine on which the job runs or would run, if the placement of the trial allows that. */
 static enum status choose_home(const struct trial_request *trial, const struct job_current *saved,
                                const struct job_document *job, struct choice *choice, struct error *err)
 {
     const bool has_choice = choice->count > 1 && job_keeps_home(&job->spec);
-    if (saved == NULL || !has_choice)
+    if (!has_choice)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
-    struct job_home home;
+    struct job_home home = {.node = ""};
     TRY(state_view_begin(edit_state(&trial->edit), &view, err));
-    TRY(state_get_home(&view, &saved->spec, &home, err));
+    if (saved != NULL)
+        TRY(state_get_home(&view, &saved->spec, &home, err));
+    if (home.node[0] == '\0')
+        memcpy(home.node, trial->edit.first_home, sizeof home.node);
     if (!texts_have(texts_of(&choice->names), home.node))
         return STATUS_OK;
 
@@ -330,7 +333,6 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
         return edit_reject_fields(edit, false, status, err);
 
     struct job_rules *rules = &job.spec.rules;
-    rules->saved_on = definition->spec.rules.saved_on;
     rules->has_left_sandbox = definition->spec.rules.has_left_sandbox;
     rules->sandboxed_on = definition->spec.rules.sandboxed_on;
     if (saved != NULL)

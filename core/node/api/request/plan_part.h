@@ -34,6 +34,7 @@ struct plan_part {
 
     /* Results of a check: */
     struct id job;
+    char home[NODE_TEXT_SIZE];             /* on which a new job will run; "": none */
     struct buffer document, spec, depends; /* as they would be stored; empty: another node has checked the job */
     int64_t uses[SHARE_COUNT];
     bool is_read_only;

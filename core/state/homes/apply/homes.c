@@ -251,6 +251,20 @@ static enum status settle_job(struct apply *a, uint64_t job, const char *node)
     return takes_node ? set_home(a, job, node) : STATUS_OK;
 }
 
+struct job_home home_take_first(const struct apply *a, struct job_spec *spec)
+{
+    struct job_home first = {.node = ""};
+    if (spec->rules.first_home.size > 0 && has_rule(a, RULE_FIRST_HOME))
+        (void)snprintf(first.node, sizeof first.node, "%s", texts_next(spec->rules.first_home, NULL));
+    spec->rules.first_home = NO_BYTES;
+    return first;
+}
+
+enum status home_settle_first(struct apply *a, uint64_t job, const struct job_home *first)
+{
+    return first->node[0] != '\0' ? settle_job(a, job, first->node) : STATUS_OK;
+}
+
 /* One entry reads all jobs, so that no run can come in between. That happens only at the upgrade, and when a single
  * node grows. */
 static enum status settle_jobs(struct apply *a, const char *node)

@@ -8,6 +8,10 @@
 
 /* homes.c */
 
+/* Takes rules.first_home out of a spec that is about to be stored. */
+struct job_home home_take_first(const struct apply *a, struct job_spec *spec);
+/* After the job is stored. A job that has a home keeps it. */
+must_use enum status home_settle_first(struct apply *a, uint64_t job, const struct job_home *first);
 /* The run is about to get `node`. Notes in the run why that is not its own node; the run borrows the note until the
  * next call. *ret_is_away: it has an own node, and `node` is another. */
 must_use enum status home_note_assignment(struct apply *a, struct open_run *run, const char *node, bool *ret_is_away);

@@ -347,7 +347,12 @@ enum status add_new_job(struct apply *a, struct job_put *put)
     if (has_rule(a, RULE_CONSENT))
         TRY(consent_follow_edit(&a->view, NULL, put->document, &put->spec, a->err));
     status = judge_names(a, put, NULL);
-    return status || a->result->status ? status : put_new_job(a, put);
+    if (status || a->result->status)
+        return status;
+
+    const struct job_home first = home_take_first(a, &put->spec);
+    TRY(put_new_job(a, put));
+    return home_settle_first(a, put->spec.serial, &first);
 }
 
 static enum status rename_job(struct apply *a, const struct job *job, const char *name)
@@ -509,7 +514,10 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
     auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(follow_consent(a, put, job->row.serial, &kept));
+    const struct job_home first = home_take_first(a, &put->spec);
     status = edit_job(a, put, due, job);
+    if (!status)
+        status = home_settle_first(a, job->row.serial, &first);
     if (!status)
         status = trials_follow_edit(a, job->row.serial);
     return status ? status : source_follow_put(a, MANAGED_JOB, put->spec.name, is_edit);
