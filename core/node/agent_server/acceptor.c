@@ -16,6 +16,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/system_clock.h"
 #include "lib/transport/frame.h"
+#include "state/hosts/local.h"
 
 enum {
     PATIENCE_MS = 10 * 1000,
@@ -78,7 +79,7 @@ static void describe_peer(struct arrival *arrival, const struct sockaddr_storage
             memmove(arrival->peer, arrival->peer + 7, strlen(arrival->peer + 7) + 1);
         return;
     }
-    strcpy(arrival->peer, "local");
+    strcpy(arrival->peer, HOST_LOCAL_ADDRESS);
     arrival->is_privileged = getsockopt(arrival->fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
                              (peer.uid == 0 || peer.uid == geteuid());
 }

@@ -109,6 +109,10 @@ static void judge_join(struct agent_server *server, struct agent *agent)
         outbox_add(server, OUTBOX_JOIN, &agent->place);
     } else if (verdict == JOIN_POSSIBLE) {
         agent_refuse(server, agent, PROTOCOL_REFUSED_ELSEWHERE, "the leader has refused the join");
+    } else if (verdict == JOIN_NAME_TAKEN && agent->identity.is_local) {
+        refuse_for_good(
+            server, agent, PROTOCOL_REFUSED_NAME,
+            "another host has this name; if that was this machine, remove it with `chronosctl host delete`");
     } else {
         refuse_for_good(server, agent,
                         verdict == JOIN_KEY_TAKEN                                    ? PROTOCOL_REFUSED_MACHINE

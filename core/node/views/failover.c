@@ -5,25 +5,38 @@
 #include <strings.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "state/consent/consent.h"
+#include "state/homes/failover.h"
 #include "state/homes/homes.h"
+#include "state/hosts/local.h"
+#include "state/hosts/match.h"
+#include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
+#include "state/policy/old_rules.h"
 #include "state/resources/team.h"
 #include "node/views/messages/senders.h"
+#include "state/trials/names.h"
 
-enum { LISTED_MAX = 100, JOBS_READ_MAX = 100000, SUMMARY_BYTES_MAX = 2048 };
+enum { LISTED_MAX = 100, JOBS_READ_MAX = 100000, HOSTS_READ_MAX = 100000, SUMMARY_BYTES_MAX = 2048 };
 
 struct survey {
     struct state_view *view;
     const char *only_node;
+    uint32_t level;
     struct node_row nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
     struct teams teams;
     struct buffer lack; /* the cause of a node_census */
     struct json_writer w;
     uint32_t total;
+    struct host_row host; /* of the present job */
+    uint32_t hosts_read;
+    struct buffer moves; /* a JSON array */
+    struct json_writer moves_writer;
+    uint32_t move_count;
     struct error *err;
 };
 
@@ -31,6 +44,8 @@ struct obstacle {
     const char *reason; /* NULL: the job fails over */
     const char *node;   /* on which it depends; NULL: unknown */
     struct buffer summary;
+    bool waits;                       /* for `node`, however long that is away */
+    const struct node_row *left_home; /* the job moves if this node is away; NULL: it does not */
 };
 
 /* `address`: a URL or a host. */
@@ -82,6 +97,7 @@ struct node_census {
     const char *home, *able, *unfit, *cause; /* names of nodes, and why the last cannot start the job */
     uint32_t able_count;                     /* without the home */
     bool home_lacks_consent;
+    const struct node_row *home_row;
 };
 
 /* Without a present or former consent, only the checks know whether a node has the user. */
@@ -147,6 +163,7 @@ static enum status count_nodes(struct survey *survey, const struct job_spec *spe
             ret->cause = cause;
         } else if (is_home) {
             ret->home = node->name;
+            ret->home_row = node;
         } else if (cause == NULL) {
             ret->able = node->name;
             ret->able_count++;
@@ -158,8 +175,69 @@ static enum status count_nodes(struct survey *survey, const struct job_spec *spe
     return STATUS_OK;
 }
 
+/* Sets survey->host. NOT_FOUND: the patterns of the job select anything but one local agent. */
+static enum status find_only_host(struct survey *survey, const struct job_spec *spec)
+{
+    if (job_named_host(&spec->rules) != NULL)
+        return state_find_host(survey->view, job_named_host(&spec->rules), &survey->host, survey->err);
+
+    uint32_t matches = 0;
+    struct host_row host;
+    struct rows rows = rows_of(survey->view, KEY(&hosts_table), survey->err);
+    while (matches < 2 && rows_next(&rows, &host)) {
+        if (++survey->hosts_read > HOSTS_READ_MAX)
+            return rows_end(&rows, STATUS_NOT_FOUND);
+        if (host_matches(&host, spec)) {
+            survey->host = host;
+            matches += host_local_node(&host) != NULL ? 1 : 2; /* no need to look further */
+        }
+    }
+    TRY(rows_end(&rows, STATUS_OK));
+    return matches == 1 ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+static enum status find_local_agent(struct survey *survey, const struct job_spec *spec, struct obstacle *ret)
+{
+    const enum status status = find_only_host(survey, spec);
+    if (status != STATUS_OK || host_local_node(&survey->host) == NULL)
+        return or_absent(status);
+
+    ret->reason = "local_agent";
+    ret->node = survey->host.node;
+    ret->waits = true;
+    buffer_appendf(&ret->summary, "runs on %s, the local agent of %s, and waits while that machine is off",
+                   survey->host.name, ret->node);
+    return STATUS_OK;
+}
+
+/* Only a node with the setting has the executor. */
+static void find_backup_node(const struct survey *survey, const struct job_spec *spec, struct obstacle *ret)
+{
+    uint32_t count = 0;
+    for (const struct node_row *node = survey->nodes; node < survey->nodes + survey->node_count; node++) {
+        if (node_has_executor(node, spec->executor)) {
+            ret->node = node->name;
+            count++;
+        }
+    }
+    if (count != 1 || survey->node_count == 1)
+        return;
+
+    ret->reason = "cannot_start";
+    ret->waits = true;
+    buffer_appendf(&ret->summary, "needs %s, and ends if you remove or replace it; set `backup` on each node",
+                   ret->node);
+}
+
 static enum status find_obstacle(struct survey *survey, const struct job_spec *spec, struct obstacle *ret)
 {
+    if (job_runs_on_hosts(&spec->rules))
+        return find_local_agent(survey, spec, ret);
+    if (strcmp(spec->name, BACKUP_JOB) == 0) {
+        find_backup_node(survey, spec, ret);
+        return STATUS_OK;
+    }
+
     struct node_census census = {.home = NULL};
     TRY(count_nodes(survey, spec, &census));
     if (census.home_lacks_consent) {
@@ -172,11 +250,15 @@ static enum status find_obstacle(struct survey *survey, const struct job_spec *s
 
     const bool has_second_node = census.able_count + (census.home != NULL) > 1;
     const bool follows_leader = spec->placement == PLACEMENT_LEADER && census.unfit != NULL;
+    if (has_second_node)
+        ret->left_home = census.home_row;
     if (survey->node_count == 1 || (has_second_node && !follows_leader))
         return find_local_target(survey, spec, ret);
 
     if (!has_second_node)
         ret->node = census.home != NULL ? census.home : census.able;
+    const bool refuses_unfit_nodes = executor_uses_node_files(spec->executor) && spec->rules.set_count == 0;
+    ret->waits = ret->node != NULL && (refuses_unfit_nodes || census.unfit == NULL);
     if (census.unfit != NULL) {
         ret->reason = "cannot_start";
         if (ret->node != NULL)
@@ -201,8 +283,27 @@ static enum status add_untested_nodes(struct survey *survey, const struct job_sp
 
 static bool needs_one_node(const struct job_spec *spec)
 {
-    const bool is_for_one_node = job_is_checked_on_nodes(spec) && spec->placement != PLACEMENT_ALL;
-    return is_for_one_node && spec->enabled;
+    const bool is_started_elsewhere = spec->rules.ping_grace_ms > 0 || spec->rules.watched != 0;
+    if (is_started_elsewhere || job_name_is_trial(spec->name))
+        return false;
+    return spec->enabled && spec->placement != PLACEMENT_ALL;
+}
+
+/* Steps go with their parents, and calls are spread anyway. */
+static void add_move(struct survey *survey, const struct job_spec *spec, const struct node_row *home)
+{
+    const bool has_other_rule = job_follows_parent(spec) || spec->rules.has_hook != 0;
+    if (has_other_rule || strcmp(home->name, survey->only_node) != 0)
+        return;
+    if (survey->move_count++ >= LISTED_MAX)
+        return;
+
+    char wait[DURATION_TEXT_SIZE];
+    duration_format(level_has_rule(survey->level, RULE_FAILOVER) ? failover_wait_ms(spec, NULL, home) : 0, wait);
+    json_object_begin(&survey->moves_writer);
+    json_member_string(&survey->moves_writer, "name", spec->name);
+    json_member_string(&survey->moves_writer, "failover_after", wait);
+    json_object_end(&survey->moves_writer);
 }
 
 static enum status add_job(struct survey *survey, const struct job_spec *spec, struct obstacle *obstacle)
@@ -210,12 +311,14 @@ static enum status add_job(struct survey *survey, const struct job_spec *spec, s
     const bool is_notifier = spec->rules.tells != 0;
     const char *kind = is_notifier ? "notifier" : "job";
     const char *name = is_notifier ? spec->name + strlen(NOTIFIER_PREFIX) : spec->name;
-    obstacle->reason = obstacle->node = NULL;
+    *obstacle = (struct obstacle){.summary = obstacle->summary};
     buffer_clear(&obstacle->summary);
     buffer_appendf(&obstacle->summary, "%s %s ", kind, name);
     TRY(find_obstacle(survey, spec, obstacle));
     if (is_notifier)
         TRY(add_untested_nodes(survey, spec, obstacle));
+    if (obstacle->left_home != NULL && !is_notifier)
+        add_move(survey, spec, obstacle->left_home);
 
     const bool is_filtered = survey->only_node[0] != '\0' && obstacle->node != NULL;
     if (obstacle->reason == NULL || (is_filtered && strcmp(survey->only_node, obstacle->node) != 0))
@@ -230,6 +333,7 @@ static enum status add_job(struct survey *survey, const struct job_spec *spec, s
     json_member_string(&survey->w, "name", name);
     json_member_string(&survey->w, "node_id", obstacle->node);
     json_member_string(&survey->w, "reason", obstacle->reason);
+    json_member_bool(&survey->w, "waits", obstacle->waits && !is_notifier);
     json_member_string(&survey->w, "summary", obstacle->summary.data);
     json_object_end(&survey->w);
     return STATUS_OK;
@@ -249,7 +353,7 @@ static enum status add_jobs(struct survey *survey, bool *ret_is_complete)
         if (needs_one_node(&spec))
             status = add_job(survey, &spec, &obstacle);
 
-    *ret_is_complete = count <= JOBS_READ_MAX;
+    *ret_is_complete = count <= JOBS_READ_MAX && survey->hosts_read <= HOSTS_READ_MAX;
     buffer_deinit(&obstacle.summary);
     return rows_end(&rows, status);
 }
@@ -273,14 +377,23 @@ static enum status read_nodes(struct survey *survey)
 static enum status write_survey(struct survey *survey)
 {
     TRY(read_nodes(survey));
+    TRY(state_get_feature_level(survey->view, &survey->level, survey->err));
     TRY(teams_load(&survey->teams, survey->view, survey->err));
 
     bool is_complete = true;
     json_object_begin(&survey->w);
     json_key(&survey->w, "obstacles");
     json_array_begin(&survey->w);
+    json_array_begin(&survey->moves_writer);
     TRY(add_jobs(survey, &is_complete));
     json_array_end(&survey->w);
+
+    json_array_end(&survey->moves_writer);
+    if (survey->moves.failed)
+        return error_no_memory(survey->err);
+    json_key(&survey->w, "moves");
+    json_raw(&survey->w, survey->moves.data, survey->moves.size);
+    json_member_int(&survey->w, "total_moves", survey->move_count);
 
     json_member_int(&survey->w, "total", survey->total);
     json_member_int(&survey->w, "nodes", survey->node_count);
@@ -295,9 +408,13 @@ enum status failover_write(struct state_view *view, const char *node, struct buf
     if (survey == NULL)
         return error_no_memory(err);
 
-    *survey = (struct survey){.view = view, .only_node = node, .w = json_writer_on(out), .err = err};
+    *survey = (struct survey){
+        .view = view, .only_node = node, .w = json_writer_on(out), .err = err};
     buffer_init(&survey->lack, SUMMARY_BYTES_MAX);
+    buffer_init(&survey->moves, ENTRY_SIZE_MAX);
+    survey->moves_writer = json_writer_on(&survey->moves);
     const enum status status = write_survey(survey);
+    buffer_deinit(&survey->moves);
     buffer_deinit(&survey->lack);
     teams_deinit(&survey->teams);
     free(survey);

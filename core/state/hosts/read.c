@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/hosts/keys_internal.h"
+#include "state/hosts/local.h"
 #include "state/policy/old_rules.h"
 #include "state/hosts/match.h"
 
@@ -113,6 +114,8 @@ enum status state_judge_join(struct state_view *view, const struct host_join *jo
     const bool is_done = !status && !owner.awaits_replacement && strcmp(owner.name, join->name) == 0 &&
                          memcmp(owner.machine, join->machine, sizeof owner.machine) == 0;
     *ret = is_done ? JOIN_DONE : JOIN_POSSIBLE;
+    if (!is_done && join->is_local)
+        TRY(state_find_replaced_agent(view, join, level, &replaced, err));
     status = is_done || join->is_local ? STATUS_OK : judge_token(view, join, now_ms, ret, &replaced, err);
     if (!status && *ret == JOIN_POSSIBLE && owner.serial != 0 && owner.serial != replaced)
         *ret = JOIN_KEY_TAKEN;

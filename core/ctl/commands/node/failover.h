@@ -9,5 +9,6 @@ void failover_append(struct invocation *invocation); /* a paragraph for `cluster
 /* These print to standard error. */
 void failover_tell_before_growth(struct invocation *invocation);
 void failover_tell_before_drain(struct invocation *invocation, const char *node);
+void failover_tell_before_removal(struct invocation *invocation, const char *node);
 
 #endif

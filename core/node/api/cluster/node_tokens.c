@@ -4,12 +4,16 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
+#include "lib/sandbox/remedy.h"
 #include "node/api/cluster/consent.h"
 #include "node/api/request/change_trust.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "state/hosts/local.h"
 #include "state/level.h"
+#include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { LIFETIME_MIN_MS = 1000, LIFETIME_MAX_MS = 24 * 3600 * 1000, USUAL_NODES = 3 };
 
@@ -123,6 +127,33 @@ static void audit_token(struct change *change, const struct roster_token *token)
     change_audit_texts(change, &(struct audit_target){.type = "node_token", .id = id}, NULL, &after);
 }
 
+/* Root will paste the command, and the agent has reported the names. */
+static void append_users(struct bytes names, struct buffer *out)
+{
+    for (const char *name = texts_next(names, NULL); name != NULL; name = texts_next(names, name))
+        if (remedy_can_name(name) && name[0] != '.')
+            buffer_appendf(out, " --allow-user %s", name);
+}
+
+static enum status warn_of_local_agents(struct state_view *view, const char *node, struct warnings *warnings,
+                                        struct error *err)
+{
+    struct host_row host;
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    while (rows_next(&rows, &host)) {
+        if (host_local_node(&host) == NULL || strcmp(host.node, node) != 0)
+            continue;
+
+        auto_buffer struct buffer flags = {.limit = API_ANSWER_MAX};
+        append_users(host.facts.users, &flags);
+        warnings_add(warnings, "local_agent", "",
+                     "the new machine gets the jobs of the local agent %s only if you run there after the join: sudo "
+                     "chronos agent join --local --name %s%s",
+                     host.name, host.name, flags.size > 0 ? flags.data : "");
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
 static void write_warnings(const struct change *change, struct state_view *view, struct json_writer *w)
 {
     struct warnings warnings = {.count = 0};
@@ -130,6 +161,8 @@ static void write_warnings(const struct change *change, struct state_view *view,
     auto_json cJSON *body = cJSON_ParseWithLength(change->request.body.data, change->request.body.size);
     const bool is_replacement = json_get_string(body, "replaces") != NULL;
     (void)!consent_warn_of_new_node(change->api, view, is_replacement, &warnings, &ignored);
+    if (is_replacement)
+        (void)!warn_of_local_agents(view, json_get_text(body, "replaces"), &warnings, &ignored);
 
     if (change->api->config.config->secrets.key_file != NULL)
         warnings_add(&warnings, "key_copied", "",

@@ -2453,13 +2453,19 @@ types:
   Failover:
     obstacles: list of FailoverObstacle - the first 100, and all those of notifiers
     total: integer
+    moves: list of FailoverMove - with the parameter node, the first 100 jobs that move if that node stays down or drained
+    total_moves: integer
     nodes: integer - the number of nodes
-    complete: boolean - false means that only the oldest 100,000 jobs were read
+    complete: boolean - false means that the cluster has too many jobs or hosts to read them all
+  FailoverMove:
+    name: text
+    failover_after: duration - how long its scheduled runs wait for the node
   FailoverObstacle:
     kind: job|notifier
     name: text
     node_id: text or null - the node on which it depends
-    reason: cannot_start|pinned|loopback|local_command|spread|untested
+    reason: cannot_start|pinned|loopback|local_command|spread|untested|local_agent
+    waits: boolean - true if its runs wait for the machine of that node, and go to no other
     summary: text
   NewNodeToken:
     uses?: integer 1..15 - by default enough for three nodes, at least 1

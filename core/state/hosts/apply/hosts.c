@@ -4,6 +4,7 @@
 #include "lib/base/json.h"
 #include "state/copies/apply/copies.h"
 #include "state/differences/rows.h"
+#include "state/hosts/local.h"
 #include "state/inventory/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 
@@ -181,6 +182,8 @@ static enum status add_host(struct apply *a, const struct host_join *join)
     enum status status = load_census(a, &census);
     if (!status && !join->is_local)
         status = use_token(a, join->token, &token);
+    else if (!status)
+        status = state_find_replaced_agent(&a->view, join, a->level, &token.replaces, a->err);
     if (!status && token.replaces != 0)
         status = load_host(a, (uint32_t)token.replaces, &before);
     if (status)
