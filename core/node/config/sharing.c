@@ -84,75 +84,6 @@ static bool is_same(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-/* False: out of memory. */
-static bool state(cJSON *statement, const char *part, const char *key, const char *value)
-{
-    if (value == NULL)
-        return true;
-
-    cJSON *values = json_get(statement, part);
-    if (values == NULL)
-        values = cJSON_AddObjectToObject(statement, part);
-    return cJSON_AddStringToObject(values, key, value) != NULL;
-}
-
-struct history {
-    const cJSON *before;
-    bool is_same_machine, was_upgraded;
-};
-
-static bool state_key(cJSON *statement, const struct config_key *key, enum config_source source, const char *value,
-                      const struct history *history)
-{
-    bool is_whole = true;
-    if (source != SOURCE_DEFAULT)
-        is_whole = state(statement, source == SOURCE_FILE ? "file" : "local", key->path, value);
-
-    if (source == SOURCE_FILE) {
-        const bool is_unchanged = history->was_upgraded || is_same(stated(history->before, "upgraded", key), value);
-        const bool is_of_upgrade = is_unchanged && json_get(statement, "upgraded") != NULL;
-        is_whole &= state(statement, "upgraded", key->path, is_of_upgrade ? value : NULL);
-        return is_whole;
-    }
-
-    const char *kept = stated(history->before, "kept", key);
-    if (kept == NULL && !history->is_same_machine)
-        kept = stated(history->before, "file", key);
-    is_whole &= state(statement, "kept", key->path, kept);
-    return is_whole;
-}
-
-enum status config_make_statement(const struct config *own, const cJSON *before, const char *machine, bool was_upgraded,
-                                  cJSON **ret, struct error *err)
-{
-    auto_json cJSON *texts = NULL;
-    TRY(read_texts(own, &texts, err));
-
-    const struct history history = {before, json_has_string(before, "machine", machine), was_upgraded};
-    const bool keeps_upgrade = history.is_same_machine && json_get(before, "upgraded") != NULL;
-    cJSON *statement = cJSON_CreateObject();
-    bool is_whole = cJSON_AddStringToObject(statement, "machine", machine) != NULL;
-    if (was_upgraded || keeps_upgrade)
-        is_whole &= cJSON_AddObjectToObject(statement, "upgraded") != NULL;
-
-    for (const struct config_key *key = config_keys; key < config_keys + config_key_count; key++)
-        if (is_shared(key))
-            is_whole &=
-                state_key(statement, key, config_source_of(own, key), json_get_string(texts, key->path), &history);
-
-    /* The end of the backups must not go unnoticed when their machine is replaced. */
-    const bool loses_backup = json_get(before, "backup") != NULL && !history.is_same_machine;
-    if (own->backup.schedule == NULL && (loses_backup || json_has_true(before, "had_backup")))
-        is_whole &= cJSON_AddTrueToObject(statement, "had_backup") != NULL;
-
-    if (!is_whole) {
-        cJSON_Delete(statement);
-        return error_no_memory(err);
-    }
-    *ret = statement;
-    return STATUS_OK;
-}
-
 bool statement_has_settings(const cJSON *statement)
 {
     return json_get(statement, "file") != NULL || json_get(statement, "backup") != NULL;
@@ -281,6 +212,121 @@ static struct setting in_force(const cJSON *statements, const char *node, const 
     return setting;
 }
 
+/* --- this node's statement --- */
+
+/* False: out of memory. */
+static bool state(cJSON *statement, const char *part, const char *key, const char *value)
+{
+    if (value == NULL)
+        return true;
+
+    cJSON *values = json_get(statement, part);
+    if (values == NULL)
+        values = cJSON_AddObjectToObject(statement, part);
+    return cJSON_AddStringToObject(values, key, value) != NULL;
+}
+
+struct history {
+    const cJSON *before;
+    bool is_same_machine, was_upgraded;
+};
+
+static bool state_key(cJSON *statement, const struct config_key *key, enum config_source source, const char *value,
+                      const struct history *history)
+{
+    bool is_whole = true;
+    if (source != SOURCE_DEFAULT)
+        is_whole = state(statement, source == SOURCE_FILE ? "file" : "local", key->path, value);
+
+    if (source == SOURCE_FILE) {
+        const bool is_unchanged = history->was_upgraded || is_same(stated(history->before, "upgraded", key), value);
+        const bool is_of_upgrade = is_unchanged && json_get(statement, "upgraded") != NULL;
+        is_whole &= state(statement, "upgraded", key->path, is_of_upgrade ? value : NULL);
+        return is_whole;
+    }
+
+    const char *kept = stated(history->before, "kept", key);
+    if (kept == NULL && !history->is_same_machine)
+        kept = stated(history->before, "file", key);
+    is_whole &= state(statement, "kept", key->path, kept);
+    return is_whole;
+}
+
+/* Whether the value changes nothing for the other members, or all of them ask for it too. */
+static bool is_welcome(const struct statement_facts *facts, const cJSON *before, const struct config_key *key,
+                       const char *value, const cJSON *defaults)
+{
+    const char *present = text_of(in_force(facts->statements, "", key, defaults), key, defaults);
+    const bool keeps_more = key->owner == OWNER_RETENTION && amount_of(key, value) >= amount_of(key, present);
+    if (keeps_more || is_same(value, present))
+        return true;
+
+    uint32_t asking = 1;
+    const cJSON *other;
+    cJSON_ArrayForEach(other, facts->statements) {
+        if (other == before || !is_member(other))
+            continue;
+        if (is_same(stated(other, "file", key), value) || is_same(stated(other, "local", key), value))
+            return true;
+        asking += is_same(stated(other, "ignored", key), value);
+    }
+    return asking == facts->member_count;
+}
+
+/* The file of a new machine may be left over from a test. Only a later edit of a value asks for a change. */
+static bool came_with_join(const struct statement_facts *facts, const struct history *history,
+                           const struct config_key *key, const char *value)
+{
+    if (value == NULL || key->owner == OWNER_CLUSTER)
+        return false;
+    if (history->is_same_machine)
+        return is_same(stated(history->before, "ignored", key), value);
+    return facts->is_established && !facts->was_upgraded;
+}
+
+enum status config_make_statement(const struct config *own, const struct statement_facts *facts, cJSON **ret,
+                                  struct error *err)
+{
+    auto_json cJSON *texts = NULL;
+    auto_json cJSON *defaults = NULL;
+    TRY(read_texts(own, &texts, err));
+    TRY(read_defaults(&defaults, err));
+
+    const cJSON *before = json_get(facts->statements, own->cluster.node_id);
+    const struct history history = {before, json_has_string(before, "machine", facts->machine), facts->was_upgraded};
+    const bool keeps_upgrade = history.is_same_machine && json_get(before, "upgraded") != NULL;
+    cJSON *statement = cJSON_CreateObject();
+    bool is_whole = cJSON_AddStringToObject(statement, "machine", facts->machine) != NULL;
+    if (facts->was_upgraded || keeps_upgrade)
+        is_whole &= cJSON_AddObjectToObject(statement, "upgraded") != NULL;
+
+    for (const struct config_key *key = config_keys; key < config_keys + config_key_count; key++) {
+        if (!is_shared(key))
+            continue;
+
+        const char *value = json_get_string(texts, key->path);
+        enum config_source source = config_source_of(own, key);
+        const bool is_of_join = source == SOURCE_FILE && came_with_join(facts, &history, key, value);
+        if (is_of_join && !is_welcome(facts, before, key, value, defaults)) {
+            is_whole &= state(statement, "ignored", key->path, value);
+            source = SOURCE_DEFAULT;
+        }
+        is_whole &= state_key(statement, key, source, value, &history);
+    }
+
+    /* The end of the backups must not go unnoticed when their machine is replaced. */
+    const bool loses_backup = json_get(before, "backup") != NULL && !history.is_same_machine;
+    if (own->backup.schedule == NULL && (loses_backup || json_has_true(before, "had_backup")))
+        is_whole &= cJSON_AddTrueToObject(statement, "had_backup") != NULL;
+
+    if (!is_whole) {
+        cJSON_Delete(statement);
+        return error_no_memory(err);
+    }
+    *ret = statement;
+    return STATUS_OK;
+}
+
 /* --- all keys --- */
 
 enum status config_merge_statements(const struct config *own, const cJSON *statements, bool has_all,
@@ -380,8 +426,13 @@ static void compare_nodes(const cJSON *statements, const struct config_key *key,
 {
     const cJSON *node;
     cJSON_ArrayForEach(node, statements) {
-        if (is_member(node))
+        const char *ignored = stated(node, "ignored", key);
+        if (is_member(node) && ignored != NULL) {
+            compare(comparison, ignored, "", node->string);
+            buffer_append_string(&comparison->values, " (ignored since its join)");
+        } else if (is_member(node)) {
             compare(comparison, text_of(own_or_inherited(statements, node, key), key, defaults), "", node->string);
+        }
 
         /* Only for retention can a machine that is gone overrule a member. */
         const char *former = is_member(node) ? stated(node, "kept", key) : from_file(node, key);
@@ -401,6 +452,9 @@ enum status config_find_differences(const cJSON *statements, config_difference r
         struct comparison comparison = {.values = {.limit = TEXT_MAX}};
         if (is_shared(key))
             compare_nodes(statements, key, defaults, &comparison);
+        if (comparison.differs && key->owner == OWNER_RETENTION)
+            buffer_appendf(&comparison.values, "; all nodes use %s",
+                           text_of(in_force(statements, "", key, defaults), key, defaults));
         if (comparison.differs && !comparison.values.failed)
             report(arg, key->path, comparison.values.data, comparison.former);
         buffer_deinit(&comparison.values);

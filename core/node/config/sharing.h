@@ -5,6 +5,7 @@
  *   file      what its file sets
  *   local     what its environment or command line sets
  *   kept      what the file of an earlier machine with its name had set
+ *   ignored   what its file set when it joined, and the cluster does not use; the node inherits these keys
  *   upgraded  `file` at the upgrade to level 6, if it shared jobs with other nodes then; their defaults must not change
  *   backup    "schedule" and "timezone" of its backups
  *   sign_in   who may sign in there, and with which rights
@@ -16,10 +17,15 @@
 #include "lib/base/json.h"
 #include "node/config/config.h"
 
-/* `before`: the last statement under this node's name, or NULL. `machine` differs for each data directory and restore.
- */
-must_use enum status config_make_statement(const struct config *own, const cJSON *before, const char *machine,
-                                           bool was_upgraded, cJSON **ret, struct error *err);
+struct statement_facts {
+    const cJSON *statements; /* with the last one under this node's name, if there is one */
+    const char *machine;     /* differs for each data directory and restore */
+    uint32_t member_count;
+    bool was_upgraded;
+    bool is_established; /* the cluster had jobs before this process, so a new machine must not change their settings */
+};
+must_use enum status config_make_statement(const struct config *own, const struct statement_facts *facts, cJSON **ret,
+                                           struct error *err);
 bool statement_has_settings(const cJSON *statement);
 /* Whether the files of the members set all that this statement does. */
 bool statement_is_redundant(const cJSON *statements, const cJSON *statement);

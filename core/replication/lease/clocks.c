@@ -167,10 +167,18 @@ bool lease_clock_offset(const struct lease *lease, uint64_t node, int64_t *ret_m
     return clocks_offset(&lease->clocks, node, lease_own_clock_ms(lease), lease_monotonic_ms(lease), ret_ms);
 }
 
-/* Logged once when the difference becomes large, and once when it is small again. */
+/* Logged once when the difference becomes large, and once when it is small again. After a stall, such as of a disk, old
+ * reports look like a skew until a fresh one arrives. */
 static void note_offset(struct clock_seen *seen, int64_t offset_ms, const char *name)
 {
+    enum { LASTING_MS = 1000 };
     bool is_off = llabs(offset_ms) > (seen->is_noted ? CLOCK_NOTED_MS / 2 : CLOCK_NOTED_MS);
+    if (!is_off)
+        seen->off_since_ms = 0;
+    else if (seen->off_since_ms == 0 || seen->samples == 1)
+        seen->off_since_ms = seen->heard_ms;
+    is_off &= seen->is_noted || seen->heard_ms - seen->off_since_ms >= LASTING_MS;
+
     if (is_off && !seen->is_noted)
         LOG_WARN("clock skew between this node and another", LOG_STRING("node", name), LOG_MS("ahead", offset_ms),
                  LOG_HINT("synchronise the clocks of all nodes with NTP (timedatectl)"));

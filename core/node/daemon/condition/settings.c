@@ -42,6 +42,7 @@ static void check_backup(const cJSON *statements, struct findings *findings)
             continue;
 
         struct finding *finding = add(findings, "backup.schedule", node->string);
+        finding->patience = 1; /* the job of the backups is gone already */
         (void)snprintf(
             finding->cause, sizeof finding->cause,
             "only the former machine %s had it, so the cluster makes no backups; configure backup on a node and restart it, or forget that machine",

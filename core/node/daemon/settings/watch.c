@@ -9,6 +9,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
+#include "lib/base/system_clock.h"
 #include "lib/plugin/descriptions.h"
 #include "node/config/sharing.h"
 #include "node/daemon/node_internal.h"
@@ -96,6 +97,20 @@ static enum status read_rows(struct look *look)
     return STATUS_OK;
 }
 
+/* Nodes that create a cluster together all have a say, even if the first job is quicker than their statements. */
+static enum status find_if_established(struct look *look, bool *ret)
+{
+    enum { FOUNDING_MS = 60 * 1000 };
+    if (look->cluster.member_count < 2 || cluster_feature_level(look->node->cluster) < LEVEL_MACHINES)
+        return STATUS_OK;
+
+    struct job_row oldest;
+    struct rows rows = rows_of(&look->view, KEY(&jobs_table), look->err);
+    TRY(rows_first(&rows, &oldest));
+    *ret = oldest.created_ms < look->watch->began_ms || oldest.created_ms < clock_wall_ms() - FOUNDING_MS;
+    return STATUS_OK;
+}
+
 /* This node's own file counts at once, even while it has no leader. */
 static enum status renew_own_statement(struct look *look, cJSON **ret)
 {
@@ -106,7 +121,12 @@ static enum status renew_own_statement(struct look *look, cJSON **ret)
     const char *name = look->own->cluster.node_id;
     const cJSON *before = json_get(look->statements, name);
     cJSON *statement = NULL;
-    TRY(config_make_statement(look->own, before, machine, look->was_upgraded, &statement, look->err));
+    struct statement_facts facts = {.statements = look->statements,
+                                    .machine = machine,
+                                    .member_count = look->cluster.member_count,
+                                    .was_upgraded = look->was_upgraded};
+    TRY(or_absent(find_if_established(look, &facts.is_established)));
+    TRY(config_make_statement(look->own, &facts, &statement, look->err));
 
     bool is_placed;
     if (before != NULL) /* it keeps its place, so that all nodes choose alike among different values */
@@ -162,7 +182,9 @@ static enum status put_in_force(struct look *look)
 {
     struct settings_watch *watch = look->watch;
     const bool has_only_own_file = cJSON_GetArraySize(look->statements) == 1 && look->own == look->node->config;
-    const bool has_past = watch->config_count > 0 || json_get(look->statements->child, "kept") != NULL;
+    const cJSON *first = look->statements->child;
+    const bool has_past =
+        watch->config_count > 0 || json_get(first, "kept") != NULL || json_get(first, "ignored") != NULL;
     if (has_only_own_file && !has_past)
         return STATUS_OK;
     if (!ARRAY_RESERVE(&watch->configs, &watch->config_capacity, watch->config_count + 1))
@@ -330,6 +352,7 @@ void settings_watch_init(struct settings_watch *watch, const struct config *conf
 void settings_watch_start(struct settings_watch *watch, struct node *node)
 {
     watch->node = node;
+    watch->began_ms = clock_wall_ms();
     settings_watch_look(watch);
 }
 

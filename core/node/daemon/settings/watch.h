@@ -14,6 +14,7 @@ struct settings_watch {
     /* Each configuration that has been in force. Other threads may still read an old one. */
     struct config **configs;
     uint32_t config_count, config_capacity;
+    int64_t began_ms;                                  /* wall clock */
     const char *_Atomic timezone, *_Atomic public_url; /* in force, for the runner */
     uint64_t learned[NODE_SETTINGS_MAX];               /* hashes of the descriptions that the registry has */
     bool is_in_flight;
