@@ -127,3 +127,42 @@ enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done)
     *ret_is_done = status == STATUS_NOT_FOUND;
     return or_absent(status);
 }
+
+static enum status end_open_run(struct apply *a, const struct id *id, const struct due_report *item, bool *ret_is_taken)
+{
+    struct rollout r;
+    struct host_run before;
+    TRY(rollout_open(a, id, &r));
+    TRY(need_host_run(&r, item->host, &before));
+    if (r.row.is_deleted || !before.is_autonomous)
+        return STATUS_OK;
+
+    const struct result_range range = {.after_ms = item->after_ms,
+                                       .first_ms = item->due_ms,
+                                       .last_ms = item->last_ms,
+                                       .count = item->count,
+                                       .outcome = item->report.outcome,
+                                       .reason = item->report.reason};
+    struct host_run run = before;
+    TRY(host_run_take_range(&r, &run, &range));
+    TRY(write_reported_run(&r, &before, &run));
+    *ret_is_taken = true;
+    return rollout_close(&r);
+}
+
+enum status open_runs_take_range(struct apply *a, const struct due_report *item, bool *ret_is_taken)
+{
+    struct rows rows = apply_rows(a, KEY(&lanes_table, item->host));
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows)) {
+        const struct id id = key_id(&rows.key, 2);
+        const int64_t due_ms = id_time_ms(&id);
+        if (due_ms < item->due_ms || due_ms > item->last_ms)
+            continue;
+
+        const struct id of_job = due_run_id(&item->job, due_ms);
+        if (id_compare(&id, &of_job) == 0)
+            status = end_open_run(a, &id, item, ret_is_taken);
+    }
+    return rows_end(&rows, status);
+}

@@ -459,6 +459,8 @@ static enum status report_one(struct reporting *p)
     p->is_new = p->job != 0 && result_range_outcome(ledger_find(&p->ledger, item->due_ms), item->due_ms) == RUN_PENDING;
     if (item->kind != DUE_RANGE)
         status = report_to_round(p);
+    else if (has_rule(p->a, RULE_RANGE_ENDS_DELETED))
+        status = open_runs_take_range(p->a, item, &p->is_taken);
     p->is_new = false;
     return status;
 }

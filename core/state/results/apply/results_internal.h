@@ -53,6 +53,8 @@ must_use enum status due_run_note_delay(struct rollout *r); /* in the step of a 
  * open and not late has taken it. */
 must_use enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_report *item, bool is_late,
                                          bool *ret_is_live);
+/* A deleted job has no ledger, so only the open runs of the host take the range. No rollout may be open. */
+must_use enum status open_runs_take_range(struct apply *a, const struct due_report *item, bool *ret_is_taken);
 must_use enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done);
 
 /* --- backlog.c --- */
