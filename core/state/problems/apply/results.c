@@ -6,6 +6,7 @@
 #include "state/jobs/selection.h"
 #include "state/problems/apply/late_nodes.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/apply/replaced_hosts.h"
 #include "state/problems/counting.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/hosts/read.h"
@@ -79,6 +80,9 @@ static enum status is_covered(struct job_problems *p, const struct work *work, c
     *ret = false;
     if (status || is_timed)
         return status;
+    TRY(replaced_run_is_done(p->a, work, &gap->part, ret));
+    if (*ret)
+        return STATUS_OK;
     if (!work->has_hosts || !gap->is_of_hosts || (result->flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0)
         return work_is_covered(p->a, work, marks, result, ret);
     if (work->only_hosts != 0) /* what other hosts lack does not matter */

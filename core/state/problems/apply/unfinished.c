@@ -3,6 +3,7 @@
 
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/apply/replaced_hosts.h"
 #include "state/sets/sets.h"
 #include "lib/base/time_order.h"
 
@@ -340,6 +341,19 @@ static enum status cover_failure(struct job_problems *p, struct problem *problem
     return problem_settle(p, problem);
 }
 
+/* A run on chosen hosts covers only these, but they may be the last ones. */
+static enum status cover_hosts(struct job_problems *p, struct problem *problem, const struct work *work)
+{
+    bool has_whole = false;
+    if (problem->whole_ms != 0 && problem->failed.due_ms >= problem->whole_ms)
+        TRY(replaced_run_is_done(p->a, work, &problem->failed, &has_whole));
+    if (has_whole) {
+        problem->whole_ms = 0;
+        TRY(problem_save(p, problem));
+    }
+    return has_whole || problem->host_count > 0 ? problem_follow_hosts(p, problem, false) : STATUS_OK;
+}
+
 static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
                               const struct done *done)
 {
@@ -352,8 +366,8 @@ static enum status cover_work(struct job_problems *p, struct problem *problem, c
         return defaults_keep_problem(p, problem);
 
     const uint64_t variant = work->overrides != 0 ? work->overrides : work->only_hosts;
-    if (work->only_hosts != 0 && work->overrides == 0 && problem->key.variant == 0) /* it covers only its hosts */
-        return problem->host_count > 0 ? problem_follow_hosts(p, problem, false) : STATUS_OK;
+    if (work->only_hosts != 0 && work->overrides == 0 && problem->key.variant == 0)
+        return cover_hosts(p, problem, work);
     if (problem->key.variant != variant && (variant != 0 || done->is_by_hand))
         return STATUS_OK;
     enum narrowed_work on_hosts = NARROWED_UNKNOWN;
