@@ -159,6 +159,8 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
         find_slot(&keeper->assigned, &assigned->record.slot, err) != STATUS_OK ||
         journal_add(&keeper->journal, &assigned->record, &assigned->index, err) != STATUS_OK)
         return err->code;
+    if (!assigned->record.has_lease)
+        TRY(journal_sync(&keeper->journal, err));
     return assigned_launch(keeper, (struct supervisor_slot){keeper->assigned.folder, assigned->record.slot},
                            &assignment, assign->lease_boot_ms, &assigned->watch, err);
 }

@@ -71,6 +71,20 @@ void facts_collect(const struct settings *settings, bool is_paused, struct proto
     list_units(settings->units, ret->units);
 }
 
+static void state_facts(struct keeper *keeper, struct protocol_facts *ret)
+{
+    facts_collect(&keeper->settings, keeper->journal.is_paused, ret);
+    ret->syncs_journal = true;
+    ret->is_booting = keeper->connection.said_booting = keeper->boot.is_booting;
+}
+
+static void send_facts(struct keeper *keeper)
+{
+    struct protocol_facts facts;
+    state_facts(keeper, &facts);
+    uplink_send(&keeper->connection.uplink, PROTOCOL_FACTS, &facts);
+}
+
 /* --- the end of a link --- */
 
 static void tell_service(const char *what, const char *detail)
@@ -193,7 +207,8 @@ static void greet(struct keeper *keeper)
     memcpy(hello.machine, keeper->identity.machine_digest, sizeof hello.machine);
     memcpy(hello.boot_id, keeper->boot_id, sizeof hello.boot_id);
     memcpy(hello.journal_id, &keeper->journal.id, sizeof hello.journal_id);
-    facts_collect(&keeper->settings, keeper->journal.is_paused, &hello.facts);
+    memcpy(hello.whole_journal_id, &keeper->journal.whole_id, sizeof hello.whole_journal_id);
+    state_facts(keeper, &hello.facts);
     uplink_send(&connection->uplink, PROTOCOL_HELLO, &hello);
     connection->stage = CONNECTION_GREETING;
     connection->beat_ms = hello.now_boot_ms;
@@ -251,15 +266,13 @@ static void take_welcome(struct keeper *keeper, const struct protocol_welcome *w
 void connection_refresh(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
-    struct protocol_facts facts;
     if (connection->stage != CONNECTION_UP ||
         memcmp(connection->seed, keeper->identity.seed, sizeof connection->seed) != 0) {
         connection->trouble = TROUBLE_NONE;
         connection_restart(keeper);
         return;
     }
-    facts_collect(&keeper->settings, keeper->journal.is_paused, &facts);
-    uplink_send(&connection->uplink, PROTOCOL_FACTS, &facts);
+    send_facts(keeper);
 }
 
 /* --- a link that is up --- */
@@ -282,6 +295,9 @@ void connection_report(struct keeper *keeper)
 {
     struct differences *set = &keeper->differences;
     struct uplink *uplink = &keeper->connection.uplink;
+    if (keeper->connection.stage == CONNECTION_UP && keeper->connection.said_booting != keeper->boot.is_booting)
+        send_facts(keeper);
+
     for (uint32_t kind = 0; set->changed >> kind != 0 && keeper->connection.stage == CONNECTION_UP; kind++) {
         struct buffer list;
         if ((set->changed >> kind & 1) == 0 || !uplink_has_room(uplink))

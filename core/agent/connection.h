@@ -24,6 +24,7 @@ struct connection {
     uint8_t seed[PROTOCOL_KEY_SIZE]; /* that the link was dialed with */
     char node[NODE_TEXT_SIZE];
     bool is_pass_new;
+    bool said_booting; /* in the newest facts on this link */
     enum trouble trouble;
     char message[ERROR_MESSAGE_SIZE];
 };
@@ -31,7 +32,7 @@ struct connection {
 void connection_init(struct connection *connection);
 /* Does what is due, and returns when more will be. */
 int64_t connection_work(struct keeper *keeper);
-void connection_report(struct keeper *keeper); /* sends the differences that have changed */
+void connection_report(struct keeper *keeper); /* sends the differences that have changed, and the end of the boot */
 void connection_handle(struct keeper *keeper); /* the uplink is readable */
 /* After a change of settings, identity or pause: tells the node, or dials at once. */
 void connection_refresh(struct keeper *keeper);

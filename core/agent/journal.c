@@ -59,6 +59,22 @@ static bool mark_matches(const struct journal *journal)
            memcmp(stored, present, MARK_SIZE) == 0;
 }
 
+/* Neither the mark nor the change time is synced, so they can differ after a power cut. A restored file has another
+ * inode, or a modification time that a program has set. */
+static bool was_only_written(const struct journal *journal)
+{
+    uint8_t stored[MARK_SIZE];
+    struct stat file;
+    if (fstat(journal->fd, &file) != 0)
+        return false;
+    if (pread(journal->mark_fd, stored, MARK_SIZE, 0) != MARK_SIZE)
+        return false;
+
+    const bool has_one_time =
+        file.st_mtim.tv_sec == file.st_ctim.tv_sec && file.st_mtim.tv_nsec == file.st_ctim.tv_nsec;
+    return has_one_time && load_le64(stored) == file.st_ino;
+}
+
 /* A stale mark only costs a new id at the next start. */
 static void mark_write(const struct journal *journal)
 {
@@ -221,11 +237,15 @@ static enum status load(const char *path, struct journal *journal, struct error 
         return error_set_errno(err, STATUS_IO, errno, "open");
     if (lseek(journal->fd, 0, SEEK_END) == 0)
         return renew(journal, err);
-    if (!mark_matches(journal))
-        journal->renewal = "it was copied or restored, or a write was interrupted";
     if (header_load(journal, err) != STATUS_OK)
         return err->code;
     records_load(journal);
+
+    const bool is_marked = mark_matches(journal);
+    if (journal->renewal == NULL && (is_marked || was_only_written(journal)))
+        journal->whole_id = journal->id;
+    if (journal->renewal == NULL && !is_marked)
+        journal->renewal = "it was copied or restored, or a write was interrupted";
     return journal->renewal != NULL ? renew(journal, err) : STATUS_OK;
 }
 
@@ -305,6 +325,11 @@ enum status journal_set_paused(struct journal *journal, bool is_paused, struct e
         return err->code;
     journal->is_paused = is_paused;
     return STATUS_OK;
+}
+
+enum status journal_sync(const struct journal *journal, struct error *err)
+{
+    return fdatasync(journal->fd) == 0 ? STATUS_OK : write_failure(err);
 }
 
 void journal_flush(const struct journal *journal)

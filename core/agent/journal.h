@@ -1,8 +1,9 @@
 /* The journal: a file of fixed size with the attempts that this host has taken, so that none starts twice.
  *
- * An attempt is bound to the journal's id and the boot id. If either changes, the cluster does not send it again. So a
- * record must only survive the keeper, not the machine, and a start does not wait for the disk. The journal takes a new
- * id whenever it may lack a record: after damage, and when anything but this module has changed the file.
+ * An attempt is bound to the journal's id and the boot id. If either changes, the cluster does not send it again. The
+ * record of an attempt without a lease is synced before the start, so after a reboot the cluster can tell that such an
+ * attempt never began, and assigns a new one. The journal takes a new id whenever it may lack a record: after damage,
+ * and when anything but this module has changed the file.
  *
  * Blocks of 512 bytes, each with a CRC-32C: the header, then JOURNAL_RECORDS records. The file "<path>.mark" has the
  * inode and change time of the journal after its last write. No write needs free space. */
@@ -46,6 +47,7 @@ struct journal_entry {
 struct journal {
     int fd, mark_fd;
     struct id id;
+    struct id whole_id; /* under which it has each synced record: `id`, the one before a power cut, or zero */
     bool is_paused;
     const char *renewal; /* why journal_open gave an existing journal a new id; NULL: it did not */
     uint64_t last_sequence;
@@ -67,6 +69,7 @@ must_use enum status journal_update(struct journal *journal, int index, const st
 int journal_older(const struct journal *journal, int index);
 /* Durable when it returns. */
 must_use enum status journal_set_paused(struct journal *journal, bool is_paused, struct error *err);
+must_use enum status journal_sync(const struct journal *journal, struct error *err);
 /* Starts to write the changes to the disk, and does not wait. */
 void journal_flush(const struct journal *journal);
 

@@ -91,7 +91,10 @@ static bool take_signals(struct keeper *keeper)
 /* Does what is due, and returns when more will be. */
 static int64_t work(struct keeper *keeper)
 {
+    boot_wait_look(&keeper->boot);
     int64_t next_ms = connection_work(keeper);
+    if (keeper->boot.is_booting)
+        next_ms = earlier(next_ms, clock_boot_ms() + BOOT_LOOK_MS);
     next_ms = earlier(next_ms, assigned_work(keeper));
     next_ms = earlier(next_ms, takeover_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
@@ -265,6 +268,7 @@ int keeper_main(const struct paths *paths)
     keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->assigned.folder = -1;
     keeper->control = (struct control){.listener = -1, .client = -1};
     boot_id_read(keeper->boot_id);
+    keeper->boot = boot_wait_begin();
     inventory_init(&keeper->inventory);
     connection_init(&keeper->connection);
     takeover_init(&keeper->takeover);

@@ -22,6 +22,7 @@
 #include "agent/machine.h"
 #include "agent/paths.h"
 #include "agent/takeover/takeover.h"
+#include "lib/base/process/boot.h"
 #include "state/differences/differences.h"
 
 struct keeper {
@@ -30,6 +31,7 @@ struct keeper {
     struct identity identity;
     char reload_error[ERROR_MESSAGE_SIZE]; /* of the start, or the last keeper_reload; "": none */
     uint8_t boot_id[BOOT_ID_SIZE];
+    struct boot_wait boot;
     uint32_t umask; /* at the start, for jobs */
     int lock, signals;
     bool is_by_hand;    /* it only lends its settings to `chronos agent run-line` */

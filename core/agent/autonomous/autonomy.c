@@ -121,7 +121,8 @@ struct copies_host autonomy_host(struct keeper *keeper)
 
 enum status autonomy_open(struct keeper *keeper, struct error *err)
 {
-    const struct copies_host host = autonomy_host(keeper);
+    struct copies_host host = autonomy_host(keeper);
+    host.boot = &keeper->boot;
     if (copies_open(&host, &keeper->autonomy.copies, err) != STATUS_OK)
         return err->code;
     copies_await_orders(keeper->autonomy.copies);

@@ -17,6 +17,7 @@
 #include "agent/supervisor/supervisor.h"
 #include "exec/agent_protocol/message.h"
 #include "exec/attempt/job_copy.h"
+#include "lib/base/process/boot.h"
 #include "lib/schedule/zone.h"
 
 enum {
@@ -36,8 +37,9 @@ struct copies_host {
     void *arg;
     const char *data_dir, *runs_dir; /* borrowed; both exist */
     uint8_t boot_id[BOOT_ID_SIZE];
-    int64_t start_boot_ms; /* of the system, which may be a container; `@reboot DELAY` counts from it */
-    uint32_t jitter_seed;  /* differs from host to host */
+    int64_t start_boot_ms;        /* of the system, which may be a container; `@reboot DELAY` counts from it */
+    const struct boot_wait *boot; /* NULL: no run waits for the end of the boot */
+    uint32_t jitter_seed;         /* differs from host to host */
     struct zone_loader zones;
     int64_t (*wall_ms)(void *arg);
     int64_t (*boot_ms)(void *arg);

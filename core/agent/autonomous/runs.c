@@ -367,6 +367,21 @@ static bool is_boot(const struct due_run *run)
     return run->due_ms % 1000 != 0; /* see decide_reboot */
 }
 
+static bool waits_for_boot(const struct copies *copies, const struct due_run *run)
+{
+    if (copies->host.boot == NULL || is_boot(run))
+        return false;
+    return boot_wait_holds(copies->host.boot, run->due_ms);
+}
+
+/* That time does not count for `catchup_window` either. */
+static void wait_in_boot(const struct copies *copies, struct copy *copy)
+{
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        if (copy->runs[i].phase == DUE_READY && waits_for_boot(copies, &copy->runs[i]))
+            copy->runs[i].at_ms = copies->now_ms;
+}
+
 static bool waits_for_drain(const struct copy *copy, const struct due_run *run)
 {
     return run->attempt == 0 && timetable_defers(copy, is_boot(run));
@@ -463,6 +478,7 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
         next_ms = judge_runs(copies, copy);
     while (give_turns(copies, copy));
     wait_in_pause(copies, copy);
+    wait_in_boot(copies, copy);
     return copy->awaits_runs && !runs_are_open(copies, copy) ? copies->now_ms : next_ms;
 }
 
@@ -507,6 +523,8 @@ static struct due_run *next_to_start(const struct copies *copies, struct copy **
             struct due_run *run = &copy->runs[k];
             const bool is_ready =
                 run->phase == DUE_READY || (run->phase == DUE_BACKOFF && run->at_ms <= copies->now_ms);
+            if (waits_for_boot(copies, run))
+                continue;
             if (is_ready && (best == NULL || run->at_ms < best->at_ms) && !is_paused_at(copy, copies->now_ms) &&
                 !waits_for_drain(copy, run)) {
                 best = run;

@@ -94,6 +94,7 @@ struct protocol_facts {
     char system[PROTOCOL_FACT_SIZE], architecture[PROTOCOL_FACT_SIZE], version[PROTOCOL_FACT_SIZE];
     char executors[PROTOCOL_LIST_SIZE], users[PROTOCOL_LIST_SIZE], units[PROTOCOL_LIST_SIZE]; /* with commas */
     bool is_paused;
+    bool is_booting, syncs_journal; /* as in struct host_facts */
 };
 
 struct protocol_hello {
@@ -102,6 +103,7 @@ struct protocol_hello {
     uint8_t secret[PROTOCOL_SECRET_SIZE];  /* JOIN; zero: a local join */
     uint8_t machine[PROTOCOL_DIGEST_SIZE]; /* digest of machine id and hardware UUID */
     uint8_t boot_id[16], journal_id[16];
+    uint8_t whole_journal_id[16]; /* the journal has each record that was synced under this id; zero: unknown */
     int64_t now_boot_ms;
     struct protocol_facts facts;
     struct bytes open; /* HELLO: every attempt in the journal that has no ACK; see protocol_open_add */

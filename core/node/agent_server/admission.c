@@ -25,6 +25,8 @@ static void take_hello(struct agent *agent, const struct protocol_hello *hello)
     memcpy(&agent->incarnation, digest, sizeof agent->incarnation);
     protocol_digest(hello->boot_id, sizeof hello->boot_id, digest);
     memcpy(&agent->incarnation, digest, INCARNATION_BOOT_SIZE);
+    protocol_digest(hello->whole_journal_id, sizeof hello->whole_journal_id, digest);
+    memcpy(&agent->whole_journal, digest, sizeof agent->whole_journal);
     agent->level = hello->level;
     agent->facts = hello->facts;
     agent->beat.now_boot_ms = hello->now_boot_ms;
@@ -152,6 +154,8 @@ static void inherit(const struct agent_server *server, struct agent *agent, cons
                       : has_restarted ? server->started_stamp_ms
                                       : INT64_MAX;
     agent->previous = row->link;
+    if (!row->facts.syncs_journal)
+        agent->whole_journal = (struct id){{0}};
     agent->unsent_after_ms = sent_ms > row->sent_until_ms ? sent_ms : row->sent_until_ms;
     agent->old_leases_ms = (is_known ? old->heard_ms : server->now_ms) + PROTOCOL_SILENCE_MS;
 }

@@ -183,8 +183,8 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
 
 static void propose_facts(struct agent_server *server, struct agent *agent)
 {
-    agent->is_new_facts |= agent->are_units_held && agent->facts.units[0] != '\0' &&
-                           cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
+    agent->is_new_facts |=
+        agent->facts_level != 0 && cluster_feature_level(server->config.cluster) >= agent->facts_level;
     if (agent->is_new_facts && agent->place.queue == NULL && agent_may_change(server, agent))
         outbox_add(server, OUTBOX_PRESENCE, &agent->place);
 }

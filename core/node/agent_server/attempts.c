@@ -167,6 +167,18 @@ static bool assign(struct agent_server *server, struct assigned *assigned, const
     return true;
 }
 
+/* Whether the host has rebooted, and its journal would have the attempt if that had started. */
+static bool journal_survived_boot(const struct agent *agent, const struct host_run *run)
+{
+    enum { AT = INCARNATION_BOOT_SIZE };
+    if (run->is_movable || id_is_zero(&agent->whole_journal))
+        return false;
+
+    const bool has_rebooted = memcmp(&run->incarnation, &agent->incarnation, INCARNATION_BOOT_SIZE) != 0;
+    return has_rebooted &&
+           memcmp(run->incarnation.bytes + AT, agent->whole_journal.bytes + AT, sizeof(struct id) - AT) == 0;
+}
+
 /* The state has sent the attempt, and the agent's journal lacks it. False: look again later. */
 static bool supply(struct agent_server *server, struct assigned *assigned, const struct host_run *run)
 {
@@ -176,7 +188,8 @@ static bool supply(struct agent_server *server, struct assigned *assigned, const
     bool is_same_journal = id_compare(&run->incarnation, &agent->incarnation) == 0;
     if (restore_awaits_report(assigned))
         return false;
-    if (has_started || (!is_same_journal && assigned->assigned_stamp_ms <= agent->unsent_after_ms)) {
+    const bool would_know = is_same_journal || journal_survived_boot(agent, run);
+    if (has_started || (!would_know && assigned->assigned_stamp_ms <= agent->unsent_after_ms)) {
         if (run->is_movable && server->now_ms < agent->old_leases_ms)
             return false; /* its supervisor, or a clone, may live until the lease ends */
         reports_make(server, assigned, RUN_LOST,

@@ -83,9 +83,18 @@ static void describe(const struct agent_server *server, struct agent *agent, str
     memcpy(ret->facts.system, agent->facts.system, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.architecture, agent->facts.architecture, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.version, agent->facts.version, PROTOCOL_FACT_SIZE);
-    agent->are_units_held = cluster_feature_level(server->config.cluster) < LEVEL_POLICY;
-    if (!agent->are_units_held)
+    const uint32_t level = cluster_feature_level(server->config.cluster);
+    agent->facts_level = 0;
+    if (level >= LEVEL_MACHINES) {
+        ret->facts.is_booting = agent->facts.is_booting;
+        ret->facts.syncs_journal = agent->facts.syncs_journal;
+    } else if (agent->facts.syncs_journal) {
+        agent->facts_level = LEVEL_MACHINES;
+    }
+    if (level >= LEVEL_POLICY)
         ret->facts.units = texts_of_list(agent->facts.units, lists[2]);
+    else if (agent->facts.units[0] != '\0')
+        agent->facts_level = LEVEL_POLICY;
     agent->is_new_facts = false;
     if (ret->kind != PRESENCE_UP)
         return;

@@ -112,13 +112,14 @@ struct agent {
     bool is_up;                 /* the state has had its number */
     bool is_away;               /* the state knows that it has ended */
     bool is_new_facts;
-    bool are_units_held; /* the state lacks them, because its feature level was too low */
-    bool needs_walk;     /* the state may have attempts that `attempts` lacks */
-    bool has_waiting;    /* work that is to be looked at again within a second */
-    bool is_storing;     /* the output of one attempt */
-    uint32_t outputs;    /* open in the runner */
+    uint32_t facts_level; /* from this feature level on, the state takes more of its facts; 0: it has all */
+    bool needs_walk;      /* the state may have attempts that `attempts` lacks */
+    bool has_waiting;     /* work that is to be looked at again within a second */
+    bool is_storing;      /* the output of one attempt */
+    uint32_t outputs;     /* open in the runner */
     uint32_t level;
     struct id incarnation;
+    struct id whole_journal; /* digest of whole_journal_id; zero: the link before did not sync its journal */
     struct host_join identity;
     struct protocol_facts facts;
 };

@@ -26,7 +26,7 @@ void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void
         (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
         (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
         (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox,
-        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed};
+        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed, (uv_handle_t *)&handles->boot};
     supervisors_close(runner);
     consent_close(runner);
     attempts_stop_posting(&runner->attempts);

@@ -1,3 +1,4 @@
+#include "node/runner/boot/hold.h"
 #include "node/runner/check_here.h"
 #include "node/runner/consent/consent.h"
 #include "node/runner/node_sandbox.h"
@@ -133,6 +134,7 @@ void runner_attach(struct runner *runner, struct cluster *cluster)
     if (runner->config.supervises_commands)
         open_supervisors(runner);
     output_retention_begin(runner);
+    boot_hold_begin(runner);
 }
 
 /* --- creation and end --- */
@@ -147,7 +149,7 @@ static enum status make_handles(struct runner *runner, struct error *err)
         (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
         (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
         (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox,
-        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed};
+        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed, (uv_handle_t *)&handles->boot};
     int failed = uv_async_init(loop, &handles->wakeup, on_wakeup);
     if (failed != 0) {
         free(handles);
@@ -162,6 +164,7 @@ static enum status make_handles(struct runner *runner, struct error *err)
     (void)uv_timer_init(loop, &handles->starts);
     (void)uv_timer_init(loop, &handles->reports);
     (void)uv_timer_init(loop, &handles->outbox);
+    (void)uv_timer_init(loop, &handles->boot);
     (void)uv_idle_init(loop, &handles->postponed);
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         all[i]->data = runner;

@@ -5,6 +5,7 @@
 #include "exec/attempt/attempts.h"
 #include "exec/attempt/dispatcher.h"
 #include "exec/attempt/verdict.h"
+#include "lib/base/process/boot.h"
 #include "node/runner/detach.h"
 #include "node/runner/failure_log.h"
 #include "node/runner/host_outputs.h"
@@ -38,7 +39,7 @@ enum {
 /* The loop closes these handles after the runner is freed. */
 struct runner_handles {
     uv_async_t wakeup;
-    uv_timer_t deadlines, retry, watch, drain, lease, starts, reports, outbox, sweep;
+    uv_timer_t deadlines, retry, watch, drain, lease, starts, reports, outbox, sweep, boot;
     uv_idle_t postponed;
     int open;
     void (*closed)(void *arg); /* NULL: no callback */
@@ -165,6 +166,8 @@ struct runner {
     struct histogram start_late;
     struct failure_log failure_log;
     struct runner_hooks hooks;
+    struct boot_wait boot;
+    bool has_held_for_boot;  /* at some time */
     int64_t dropped_said_ms; /* time of the last log line about dropped output; 0: none */
 };
 

@@ -5,6 +5,7 @@
 #include "lib/base/encoding.h"
 #include "lib/base/logging.h"
 #include "lib/base/turn.h"
+#include "node/runner/boot/hold.h"
 #include "node/runner/consent/consent.h"
 #include "node/runner/facts.h"
 #include "node/runner/jobs_file/held.h"
@@ -186,6 +187,8 @@ static bool may_begin(struct runner *runner, const struct open_run *run)
         return false;
     if (is_recalled(run) || held_has_lost_line(runner, run))
         return true; /* it only ends */
+    if (boot_holds(runner, run))
+        return false;
     return !given_up_holds(runner, run) && !hooks_hold(runner, run);
 }
 

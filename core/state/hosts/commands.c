@@ -28,6 +28,8 @@ static const struct member_field presence_fields[] = {
     INT(40, host_presence, facts.skew_ms),
     INT(45, host_presence, facts.restore_ms),
     TEXTS(50, host_presence, facts.units),
+    INT(70, host_presence, facts.is_booting),
+    INT(71, host_presence, facts.syncs_journal),
 };
 static const struct member_field edit_fields[] = {
     INT(1, host_edit, host),   INT(2, host_edit, expected_version), INT(3, host_edit, changes),

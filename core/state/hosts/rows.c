@@ -40,6 +40,8 @@ static const struct member_field host_fields[] = {
     INT(55, host_row, facts.restore_ms),
     INT(56, host_row, drained_ms),
     TEXTS(60, host_row, facts.units),
+    INT(70, host_row, facts.is_booting),
+    INT(71, host_row, facts.syncs_journal),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),

@@ -24,6 +24,9 @@ struct host_facts {
     int64_t restore_ms; /* level 4: the time of the restore since which the state has all that the host has reported */
     struct bytes executors, users; /* texts, at most HOST_FACT_LIST_MAX bytes each */
     struct bytes units;            /* likewise; level 4 */
+    /* Level 7: */
+    int64_t is_booting;    /* 1: late runs wait (lib/base/process/boot.h) */
+    int64_t syncs_journal; /* 1: an attempt without a lease is on its disk before it starts */
 };
 
 /* The executor that starts `units`. It is in no list of executors, because each agent has it from this level on. */

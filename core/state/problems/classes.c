@@ -80,6 +80,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_JITTER:
     case REASON_PING:
     case REASON_CONNECTION:
+    case REASON_BOOTING:
     case REASON_SPREAD:
     case REASON_REBOOTING:
     case REASON_APPROVAL:

@@ -2,6 +2,7 @@
  * either. */
 #include <stddef.h>
 
+#include "lib/base/process/boot.h"
 #include "state/scheduler/scheduler_internal.h"
 
 /* How often a run that is older than the window is checked again while a node for it exists, because that may be
@@ -43,12 +44,14 @@ static void follow_clock(struct scheduler *s, int64_t now_ms)
             expiry_watch(s, run);
 }
 
-/* Time in a pause does not count. */
+/* Time in a pause does not count, nor does a boot for which the run in front may have waited. */
 static int64_t due_at(struct scheduler *s, const struct run *run, int64_t now_ms)
 {
     int64_t window_ms = run->job != NULL ? run->job->catchup_window_ms : 0, since_ms = waits_since(run);
     int64_t paused_ms = s->pauses != NULL ? job_paused_ms(s, run->serial, since_ms, now_ms) : 0;
-    return since_ms + window_ms + paused_ms + 1;
+    const bool is_behind_run = run_is_queued(run) || run->list == &s->gated;
+    const int64_t boot_ms = is_behind_run && s->booting_ms >= since_ms ? BOOT_WAIT_MAX_MS : 0;
+    return since_ms + window_ms + paused_ms + boot_ms + 1;
 }
 
 enum expiry { EXPIRED, EXPIRY_LATER, EXPIRY_NEVER };

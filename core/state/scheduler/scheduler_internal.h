@@ -396,6 +396,7 @@ struct scheduler {
     int64_t crowd_ms;  /* a time at which a crowd of jobs is due; INT64_MIN: unknown, also after a job has left it */
     struct heap retries;
     struct heap expiries;
+    int64_t booting_ms;  /* wall clock: when a run last began or ended to wait for a boot; 0: never */
     int64_t expiries_ms; /* wall clock of the last check */
     char node_id[NODE_TEXT_SIZE];
     struct map demands;     /* by key */

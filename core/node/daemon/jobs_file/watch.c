@@ -409,7 +409,7 @@ static bool holds_run(void *arg, const struct open_run *run)
     if (!line_edits_hold(&watch->edits, cluster_state(watch->node->cluster), run))
         return false;
 
-    held_report(watch->node->runner, run);
+    held_report(watch->node->runner, run, REASON_OVERLAP);
     return true;
 }
 

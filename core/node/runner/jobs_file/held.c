@@ -14,7 +14,7 @@ static void on_reported(void *arg, uint64_t token, const struct outcome *outcome
     (void)outcome; /* see held_review */
 }
 
-void held_report(struct runner *runner, const struct open_run *run)
+void held_report(struct runner *runner, const struct open_run *run, enum reason reason)
 {
     const bool is_understood = cluster_feature_level(runner->cluster) >= LEVEL_REPAIRS;
     if (!is_understood || run->phase != PHASE_ASSIGNED || open_run_is_deferred(run))
@@ -24,7 +24,7 @@ void held_report(struct runner *runner, const struct open_run *run)
                                       .attempt = run->attempt,
                                       .session = run->session,
                                       .kind = REPORT_WAITS,
-                                      .reason = REASON_OVERLAP,
+                                      .reason = reason,
                                       .outcome = RUN_FAILED,
                                       .exit_code = -1};
     auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
@@ -46,7 +46,8 @@ void held_review(struct runner *runner)
 /* `run` may come from a change that is older than the end of its attempt, so the stored row decides. */
 bool held_is_waiting(const struct runner *runner, const struct open_run *run)
 {
-    if (runner->hooks.holds == NULL || !open_run_is_deferred(run) || run->reason == REASON_CONNECTION)
+    const bool may_hold = runner->hooks.holds != NULL || runner->has_held_for_boot;
+    if (!may_hold || !open_run_is_deferred(run) || run->reason == REASON_CONNECTION)
         return false;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};

@@ -7,7 +7,7 @@
 
 struct runner;
 
-void held_report(struct runner *runner, const struct open_run *run);
+void held_report(struct runner *runner, const struct open_run *run, enum reason reason);
 /* Asks the hook about each held run again, which also repeats a lost report. */
 void held_review(struct runner *runner);
 

@@ -146,6 +146,9 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
     }
     if (reboot_may_have_begun(r, run, host))
         return reboot_await(r, run, host);
+    TRY(host_run_follow_journal(r, run, host));
+    if (host_run_awaits_journal(run))
+        return STATUS_OK;
     if (!host->is_up && run->phase != HOST_UNKNOWN) {
         host_run_move(run, HOST_UNKNOWN, REASON_HOST_LOST);
         run->timer_ms = host_run_deadline(r, run, host);
@@ -287,7 +290,9 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         return await_stray(r, run, host);
     const bool may_leave = r->row.has_former_hosts && host != NULL && run->outcome == RUN_PENDING;
     enum status status = may_leave ? leave_if_former(r, run, host) : STATUS_OK;
-    if (status || run->phase == HOST_ENDED || (run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms))
+    const bool awaits_timer =
+        run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms && run->reason != REASON_BOOTING;
+    if (status || run->phase == HOST_ENDED || awaits_timer)
         return status;
     if (run->is_movable) { /* each attempt goes to the host that is best then */
         set_phase(run, HOST_ABSENT, REASON_HOST_ABSENT, 0);
@@ -315,7 +320,9 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         follow_lane(r, run, &lane);
     if (status || !run->is_admitted)
         return status;
-    if ((is_its_turn || !rollout_is_gated(r)) && rollout_may_start(r, ready_class_of(run)))
+    if (rollout_awaits_boot_until(r, host) != 0)
+        set_phase(run, HOST_DELAYED, REASON_BOOTING, rollout_awaits_boot_until(r, host));
+    else if ((is_its_turn || !rollout_is_gated(r)) && rollout_may_start(r, ready_class_of(run)))
         host_run_assign(r, run, host);
     else
         set_phase(run, HOST_READY, REASON_ROLLOUT, 0);

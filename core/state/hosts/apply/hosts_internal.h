@@ -111,6 +111,14 @@ bool rollout_frees_locks_early(const struct rollout *r); /* as soon as the timeo
 /* Of the attempt that is sent. It becomes earlier only if that function says so. */
 int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);
 
+/* --- comeback.c --- */
+
+bool host_run_awaits_journal(const struct host_run *run);
+/* Begins or ends that wait, for an attempt that is sent. */
+must_use enum status host_run_follow_journal(struct rollout *r, struct host_run *run, const struct host_row *host);
+/* A stamp: until then a run from before the host's link waits for the end of the boot. 0: it may start. */
+int64_t rollout_awaits_boot_until(const struct rollout *r, const struct host_row *host);
+
 /* --- reboot.c: `rollout.reboots` --- */
 
 /* Makes a success of an attempt that a shutdown may have cut. True: the result holds only after a reboot. */

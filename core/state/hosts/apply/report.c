@@ -157,6 +157,8 @@ static enum status start(struct rollout *r, struct host_run *run, const struct r
         note_start(r, run, report_started_at(r->a, report));
     if (status || !host.is_up || r->row.has_ended)
         return or_absent(status);
+    if (host_run_awaits_journal(run))
+        run->timer_ms = 0; /* that was the end of its wait */
     host_run_move(run, HOST_RUNNING, REASON_NONE);
     run->error[0] = '\0';
     run->timer_ms = host_run_deadline(r, run, &host);

@@ -331,6 +331,8 @@ static enum status end_search(struct rollout *r)
     if (status || !host_matches(&host, &r->plan) || !can_take_run(r, &host))
         return or_absent(status);
     row->retry_ms = rollout_awaits_reports_until(r, &host);
+    if (row->retry_ms == 0)
+        row->retry_ms = rollout_awaits_boot_until(r, &host);
     return row->retry_ms != 0 ? STATUS_OK : move_to(r, &host);
 }
 

@@ -214,7 +214,7 @@ static enum status give_up(struct rollout *r, uint32_t host)
         host_run_end(r, &run, RUN_SKIPPED, REASON_NOT_REPORTED);
     } else if (run.reason == REASON_REBOOTING)
         status = reboot_give_up(r, &run);
-    else if (run.phase == HOST_UNKNOWN)
+    else if (run.phase == HOST_UNKNOWN || host_run_awaits_journal(&run))
         host_run_write_off(r, &run, REASON_HOST_LOST);
     else if (run.phase == HOST_ABSENT || (run.phase == HOST_DELAYED && run.reason == REASON_HOST_ABSENT))
         host_run_give_up(r, &run, run.reason);

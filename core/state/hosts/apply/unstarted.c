@@ -94,7 +94,7 @@ static bool waits_for_host(const struct apply *a, const struct open_run *run)
 {
     if (rollout_has_begun(run))
         return run->reason == REASON_HOST_ABSENT || run->reason == REASON_HOST_DRAINING ||
-               run->reason == REASON_HOST_PAUSED;
+               run->reason == REASON_HOST_PAUSED || run->reason == REASON_BOOTING;
     return run->extras.on_hosts && run->trigger == TRIGGER_CATCHUP && run->created_ms < a->now_ms;
 }
 

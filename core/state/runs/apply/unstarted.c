@@ -241,6 +241,9 @@ static enum status follow_on_hosts(struct following *f, bool follows)
     if ((status = rollout_is_unstarted(&r, &is_unstarted)) || (status = need_marks(f->a, f->run.serial, &marks)))
         return status;
     const bool is_on_one = !r.row.is_all && r.row.stage != ROLLOUT_PENDING;
+    const bool awaits_journal = f->is_edit && is_on_one && !is_unstarted && f->run.reason == REASON_HOST_ABSENT;
+    if (awaits_journal && has_rule(f->a, RULE_FAILOVER))
+        r.row.sweep = 1; /* that wait ends if the job has left the host */
     if (!is_unstarted || (is_on_one && (marks.flags & MARKS_AWAITS_HANDOVER) != 0))
         return is_on_one || rollout_stays_with_copy(&r) ? set_outdated(&r, true) : keep_run(f, &r);
     if (specs_have_same_place(&r.plan, &f->spec))

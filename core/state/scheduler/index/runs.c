@@ -81,6 +81,8 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->is_warned = open.extras.is_warned != 0;
     run_count(s, run, -1);
     run->phase = (uint8_t)open.phase;
+    if (run->reason == REASON_BOOTING || open.reason == REASON_BOOTING)
+        s->booting_ms = s->wall_ms;
     run->reason = (uint8_t)open.reason;
     detached_follow(s, run, &open);
     sender_follow_run(s, run, &open);
