@@ -219,6 +219,27 @@ class Packages(NodeCase):
             self.assertEqual(self.shell("ls /etc/pam.d/chronos*; tail -1 /etc/pam.d/chronos"), "/etc/pam.d/chronos\n# mine\n")
 
 
+class Boot(NodeCase):
+    def test_late_runs_wait_for_the_database(self):
+        self.use(self.add_node("alder", 1))
+        self.shell("""chronos agent join --local --allow-user root; mkfifo /srv/gate
+            printf '[Service]\\nType=oneshot\\nExecStart=cat /srv/gate\\nExecStart=touch /run/database\\n' >/etc/systemd/system/database.service
+            systemctl add-wants multi-user.target database; systemctl add-wants guest.target multi-user.target""")
+        jobs = {"on-node": "", "on-agent": "--hosts alder --user root"}
+        for name, flags in jobs.items():
+            self.node.create(name, "test -e /run/database", flags)
+        self.shell("chronosctl node drain chronos-1; systemctl stop chronos-agent; chronosctl job trigger on-node; chronosctl job trigger on-agent")
+
+        self.shell("systemd-run --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot")
+        wait_for(lambda: self.node.downs and self.node.process.poll() is None and self.node.has_booted(), "the reboot")
+        self.node.await_ready()
+        self.shell("chronosctl node drain chronos-1 --undo")
+        wait_for(lambda: all(self.node.runs(name)[0]["reason"] == "booting" for name in jobs), "both runs to wait")
+        self.shell("echo >/srv/gate")
+        self.assertEqual([self.node.ended(name)["status"] for name in jobs], ["success"] * 2)
+        self.shell("systemctl restart chronos chronos-agent; test ! -e /run/chronos-booting")
+
+
 class Installer(NodeCase):
     def test_a_job_uninstalls_its_node(self):
         self.use(self.add_machine("alder", 1, has_release=True))

@@ -7,7 +7,7 @@ import unittest
 
 from harness import BUILD, Node, TestCase, wait_for
 from joining import CTL, JoinCase
-from members import QuickCluster, hears_leader
+from members import Member, QuickCluster, hears_leader
 
 PASSWORD = "correct horse battery"
 
@@ -122,6 +122,7 @@ class SameResultsTest(ClusterCase):
             backup = leader.ended(leader.trigger("chronos:backup")["id"])
             self.assertEqual((backup["status"], backup["node_id"]), ("success", "chronos-3"))
         self.assertEqual(self.problems(), {})
+        self.assertIn("job chronos:backup needs chronos-3, and ends if you remove", ctl(self.first, "cluster", "status")[1])
 
 
 class DifferenceTest(ClusterCase):
@@ -149,6 +150,27 @@ class DifferenceTest(ClusterCase):
         self.assertEqual(setting(self.first, "storage.execution_retention"), ("30d", "former_file", "chronos-3"))
         self.assertEqual(ctl(self.first, *command.split()[1:])[0], 0)
         await_setting((self.first, self.second), "storage.execution_retention", "1d", "file", "chronos-1")
+
+    def test_a_new_node_changes_nothing_unasked(self):
+        self.start()
+        self.first.create(name="job", schedule="@manually", command="true")
+        brought = "scheduler: {timezone: Asia/Tokyo, catchup_limit: 7}\nstorage: {executions_per_job: 5, execution_retention: 400d}\n"
+        usual = setting(self.first, "storage.executions_per_job")
+        new = Member(4, [self.first], extra=brought, clock=self.cluster.clock)
+        self.cluster.nodes.append(new.start())
+        await_setting(self.nodes, "storage.execution_retention", "400d", "file", "chronos-4")
+        new.stop()
+        new.start()
+        await_setting(self.nodes, "storage.executions_per_job", *usual)
+        await_setting(self.nodes, "scheduler.timezone", "UTC", "default", None)
+        self.assertEqual(new.create(name="new", schedule="@manually", command="true")["timezone"], "UTC")
+        self.assertIn(f"5 on chronos-4 (ignored since its join); all nodes use {usual[0]};", self.await_problem("setting storage.executions_per_job")["cause"])
+
+        reload(self.first, self.first.config + "scheduler: {timezone: Asia/Tokyo}\n")
+        await_setting([new], "scheduler.timezone", "Asia/Tokyo", "file", "chronos-4")
+        reload(new, new.config.replace("catchup_limit: 7", "catchup_limit: 8"))
+        await_setting(self.nodes, "scheduler.catchup_limit", "8", "file", "chronos-4")
+        self.assertEqual(setting(self.first, "storage.executions_per_job"), usual)
 
     def test_an_upgrade_changes_no_default(self):
         self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "5"

@@ -20,7 +20,8 @@ enum status state_find_replaced_agent(struct state_view *view, const struct host
 
     struct host_row host = {.serial = 0};
     TRY(or_absent(state_find_host(view, join->name, &host, err)));
-    if (host.is_up || host_local_node(&host) == NULL)
+    const bool is_linked = host.is_up && !host.is_away;
+    if (is_linked || host_local_node(&host) == NULL)
         return STATUS_OK;
 
     struct node_row node = {.name = ""};

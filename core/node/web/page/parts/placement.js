@@ -63,7 +63,7 @@ export function Placement({job, setJob, errorOf}) {
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
     isOnHosts &&
       h(Names, {label: "Names of the hosts, one per line", placeholder: "web-*", help: `* stands for any text, and !web-3 leaves a host out.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
-    where === "any" && h("p", {className: "field quiet"}, "A command stays on the node of its first success, and moves only while that node is down or drained."),
+    where === "any" && h("p", {className: "field quiet"}, "A command stays on the node of its first success, and moves only if that node stays down or drained."),
     where === "node" &&
       h(Field, {label: "Name of the node", placeholder: "chronos-1", help: "Runs wait while this node is down or drained.", value: chosen.node, error: errorOf("placement"), onChange: ({target}) => change("node")(target.value.trim())}),
     where !== "leader" && (where !== "node" || job.placement.tags) &&
