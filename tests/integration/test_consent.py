@@ -199,7 +199,7 @@ class NewNodeTest(JoinCase):
         self.settle(second, third)
         wait_for(lambda: "needs node-1" in summary(), "the other nodes to announce their users")
         said = second.ctl("node", "token", "create", "--replace", "node-1")
-        self.assertEqual(re.findall(r"allow-user (\w+)", said), ["bin", "sys"])
+        self.assertEqual(re.findall(r"after the join: .* allow-user (\w+)", said), ["bin", "sys"])
         fourth = self.join(said)
         wait_for(lambda: re.match("job night cannot start on (its home )?node-1: .* allow-user bin", summary()), "the new machine")
         fourth.consent.follow(said)

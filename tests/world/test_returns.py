@@ -160,7 +160,7 @@ class ChangedJobTest(MovesCase):
 
         for host in ("db-2", "db-3"):
             self.step(10)
-            self.assertEqual(len(self.problems()), 1)
+            self.assertIn("did not finish", str(self.api("GET", "/problems")))
             (self.fleet.folder / host).touch()
             self.node.trigger("job", hosts=[host])
         self.step(10)

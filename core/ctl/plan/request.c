@@ -31,7 +31,10 @@ static void forget_answer(struct plan *plan)
     if (plan->arena != NULL)
         (void)json_arena_free(plan->arena); /* it has no older arena */
     free(plan->entries);
-    *plan = (struct plan){.invocation = plan->invocation, .manifest = plan->manifest, .request = plan->request};
+    *plan = (struct plan){.invocation = plan->invocation,
+                          .manifest = plan->manifest,
+                          .request = plan->request,
+                          .is_restore = plan->is_restore};
 }
 
 void plan_deinit(struct plan *plan)
