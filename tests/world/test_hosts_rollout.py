@@ -227,7 +227,7 @@ class LossTest(TestCase):
             fleet.job("unwanted", host, all=False)
             fleet.hold("unwanted")
             unwanted = node.trigger("unwanted")["id"]
-            fleet.await_starts("unwanted", 1)
+            wait_for(lambda: {one["status"] for one in node.executions()} == {"running"}, "the reports of the starts")
             fleet.agents[host].stop()
             fleet.await_status(host, "away")
             wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host")
