@@ -77,7 +77,7 @@ class Files(CtlCase):
         self.assertEqual(len(kinds), len(err.splitlines()) - 1, err)
         self.assertTrue(err.endswith("converted 3 jobs\n"), err)
         self.assertEqual(kinds, ["note"] * 4 + ["warning"] * 3, err)
-        self.assertIn("# note: the jobs run on any node", out)
+        self.assertIn("# note: if you create the jobs on a node's machine, they stay on that node", out)
 
     def test_what_cannot_be_done(self):
         out, err = self.ctl("migrate", "crontab", "-", stdin="0 0 * * * a\n61 0 * * * b\n", code=REFUSED)

@@ -515,7 +515,9 @@ static void warn_of_file(struct crontab *tab)
         migration_note(
             to, "Chronos mails no output: `chronosctl run output` shows what a job wrote; a notifier reports failures");
     if (tab->options->placement == NULL)
-        migration_note(to, "the jobs run on any node; --placement-tag KEY=VALUE selects nodes");
+        migration_note(
+            to,
+            "if you create the jobs on a node's machine, they stay on that node; --placement-tag KEY=VALUE selects nodes");
 }
 
 /* False: the whole file is refused. */

@@ -331,7 +331,9 @@ static int convert_systemd(struct invocation *invocation, struct migration *migr
     if (status != STATUS_OK)
         return complain_usage("%s", err.message);
     if (options.hosts == NULL) {
-        migration_note(migration, "the jobs run on any node; --hosts NAME runs them on that machine");
+        migration_note(
+            migration,
+            "if you create the jobs on a node's machine, they stay on that node; --hosts NAME runs them on a host");
         migration_note_users(migration);
     } else {
         migrate_systemd_note_agents(migration);

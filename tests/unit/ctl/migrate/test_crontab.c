@@ -69,7 +69,8 @@ static void test_one_machine(void **state)
     assert_null(strstr(migration.notes.data, "--placement-tag"));
     migration_deinit(&migration);
     cJSON_Delete(placement);
-    assert_file_noted("0 0 * * * a\n", "the jobs run on any node; --placement-tag");
+    assert_file_noted("0 0 * * * a\n",
+                      "if you create the jobs on a node's machine, they stay on that node; --placement-tag");
 }
 
 static void test_users(void **state)
