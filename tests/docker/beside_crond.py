@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from bisect import bisect
 from datetime import datetime, timezone
 from pathlib import Path
 
@@ -77,7 +78,7 @@ def under_crond():
         times.setdefault(command, []).append(int(moment))
     for first in {moments[0] for moments in times.values()}:
         crond(FIRST=first - 30, LAST=first)
-    return {command: {moment for begin in range(FIRST, LAST, STRIDE_S) for moment in [later for later in moments if later > begin][:COUNT]}
+    return {command: {moment for begin in range(FIRST, LAST, STRIDE_S) for moment in moments[bisect(moments, begin):][:COUNT]}
             for command, moments in times.items()}, take_notes()
 
 
@@ -107,6 +108,7 @@ def under_chronos():
                 subprocess.run(inside("chronosctl", "job", "trigger", job["name"], "--wait"), check=True, capture_output=True)
         finally:
             node.terminate()
+    assert node.returncode in (0, 78), log.read_text()
     shutil.rmtree(ROOT / "data", ignore_errors=True)
     return (times, take_notes()), re.findall(r"BusyBox.*|cron would start it in HOME|cannot start: /etc/crontabs.*", log.read_text())
 
@@ -117,7 +119,8 @@ def compare(label, user, text):
     theirs, (ours, named) = under_crond(), under_chronos()
     (ROOT / "etc/crontabs" / user).unlink()
     print(f"{label}: {'same' if ours == theirs else 'different'}, {len(theirs[1])} commands", *named, sep="; ", flush=True)
-    assert ours == theirs or named, ([command for command, times in theirs[0].items() if ours[0].get(command) != times], ours[1], theirs[1])
+    assert ours == theirs or named, ([command for command, times in theirs[0].items() if ours[0].get(command) != times], ours[1], theirs[1],
+                                     (ROOT / "log").read_text())
     return ours == theirs, bool(named)
 
 

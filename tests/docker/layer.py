@@ -134,7 +134,7 @@ class Layer(unittest.TestCase):
         self.logged('text="shop shop staff /tmp shop 100% 0 0"')
         self.assertIn("periodic", self.trigger("[dr]"))
         MAILS.clear()
-        shell("docker exec shop sh -ec 'chronosctl job trigger hook --wait; chronosctl notifier test mail'")
+        shell("docker exec shop sh -ec 'chronosctl job trigger hook --wait; chronosctl notifier test mail --wait'")
         self.assertEqual(MAILS, [["b@shop.test"]])
         log = shell("docker stop --time 600 shop; docker logs shop; docker rm shop")
         self.assertRegex(log, r"(?s)timezone=Asia/Tokyo next_run=\d+-06-30T18:00.*text=began.*text=cleaned.*run ended [^\n]*status=(?!success)")
@@ -143,7 +143,7 @@ class Layer(unittest.TestCase):
         self.logged("jobs file applied")
         self.logged("install tzdata")
         for words in ("job trigger hook --wait", "notifier test mail"):
-            self.assertIn("install ca-certificates", shell(f"! docker exec shop chronosctl {words}"))
+            self.assertIn("install ca-certificates", shell(f"docker exec --tty shop chronosctl {words} || :"))  # a terminal waits for one attempt
 
     def test_busybox_with_musl(self):
         self.check("musl", "/etc/ssl/cert.pem")

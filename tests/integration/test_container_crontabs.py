@@ -99,7 +99,7 @@ class Owners(Case):
         self.assertEqual(node.log().count("APP is empty"), 1)
 
     def test_a_column_chooses_no_other_user(self):
-        node = self.image({"etc/crontabs/bin": f"{RARE} root id\n{RARE} bin whoami\n"}, "--jobs=/etc/crontabs", "--user-column").start()
+        node = self.image({"etc/crontabs/bin": f"#!/bin/sh\n{RARE} root id\n{RARE} bin whoami\n"}, "--jobs=/etc/crontabs", "--user-column").start()
         self.assertEqual({job["config"]["command"]: job["config"]["user"] for job in node.jobs()}, {"root id": "bin", "whoami": "bin"})
         self.logged(node, "root is a user and no program; the name of this file")
 

@@ -147,7 +147,11 @@ static enum status add_of_line(struct crontab_jobs *crontab, const char *list, s
 
 static enum status read_crontab(struct reading *r, const struct buffer *text, struct error *err)
 {
-    const bool is_script = r->scripts.directory != NULL && strncmp(text->data, "#!", 2) == 0;
+    r->crontab.origin = cron_process_find_origin(r->file);
+    const char *owner = r->crontab.origin.owner;
+    const bool is_of_user = owner != NULL && cron_process_find_user(owner) != CRON_USER_UNKNOWN;
+    const bool may_have_scripts = r->scripts.directory != NULL && !is_of_user;
+    const bool is_script = may_have_scripts && strncmp(text->data, "#!", 2) == 0;
     if (is_script && strchr(strrchr(r->file, '/'), '.') == NULL) {
         if (jobs_path_reads_as_crontab(r->file))
             r->settings->tell(JOBS_NOTE_SKIPPED_JOBS, r->file, 0,
@@ -163,7 +167,6 @@ static enum status read_crontab(struct reading *r, const struct buffer *text, st
         return error_set(err, STATUS_INVALID, "%s: the last line has no newline, so the file may be incomplete",
                          r->file);
 
-    r->crontab.origin = cron_process_find_origin(r->file);
     r->crontab.has_column_by_root = r->previous != NULL && json_get(r->previous->column_files, r->file) != NULL;
     if (crontab_jobs_read(&r->crontab, buffer_bytes(text), err) != STATUS_OK)
         return error_wrap(err, "%s:%u", r->file, r->crontab.line);
