@@ -375,6 +375,18 @@ int guardian_send_spawn(struct guardian_link *link, uint64_t token, const char *
     return send_message(link, message, sizeof(request) + size, fds, fd_count);
 }
 
+void guardian_send_guard_file(struct guardian_link *link)
+{
+    const char *number = getenv("JOBS_GUARD_FILE");
+    if (number == NULL) {
+        return;
+    }
+
+    /* If this fails, the node only waits for the usual time of the guardian's end. */
+    const int fd = (int)strtol(number, NULL, 10);
+    (void)guardian_send(link, &(struct guardian_request){.kind = GUARDIAN_HOLD}, &fd, 1);
+}
+
 int guardian_receive(struct guardian_link *link, struct guardian_report reports[GUARDIAN_REPORTS_MAX])
 {
     for (;;) {

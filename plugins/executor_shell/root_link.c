@@ -45,7 +45,7 @@ static int open_connection(const char *path)
     return -1;
 }
 
-int root_link_connect(struct root_link *link, int64_t now_ns)
+static int try_to_connect(struct root_link *link, int64_t now_ns)
 {
     const bool has_tried = link->tried_ns >= link->wanted_ns;
     if (has_tried && !has_passed(link->tried_ns, RETRY_S, now_ns)) {
@@ -58,7 +58,7 @@ int root_link_connect(struct root_link *link, int64_t now_ns)
     return fd;
 }
 
-bool root_link_gives_up(const struct root_link *link, bool is_connected, int64_t now_ns, char *why, size_t size)
+static bool gives_up(const struct root_link *link, bool is_connected, int64_t now_ns, char *why, size_t size)
 {
     if (!has_passed(link->wanted_ns, is_connected ? READY_S : CONNECT_S, now_ns)) {
         return false;
@@ -76,6 +76,29 @@ bool root_link_gives_up(const struct root_link *link, bool is_connected, int64_t
                        is_connected ? "does not respond" : "has refused the node");
     }
     return true;
+}
+
+enum root_link_news root_link_tend(struct root_link *link, int *connection, bool is_wanted, int64_t now_ns, char *why,
+                                   size_t size)
+{
+    if (link->is_ready || !is_wanted) {
+        link->wanted_ns = 0;
+        return ROOT_LINK_UNCHANGED;
+    }
+    if (link->wanted_ns == 0) {
+        link->wanted_ns = now_ns;
+    }
+
+    if (gives_up(link, *connection >= 0, now_ns, why, size)) {
+        link->wanted_ns = 0;
+        return ROOT_LINK_GAVE_UP;
+    }
+    if (*connection >= 0) {
+        return ROOT_LINK_UNCHANGED;
+    }
+
+    *connection = try_to_connect(link, now_ns);
+    return *connection >= 0 ? ROOT_LINK_CONNECTED : ROOT_LINK_UNCHANGED;
 }
 
 bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns)

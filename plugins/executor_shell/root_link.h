@@ -16,10 +16,10 @@ struct root_link {
     int failure;       /* the errno of the last connect(); 0: it succeeded */
 };
 
-/* Call it while runs wait and there is no connection. Returns a socket; -1: not yet. */
-int root_link_connect(struct root_link *link, int64_t now_ns);
-/* Call it while runs wait for `is_ready`. True, with the reason in `why`: they have waited too long. */
-bool root_link_gives_up(const struct root_link *link, bool is_connected, int64_t now_ns, char *why, size_t size);
+enum root_link_news { ROOT_LINK_UNCHANGED, ROOT_LINK_CONNECTED, ROOT_LINK_GAVE_UP };
+/* Connects while runs wait for a guardian. *connection is the socket, or -1. GAVE_UP: they must fail with `why`. */
+enum root_link_news root_link_tend(struct root_link *link, int *connection, bool is_wanted, int64_t now_ns, char *why,
+                                   size_t size);
 /* Call it in each turn with a connection. True: close it. */
 bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns);
 

@@ -359,6 +359,9 @@ static void report_tree(struct run *run, const struct guardian_report *report)
 static void take_report(struct supervisor *s, const struct guardian_report *report)
 {
     if (report->kind == GUARDIAN_READY) {
+        if (report->token == GUARDIAN_PROTOCOL) {
+            guardian_send_guard_file(&s->guardian);
+        }
         report_ready(s, report);
         return;
     }
@@ -477,29 +480,17 @@ static void tend_root_guardian(struct supervisor *s)
     if (s->guardian.socket >= 0 && root_link_hangs_up(link, has_runs, now)) {
         stop_guardian(s);
     }
-    if (link->is_ready || !is_wanted) {
-        link->wanted_ns = 0;
-        return;
-    }
-    if (link->wanted_ns == 0) {
-        link->wanted_ns = now;
-    }
 
     char why[MESSAGE_SIZE];
-    if (root_link_gives_up(link, s->guardian.socket >= 0, now, why, sizeof(why))) {
+    const enum root_link_news news = root_link_tend(link, &s->guardian.socket, is_wanted, now, why, sizeof(why));
+    if (news == ROOT_LINK_GAVE_UP) {
         fail_waiting(s, NULL, why);
         drain_link_deinit(&s->drain);
-        link->wanted_ns = 0;
-        return;
     }
-    if (s->guardian.socket >= 0) {
+    if (news != ROOT_LINK_CONNECTED) {
         return;
     }
 
-    s->guardian.socket = root_link_connect(link, now);
-    if (s->guardian.socket < 0) {
-        return;
-    }
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = &guardian_mark};
     if (epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, s->guardian.socket, &event) != 0) {
         link->failure = errno;

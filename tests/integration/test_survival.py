@@ -70,7 +70,7 @@ class Survival(SurvivalCase):
         self.command.end()
         self.check_whole(run)
         wait_for(lambda: len(self.node.supervisors()) == 1, "the first supervisor to end")
-        wait_for(lambda: len(list((self.node.data_dir / "runs").iterdir())) == 1, "the run's files to be removed")
+        wait_for(lambda: sorted(path.suffix for path in (self.node.data_dir / "runs").iterdir()) == [".guard", ".lock"], "the run's files to be removed")
 
     def test_a_result_while_the_daemon_is_away(self):
         run = self.begin(retry_policy={"max_attempts": 1})

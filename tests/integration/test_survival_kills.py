@@ -98,7 +98,7 @@ class Kills(TestCase):
         self.assertEqual(self.node.stop(), 0)
         wait_for(lambda: not self.node.supervisors(), "the supervisors to end")
         self.node.start()
-        wait_for(lambda: [path.suffix for path in (self.node.data_dir / "runs").iterdir()] == [".lock"], "old files to be removed")
+        wait_for(lambda: sorted(path.suffix for path in (self.node.data_dir / "runs").iterdir()) == [".guard", ".lock"], "old files to be removed")
 
 
 if __name__ == "__main__":

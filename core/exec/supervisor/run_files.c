@@ -77,9 +77,9 @@ struct sockaddr_un run_file_socket(int folder, const struct run_file_name *name)
     return address;
 }
 
-bool run_file_is_locked(int folder, const struct run_file_name *name, pid_t *ret_pid)
+static bool has_lock(int folder, const struct run_file_name *name, const char *suffix, pid_t *ret_pid)
 {
-    const int fd = run_file_open(folder, name, RUN_FILE_LOCK, O_RDWR);
+    const int fd = run_file_open(folder, name, suffix, O_RDWR);
     if (fd < 0)
         return false;
 
@@ -88,6 +88,24 @@ bool run_file_is_locked(int folder, const struct run_file_name *name, pid_t *ret
     (void)close(fd);
     *ret_pid = lock.l_pid;
     return is_known && lock.l_type != F_UNLCK;
+}
+
+bool run_file_is_locked(int folder, const struct run_file_name *name, pid_t *ret_pid)
+{
+    return has_lock(folder, name, RUN_FILE_LOCK, ret_pid);
+}
+
+bool run_file_is_guarded(int folder, const struct run_file_name *name)
+{
+    pid_t pid;
+    return has_lock(folder, name, RUN_FILE_GUARD, &pid);
+}
+
+void supervisor_files_remove(int folder, const struct run_file_name *name)
+{
+    run_file_remove(folder, name, RUN_FILE_GUARD);
+    run_file_remove(folder, name, RUN_FILE_LOCK);
+    run_file_remove(folder, name, RUN_FILE_SOCKET);
 }
 
 /* --- the state --- */

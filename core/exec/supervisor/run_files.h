@@ -1,6 +1,7 @@
 /* The folder runs/ of a node's data directory, through which a node finds the commands of its earlier processes.
  *
  *   NAME.lock          the supervisor NAME holds a POSIX lock on it while it lives
+ *   NAME.guard         each of its guardians holds one until it has killed its commands; 0.6.0 has no such file
  *   NAME.socket        it listens there while it has attempts but no node
  *   RUN.NUMBER.output  the masked output stream of an attempt (exec/attempt/output_stream.h)
  *   RUN.NUMBER.state   the rest of that attempt: u32 CRC-32C and a run_state. It is replaced as a whole.
@@ -16,6 +17,7 @@
 
 #define RUN_FILES_FOLDER "runs"
 #define RUN_FILE_LOCK ".lock"
+#define RUN_FILE_GUARD ".guard"
 #define RUN_FILE_SOCKET ".socket"
 #define RUN_FILE_OUTPUT ".output"
 #define RUN_FILE_STATE ".state"
@@ -44,6 +46,8 @@ struct sockaddr_un run_file_socket(int folder, const struct run_file_name *name)
 
 /* Whether the supervisor lives. *ret_pid is 0 if it is in another PID namespace. */
 bool run_file_is_locked(int folder, const struct run_file_name *name, pid_t *ret_pid);
+bool run_file_is_guarded(int folder, const struct run_file_name *name); /* one of its guardians lives */
+void supervisor_files_remove(int folder, const struct run_file_name *name);
 
 struct run_state {
     struct bytes identity; /* a whole blob of identity_put */

@@ -32,9 +32,10 @@ enum guardian_request_kind {
     GUARDIAN_SPAWN = 1, /* the spec follows in the same message; with the descriptors stdout, stderr[, stdin] */
     /* Send a signal to the run's process group because of a cancellation; ignored for an unknown token. */
     GUARDIAN_SIGNAL = 2,
-    GUARDIAN_DRAIN = 3,      /* start a process that reads pipes (guardian/drain.c); comes with its socket */
-    GUARDIAN_SPAWN_LONG = 4, /* as SPAWN; the spec is a memory file, the first descriptor */
-    GUARDIAN_SIGNAL_HUNG = 5 /* as SIGNAL; the guardian first reports the TREE */
+    GUARDIAN_DRAIN = 3,       /* start a process that reads pipes (guardian/drain.c); comes with its socket */
+    GUARDIAN_SPAWN_LONG = 4,  /* as SPAWN; the spec is a memory file, the first descriptor */
+    GUARDIAN_SIGNAL_HUNG = 5, /* as SIGNAL; the guardian first reports the TREE */
+    GUARDIAN_HOLD = 6         /* comes with a file, on which the guardian holds a read lock until it exits */
 };
 
 struct guardian_request {

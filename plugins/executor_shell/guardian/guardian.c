@@ -642,6 +642,18 @@ static bool has_plugin_gone(void)
     return poll(&link, 1, 0) > 0;
 }
 
+/* A POSIX lock, because children do not inherit it. True: the descriptor must stay open. */
+static bool hold_file(int fd)
+{
+    static bool has_file;
+    if (has_file) {
+        return false;
+    }
+
+    has_file = fcntl(fd, F_SETLK, &(struct flock){.l_type = F_RDLCK}) == 0;
+    return has_file;
+}
+
 /* Handles one request; false if there is none at present. */
 static bool receive(bool *ret_is_signal)
 {
@@ -672,6 +684,8 @@ static bool receive(bool *ret_is_signal)
         signal_child(request.token, (int)request.signal, request.kind == GUARDIAN_SIGNAL_HUNG);
     } else if (request.kind == GUARDIAN_DRAIN && fd_count == 1) {
         drain_start(fds[0], users->root);
+    } else if (request.kind == GUARDIAN_HOLD && fd_count == 1) {
+        fd_count -= hold_file(fds[0]);
     }
     for (size_t i = 0; i < fd_count; i++) {
         (void)close(fds[i]);

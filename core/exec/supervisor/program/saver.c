@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -240,6 +241,18 @@ static void wake_thread(struct saver *saver)
     wake_signal(&saver->wake);
 }
 
+/* The shell executor passes the file to each guardian. No other thread runs yet, so the environment may change. */
+static enum status offer_guard_file(const struct saver *saver, struct error *err)
+{
+    const int fd = run_file_open(saver->folder, &saver->name, RUN_FILE_GUARD, O_RDONLY | O_CREAT);
+    if (fd < 0)
+        return error_set_errno(err, STATUS_IO, errno, "create a file beside %s", saver->lock_path);
+
+    char number[16];
+    (void)snprintf(number, sizeof number, "%d", fd);
+    return setenv("JOBS_GUARD_FILE", number, 1) == 0 ? STATUS_OK : error_no_memory(err);
+}
+
 static enum status take_lock(struct saver *saver, const struct supervisor_setup *setup, struct error *err)
 {
     (void)snprintf(saver->name.text, sizeof saver->name.text, "%s", setup->name);
@@ -253,6 +266,7 @@ static enum status take_lock(struct saver *saver, const struct supervisor_setup 
         return error_set_errno(err, STATUS_IO, errno, "create a file in %s", setup->folder);
     if (fcntl(saver->lock, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)
         return error_set_errno(err, STATUS_IO, errno, "lock a file in %s", setup->folder);
+    TRY(offer_guard_file(saver, err));
 
     /* A file system without sockets must show now, while the node can still run the commands itself. */
     const int listener = listen_for_node(saver);

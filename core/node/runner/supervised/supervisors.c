@@ -16,8 +16,8 @@
 
 enum {
     LOOK_MS = 1000,
-    /* The guardian kills the commands of a lost supervisor at once. Their attempts end so much later, because the
-     * cluster may then repeat them. */
+    /* The guardian kills the commands of a lost supervisor at once. Their attempts end at least so much later, and
+     * only after that guardian, because the cluster may then repeat them. */
     KILLED_AFTER_MS = 500,
     /* The wait after a failed start doubles. It begins short, because commands have no supervisor meanwhile. */
     START_WAIT_MIN_MS = 250,
@@ -175,9 +175,7 @@ static bool reap(struct supervisor_link *link)
 
 static void let_go(struct supervisor_link *link)
 {
-    const int folder = link->runner->supervisors->folder;
-    run_file_remove(folder, &link->name, RUN_FILE_LOCK);
-    run_file_remove(folder, &link->name, RUN_FILE_SOCKET);
+    supervisor_files_remove(link->runner->supervisors->folder, &link->name);
     supervisor_link_free(link);
 }
 
@@ -205,6 +203,8 @@ static void look_at(struct supervisor_link *link)
     }
 
     if (runner_now_ms(runner) - link->lost_ms < KILLED_AFTER_MS)
+        return;
+    if (run_file_is_guarded(runner->supervisors->folder, &link->name))
         return;
     lose_attempts(link);
     if (reap(link))

@@ -58,6 +58,11 @@ static bool attach(struct runner *runner, const struct run_file_name *name)
     return false;
 }
 
+static bool may_have_commands(const struct supervisors *all, const struct run_file_name *name)
+{
+    return lives(all, name) || run_file_is_guarded(all->folder, name);
+}
+
 static void attach_or_end(struct runner *runner, const struct run_file_name *name)
 {
     const struct supervisors *all = runner->supervisors;
@@ -66,12 +71,11 @@ static void attach_or_end(struct runner *runner, const struct run_file_name *nam
 
     supervisor_kill(all, name);
     const int64_t until_ms = clock_monotonic_ms() + KILL_WAIT_MS;
-    while (lives(all, name) && clock_monotonic_ms() < until_ms)
+    while (may_have_commands(all, name) && clock_monotonic_ms() < until_ms)
         (void)clock_poll(NULL, 0, PAUSE_MS);
 
     /* One in another PID namespace cannot be killed, but it ends when its lock file is gone. */
-    run_file_remove(all->folder, name, RUN_FILE_LOCK);
-    run_file_remove(all->folder, name, RUN_FILE_SOCKET);
+    supervisor_files_remove(all->folder, name);
 }
 
 /* --- the files of attempts --- */
