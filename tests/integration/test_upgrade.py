@@ -153,7 +153,7 @@ class WithCommands(FromRelease):
 
     def begin(self, name, node, **fields):
         command = Counting(self)
-        write(node, **command.job(name, placement={"node": node.name}, **fields))
+        write(node, **command.job(name, **{"placement": {"node": node.name}, **fields}))
         run = node.trigger(name)["id"]
         command.goes_on()
         return run, command
@@ -166,6 +166,7 @@ class WithCommands(FromRelease):
             self.at_level(self.release.level)
             bound = [self.begin(f"bound-{node.name}", node) for node in self.cluster.nodes]
             leased = [self.begin(f"leased-{node.name}", node, locks=[node.name]) for node in self.cluster.nodes]
+            leased.append(self.begin("plain", self.cluster.leader(), placement="any"))
             unwanted_run, unwanted_command = self.begin("unwanted", self.cluster.leader())
             old_supervisors = {pid for node in self.cluster.nodes for pid in node.supervisors()}
             self.assertEqual(len(old_supervisors), 3)
@@ -177,6 +178,15 @@ class WithCommands(FromRelease):
                 node.start()
                 self.cluster.settle()
             self.at_level(LEVEL)
+
+            # At the new level, a daemon adopts commands with a longer lease beside those of the old supervisor.
+            leased.append(self.begin("patient", self.cluster.leader(), placement="any", failover_after="10m"))
+            for node in self.cluster.nodes:
+                node.process.send_signal(signal.SIGINT)
+                self.assertEqual(node.wait_exit(), 0)
+                node.start()
+                self.cluster.settle()
+            self.assertLess(old_supervisors, {pid for node in self.cluster.nodes for pid in node.supervisors()})
 
             node = self.cluster.leader()
             wait_for(lambda: node.post(f"/api/v1/executions/{unwanted_run}/cancel").status != 503, "a leader to take the cancel")

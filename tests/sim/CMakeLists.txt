@@ -7,7 +7,7 @@ add_library(sim_world OBJECT main.c explore.c world.c options.c events.c node.c 
 target_link_libraries(sim_world PRIVATE chronos_flags chronos_raft)
 add_executable(chronos-sim $<TARGET_OBJECTS:sim_world>
   stack/stack.c stack/attempts.c stack/leader.c stack/model.c stack/rules.c stack/duties.c stack/stop.c stack/withdrawals.c
-  stack/flow.c stack/rounds.c stack/receiver.c stack/hosts.c stack/leases.c stack/failover.c)
+  stack/flow.c stack/rounds.c stack/receiver.c stack/hosts.c stack/leases.c stack/failover.c stack/notices.c)
 target_include_directories(chronos-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(chronos-sim PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
 target_link_libraries(chronos-sim PRIVATE chronos_flags chronos_invariants chronos_raft chronos_scheduler chronos_state_check)

@@ -257,6 +257,10 @@ void cell_result(struct cell *cell)
     const char *note = json_get_string(execution, "placement_note");
     if (note != NULL && strstr(json_get_text(execution, "error"), note) == NULL) /* it shows the text once */
         buffer_appendf(cell->text, "%s%s", cell->text->size > 0 ? "; " : "", note);
+
+    const char *late_result = json_get_string(execution, "late_result");
+    if (late_result != NULL)
+        buffer_appendf(cell->text, "%s%s", cell->text->size > 0 ? "; " : "", late_result);
 }
 
 /* A replay and its dependents have the due time of an old run. */

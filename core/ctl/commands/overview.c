@@ -469,6 +469,24 @@ static void append_left_out(const struct invocation *invocation, const cJSON *at
     buffer_deinit(&text);
 }
 
+static void append_notices(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    enum { SHOWN_MAX = 20 };
+    const cJSON *notice = cJSON_GetArrayItem(json_get(attention, "notices"), 0);
+    struct buffer text = {.limit = LINE_MAX};
+    for (int shown = 0; notice != NULL && shown <= SHOWN_MAX; shown++, notice = notice->next) {
+        buffer_clear(&text);
+        if (shown < SHOWN_MAX) {
+            buffer_appendf(&text, "%s %s", text_in(notice, "job_name"), text_in(notice, "text"));
+            append_when(&text, "noticed", notice, "time");
+        } else {
+            buffer_append_string(&text, "and more; see chronosctl status -o json");
+        }
+        append_line(invocation, out, "Note:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static void append_unusual(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *run;
@@ -587,6 +605,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_late_work(invocation, overview->attention, out);
     append_early_warnings(invocation, overview->attention, out);
     append_left_out(invocation, overview->attention, out);
+    append_notices(invocation, overview->attention, out);
     append_unusual(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     problems_append_by_cause(invocation, overview->problems, out);

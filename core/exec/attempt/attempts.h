@@ -74,6 +74,7 @@ struct attempt {
     int64_t timeout_ms;            /* 0: none */
     bool outlives_lease;           /* it continues if the node loses its lease */
     bool is_bound;                 /* likewise, because no other node may take it (state/runs/binding.h) */
+    int64_t lease_extra_ms;        /* it continues for so long, even if it is bound (state/runs/leases.h) */
     uint32_t places;               /* see chronos_run */
     bool logs_output;              /* see exec/attempt/jobs_file/echo.h */
     bool has_teams;                /* the cluster has any */
@@ -102,7 +103,7 @@ struct attempt {
     bool in_dispatcher;       /* until start() has returned, or the attempt was taken back */
     bool in_map;
     enum reason cancel; /* reason of the cancel that the executor got; NONE: none */
-    /* The cluster has given up the attempt; it continues here, and its report will have no effect. */
+    /* The cluster has given up the attempt; it continues here, and its report comes late. */
     bool given_up;
     struct heap_node deadline; /* monotonic ms */
     bool deadline_is_last;     /* at this deadline the loop stops waiting for the executor */
@@ -162,7 +163,8 @@ struct attempt {
 
 static inline bool attempt_needs_lease(const struct attempt *attempt)
 {
-    return !attempt->outlives_lease && !attempt->is_bound;
+    const bool has_no_limit = attempt->is_bound && attempt->lease_extra_ms == 0;
+    return !attempt->outlives_lease && !has_no_limit;
 }
 
 struct attempts {

@@ -29,8 +29,9 @@ enum {
 #define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
 #define UNWATCHED "unwatched" /* stands for `recovered` with that reason: the alert ends, but nothing has succeeded */
 
-#define INTERRUPTED "interrupted" /* state/runs/interruption.h */
-#define SYSTEM "system"           /* these two stand for `held` and `recovered` of a system problem */
+#define INTERRUPTED "interrupted" /* these two are in state/notices/notices.h */
+#define MOVED "moved"
+#define SYSTEM "system" /* these two stand for `held` and `recovered` of a system problem */
 #define SYSTEM_ENDED "system_ended"
 #define DISMISSED "dismissed"   /* stands for `recovered` with the reason `user` */
 #define HOSTS_LEFT "hosts_left" /* stands for `recovered` with the reason `host_removed` */
@@ -56,6 +57,7 @@ static const struct {
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
     {INTERRUPTED, "run was interrupted", "runs were interrupted"},
+    {MOVED, "job moved", "jobs moved"},
     {"early_warning", "job cannot start", "jobs cannot start"},
     {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
@@ -81,6 +83,19 @@ static int number_of(const cJSON *object, const char *name)
 static bool is_lost_line(const cJSON *event)
 {
     return json_has_string(event, "event", "unusual") && json_has_string(event, "reason", LOST_LINE);
+}
+
+static bool is_move(const cJSON *event)
+{
+    return json_has_string(event, "event", "unusual") &&
+           json_has_string(event, "reason", reason_name(REASON_NODE_ABSENT));
+}
+
+/* The node that the job has left; "": the event is no move. */
+static const char *home_of(const cJSON *event)
+{
+    const char *node = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
+    return is_move(event) && node != NULL ? node : "";
 }
 
 static bool is_interruption(const cJSON *event)
@@ -352,6 +367,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "approval") == 0) {
         buffer_append_string(out, " waits for approval");
+    } else if (is_move(event)) {
+        buffer_appendf(out, " moved away from %s", home_of(event));
     } else if (is_interruption(event)) {
         buffer_append_string(out, " was interrupted and starts again");
     } else if (strcmp(kind, "unusual") == 0) {
@@ -621,7 +638,7 @@ static int kind_of(const cJSON *event)
     if (broken_notifier(event) != NULL)
         name = is_end(event) ? NOTIFIER_ENDED : NOTIFIER;
     if (is_interruption(event))
-        name = INTERRUPTED;
+        name = is_move(event) ? MOVED : INTERRUPTED;
     if (is_dismissal(event))
         name = DISMISSED;
     if (have_hosts_left(event))
@@ -634,23 +651,25 @@ static int kind_of(const cJSON *event)
     return kind;
 }
 
-static void append_heading(struct buffer *out, int kind, int count)
+static void append_heading(struct buffer *out, int kind, const char *home, int count)
 {
     buffer_appendf(out, "%d %s", count, count == 1 ? kinds[kind].one : kinds[kind].many);
+    if (home[0] != '\0')
+        buffer_appendf(out, " away from %s", home);
 }
 
-static void write_group(struct run_message *message, const cJSON *events, int kind, int count)
+static void write_group(struct run_message *message, const cJSON *events, int kind, const char *home, int count)
 {
     const cJSON *event;
     if (message->subject.size > 0)
         buffer_append_string(&message->subject, ", ");
-    append_heading(&message->subject, kind, count);
+    append_heading(&message->subject, kind, home, count);
     if (message->text.size > 0)
         buffer_append_char(&message->text, '\n');
-    append_heading(&message->text, kind, count);
+    append_heading(&message->text, kind, home, count);
     buffer_append_string(&message->text, ":\n");
     cJSON_ArrayForEach(event, events) {
-        if (kind_of(event) != kind)
+        if (kind_of(event) != kind || strcmp(home_of(event), home) != 0)
             continue;
         buffer_append_string(&message->text, "- ");
         buffer_append_string(&message->text, json_get_text(event, "summary"));
@@ -666,6 +685,28 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
             append_due_time(&message->text, event, "  Scheduled: ");
             buffer_appendf(&message->text, "  Try: %s\n", json_get_text(event, "command"));
         }
+    }
+}
+
+static int count_moves_from(const cJSON *first, const char *home)
+{
+    int count = 0;
+    for (const cJSON *event = first; event != NULL; event = event->next)
+        count += strcmp(home_of(event), home) == 0;
+    return count;
+}
+
+/* One group for each node, at its first event. */
+static void write_moves(struct run_message *message, const cJSON *events, int kind)
+{
+    const cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        if (!is_move(event))
+            continue;
+
+        const int count = count_moves_from(event, home_of(event));
+        if (count == count_moves_from(events->child, home_of(event)))
+            write_group(message, events, kind, home_of(event), count);
     }
 }
 
@@ -699,8 +740,10 @@ static void write_several(struct run_message *message, const cJSON *events, cons
         int count = number_of(counts, kinds[kind].name);
         cJSON_ArrayForEach(event, events) /* some stand under another heading than that of their event */
             count += (kind_of(event) == kind) - json_has_string(event, "event", kinds[kind].name);
-        if (count > 0)
-            write_group(message, events, kind, count);
+        if (strcmp(kinds[kind].name, MOVED) == 0)
+            write_moves(message, events, kind);
+        else if (count > 0)
+            write_group(message, events, kind, "", count);
     }
     if (total == listed)
         name_few_jobs(&message->subject, events);

@@ -71,6 +71,7 @@ void identity_put(struct buffer *out, const struct attempt *attempt, int64_t sta
     put_u8(out, (uint8_t)attempt->trigger);
     put_u8(out, flags);
     put_i64(out, started_ms);
+    put_u32(out, (uint32_t)attempt->lease_extra_ms);
     message_end(out, position); /* a blob begins with its size, as a frame does */
 }
 
@@ -86,6 +87,7 @@ enum status identity_take(struct reader *body, struct attempts *attempts, struct
     run.trigger = (enum run_trigger)take_u8(&fields);
     const uint8_t flags = take_u8(&fields);
     const int64_t started_ms = take_i64(&fields);
+    const uint32_t lease_extra_ms = fields.at < fields.end ? take_u32(&fields) : 0; /* 0.6.0 does not write it */
     if (fields.failed || started_ms < 0)
         return error_set(err, STATUS_MALFORMED, "the description of a run is damaged");
     if (attempts_find(attempts, &run.execution, run.attempt) != NULL)
@@ -95,6 +97,7 @@ enum status identity_take(struct reader *body, struct attempts *attempts, struct
     TRY(attempts_add(attempts, &run, ret, err));
     (*ret)->outlives_lease = (flags & FLAG_OUTLIVES_LEASE) != 0;
     (*ret)->is_bound = (flags & FLAG_IS_BOUND) != 0;
+    (*ret)->lease_extra_ms = lease_extra_ms;
     (*ret)->found_started_ms = started_ms;
     return STATUS_OK;
 }

@@ -69,7 +69,7 @@ int64_t watch_lease(struct attempt_watch *watch, int64_t until_ms)
     if (until_ms == LEASE_WITHOUT_END || !attempt_needs_lease(watch->attempt))
         return INT64_MAX;
 
-    const int64_t kill_ms = until_ms - KILL_MARGIN_MS;
+    const int64_t kill_ms = until_ms + watch->attempt->lease_extra_ms - KILL_MARGIN_MS;
     const int64_t left_ms = kill_ms - clock_boot_ms();
     if (left_ms > watch->lease_grace_ms)
         return kill_ms - watch->lease_grace_ms;

@@ -7,10 +7,17 @@
 #include "lib/base/logging.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
+#include "state/homes/homes.h"
 #include "state/runs/warning.h"
 #include "state/level.h"
 
 /* --- shared steps --- */
+
+bool attempt_is_command(const struct attempt *attempt)
+{
+    const bool is_of_run = attempt->dispatcher != NULL && attempt->tried == NULL;
+    return is_of_run && executor_uses_node_files(dispatcher_component(attempt->dispatcher)->id);
+}
 
 /* The dispatcher has finished with the attempt. */
 static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
@@ -211,6 +218,15 @@ void attempt_report_detached(struct runner *runner, struct attempt *attempt, enu
     queue_finished(runner, attempt);
 }
 
+/* A container may exit with 0 because the end of the lease has stopped it. That must not count as a late success. */
+static void judge_own_result(struct attempt *attempt, const struct attempt_times *times)
+{
+    const bool was_cut_off = attempt->cancel == REASON_NODE_LOSS && attempt_is_command(attempt);
+    if (was_cut_off && attempt->result.outcome == CHRONOS_OUTCOME_SUCCESS)
+        attempt->result.outcome = CHRONOS_OUTCOME_CANCELLED;
+    verdict_of_result(attempt, times);
+}
+
 void attempt_completed(struct runner *runner, struct attempt *attempt)
 {
     if (attempt->detaching != NULL && detach_if_unwatched(runner, attempt))
@@ -222,7 +238,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
     if (attempt->result_record.size > 0)
         supervised_take_report(runner, attempt);
     else
-        verdict_of_result(attempt, &times);
+        judge_own_result(attempt, &times);
     fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
     runner->finished += attempt->check == 0;
@@ -342,7 +358,7 @@ static void say_disowned(const struct attempt *attempt, bool goes_on)
     const char *event = "the cluster counts a run of this node as lost: cancelling it";
     if (goes_on && attempt->outlives_lease)
         event =
-            "the cluster counts a run of this node as lost: it continues because of on_lease_loss, but its result is ignored";
+            "the cluster counts a run of this node as lost: it continues because of on_lease_loss, but its result may be ignored";
     else if (goes_on)
         event =
             "the cluster counts a run of this node as lost: it continues because no node repeats it, but its result is ignored";

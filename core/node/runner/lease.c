@@ -1,14 +1,24 @@
 /* This node's lease: while a leader answers, the node keeps its runs. Without answers, it must end them before the
  * lease ends, because then other nodes get them. Runs of jobs with on_lease_loss: continue keep running, so they may
- * run twice. Bound runs keep running too, and no other node gets them (state/runs/binding.h). */
+ * run twice. Bound runs keep running too, and no other node gets them (state/runs/binding.h).
+ *
+ * An attempt with extra time (state/runs/leases.h) counts that time from covered_until_ms. The lease of a new session
+ * does not renew it until the state has moved the attempt there, because until then the leader counts for the old one.
+ */
 #include "lib/base/logging.h"
+#include "lib/base/time_order.h"
 #include "lib/base/timer.h"
 #include "node/runner/runner_internal.h"
 
-/* Early enough for the runs to have ended when the lease ends. */
+/* Early enough for a run to have ended at `until_ms`. */
+static int64_t cancel_at_ms(const struct runner *runner, int64_t until_ms)
+{
+    return until_ms - grace_of(runner, REASON_NODE_LOSS) - LEASE_MARGIN_MS;
+}
+
 static int64_t ends_ms(const struct runner *runner)
 {
-    return runner->lease_until_ms - grace_of(runner, REASON_NODE_LOSS) - LEASE_MARGIN_MS;
+    return cancel_at_ms(runner, runner->lease_until_ms);
 }
 
 bool lease_is_held(const struct runner *runner)
@@ -20,11 +30,16 @@ static void arm(struct runner *runner)
 {
     if (runner->handles == NULL)
         return;
-    if (runner->lease_until_ms == INT64_MAX) {
+
+    int64_t next_ms = runner->extra_ends_ms != 0 ? runner->extra_ends_ms : INT64_MAX;
+    if (runner->has_lease && runner->lease_until_ms != INT64_MAX)
+        next_ms = earlier(next_ms, ends_ms(runner));
+    if (next_ms == INT64_MAX) {
         (void)uv_timer_stop(&runner->handles->lease); /* cannot fail */
         return;
     }
-    int64_t delay = ends_ms(runner) - runner_now_ms(runner);
+
+    const int64_t delay = next_ms - runner_now_ms(runner);
     uv_update_time(runner->config.loop); /* the timer counts from the loop's time, which may be old */
     timer_start(&runner->handles->lease, on_lease_end, delay > 0 ? (uint64_t)delay : 0, 0);
 }
@@ -39,34 +54,73 @@ static void each_attempt(struct runner *runner, void (*end)(struct runner *runne
     }
 }
 
-static void cancel(struct runner *runner, struct attempt *attempt)
+/* Only an attempt that the next session names may continue, because the leader repeats the others at once. */
+static bool has_extra_time(const struct attempt *attempt)
 {
-    if (attempt_needs_lease(attempt))
+    return attempt->lease_extra_ms > 0 && attempt_needs_lease(attempt) && reattach_can_carry(attempt);
+}
+
+/* A supervisor counts by itself, and it alone knows the lease that an earlier process has given it. */
+static void watch_extra_time(struct runner *runner, struct attempt *attempt)
+{
+    if (!has_extra_time(attempt) || attempt->is_supervised)
+        return;
+    if (runner->covered_until_ms == INT64_MAX)
+        return;
+
+    const int64_t at_ms = cancel_at_ms(runner, runner->covered_until_ms + attempt->lease_extra_ms);
+    if (runner->covered_until_ms == 0 || at_ms <= runner_now_ms(runner))
+        attempt_cancel(runner, attempt, REASON_NODE_LOSS);
+    else if (runner->extra_ends_ms == 0 || at_ms < runner->extra_ends_ms)
+        runner->extra_ends_ms = at_ms;
+}
+
+static void go_without_lease(struct runner *runner, struct attempt *attempt)
+{
+    if (has_extra_time(attempt))
+        watch_extra_time(runner, attempt);
+    else if (attempt_needs_lease(attempt))
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
     else if (dispatcher_take_back(attempt->dispatcher, attempt)) /* without a lease nothing starts */
         attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_NODE_LOSS, "");
 }
 
-void on_lease_end(uv_timer_t *timer)
+static void lose_lease(struct runner *runner)
 {
-    struct runner *runner = timer->data;
-    if (!runner->has_lease)
-        return;
-    if (ends_ms(runner) > runner_now_ms(runner)) { /* the loop's clock may be slightly ahead */
-        arm(runner);
-        return;
-    }
     runner->has_lease = false;
     detach_all(runner, REASON_NODE_LOSS);
     if (runner->active > 0)
         LOG_ERROR("no leader has answered for almost the lease time: cancelling the runs on this node, except those "
-                  "of jobs with on_lease_loss: continue or with no other node; other nodes will run them",
+                  "within their failover_after, with on_lease_loss: continue or with no other node",
                   LOG_U64("runs", runner->active), LOG_MS("lease", runner->config.lease_ms));
     else
         LOG_WARN("no leader has answered for almost the lease time: this node starts nothing");
+
     deferred_recall_all(runner, REASON_NODE_LOSS);
-    each_attempt(runner, cancel);
+    each_attempt(runner, go_without_lease);
+}
+
+void on_lease_end(uv_timer_t *timer)
+{
+    struct runner *runner = timer->data;
+    const int64_t now_ms = runner_now_ms(runner); /* the loop's clock may be slightly ahead */
+    if (runner->has_lease && ends_ms(runner) <= now_ms)
+        lose_lease(runner);
+
+    if (runner->extra_ends_ms != 0 && runner->extra_ends_ms <= now_ms) {
+        runner->extra_ends_ms = 0;
+        each_attempt(runner, watch_extra_time);
+    }
+
+    arm(runner);
     reports_flush(runner);
+}
+
+void lease_cover_attempts(struct runner *runner)
+{
+    if (!runner->reattaching.is_pending && runner->lease_until_ms != 0)
+        runner->covered_until_ms = runner->lease_until_ms;
+    supervisors_share_lease(runner);
 }
 
 void lease_granted(void *arg, int64_t until_ms)
@@ -82,14 +136,15 @@ void lease_granted(void *arg, int64_t until_ms)
         return; /* too late to start anything */
     runner->has_lease = true;
     arm(runner);
-    supervisors_share_lease(runner);
+    lease_cover_attempts(runner);
     if (!had)
         starts_walk(runner);
 }
 
-static void cancel_if_bound(struct runner *runner, struct attempt *attempt)
+static void cancel_after_removal(struct runner *runner, struct attempt *attempt)
 {
-    if (attempt->is_bound && !attempt->outlives_lease)
+    const bool was_spared = attempt->is_bound || attempt->lease_extra_ms > 0;
+    if (was_spared && !attempt->outlives_lease)
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
 }
 
@@ -101,15 +156,15 @@ void lease_follow_removal(struct runner *runner)
     struct cluster_status cluster;
     cluster_status_get(runner->cluster, &cluster);
     if (cluster.is_removed)
-        each_attempt(runner, cancel_if_bound);
+        each_attempt(runner, cancel_after_removal);
 }
 
 static void leave_session(struct runner *runner, struct attempt *attempt)
 {
-    if (!attempt->is_carried)
+    if (attempt->is_carried)
+        go_without_lease(runner, attempt);
+    else
         attempt_disown(runner, attempt);
-    else if (attempt_needs_lease(attempt))
-        attempt_cancel(runner, attempt, REASON_NODE_LOSS);
 }
 
 /* Other nodes may have got this session's runs. Gives up those that need a lease, and begins a new session. */
@@ -121,11 +176,13 @@ void lease_session_over(void *arg)
     LOG_WARN("the lease of this node expired, or the cluster has forgotten the node; it starts a new session",
              LOG_U64("runs", runner->active));
     deferred_recall_all(runner, REASON_NODE_LOSS);
+    runner->covered_until_ms = earlier(runner->covered_until_ms, runner_now_ms(runner));
     reattach_carry(runner);
     each_attempt(runner, leave_session);
     runner->has_lease = false;
     runner->lease_until_ms = 0;
-    runner->session = runner_draw_session();
+    arm(runner);
+    runner->session = runner_draw_session(runner);
     runner->announce_wanted = true;
     announce(runner);
 }

@@ -10,6 +10,8 @@
 #include "node/runner/runner_internal.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
+#include "state/level.h"
+#include "state/runs/leases.h"
 
 enum { ANSWER_MS = 10 * 1000, ROW_MAX = CHRONOS_REATTACH_DATA_MAX + 256 };
 
@@ -100,6 +102,7 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
     if (status == STATUS_OK && attempt->found.failed == STATUS_OK) {
         attempt->timeout_ms = attempt->job->timeout_ms;
         attempt->outlives_lease = attempt->job->outlives_lease;
+        attempt->lease_extra_ms = open->extras.lease.extra_ms;
         attempt->in_dispatcher = true;
         if (dispatcher_start(instance->dispatcher, attempt))
             return true;
@@ -154,6 +157,8 @@ void reattach_begin(struct runner *runner)
         LOG_ERROR("runs that may have survived the restart cannot be read; they count as lost", LOG_ERROR_FIELD(&err));
     local_writer_delete_outbox(runner->writer, &runner->reports.outbox_keys);
     runner->reattaching.is_pending |= asking.asked > 0;
+    if (asking.asked > 0)
+        runner->covered_until_ms = 0; /* that lease is of the new session */
     runner->reattaching.until_ms = runner_now_ms(runner) + ANSWER_MS;
     if (asking.asked + asking.discarded > 0)
         LOG_INFO("looking for runs that survived the restart", LOG_U64("wanted", asking.asked),
@@ -174,15 +179,27 @@ void reattach_missing(struct runner *runner, struct attempt *attempt)
 
 /* --- the new session --- */
 
+bool reattach_can_carry(const struct attempt *attempt)
+{
+    const bool has_begun = attempt->phase == ATTEMPT_RUNNING || attempt->phase == ATTEMPT_FINISHED;
+    return has_begun && !attempt->is_deferred && attempt->detaching == NULL;
+}
+
+static bool outlasts_session(const struct runner *runner, const struct attempt *attempt)
+{
+    if (attempt->is_supervised || attempt->is_bound)
+        return true;
+    return attempt_is_command(attempt) && cluster_feature_level(runner->cluster) >= LEVEL_MACHINES;
+}
+
 void reattach_carry(struct runner *runner)
 {
     for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
         struct attempt *attempt = runner->attempts.slots[i];
-        if (attempt == NULL || (!attempt->is_supervised && !attempt->is_bound))
+        if (attempt == NULL || !outlasts_session(runner, attempt))
             continue;
 
-        const bool has_begun = attempt->phase == ATTEMPT_RUNNING || attempt->phase == ATTEMPT_FINISHED;
-        attempt->is_carried = has_begun && !attempt->is_deferred && attempt->detaching == NULL;
+        attempt->is_carried = reattach_can_carry(attempt);
         runner->reattaching.is_pending |= attempt->is_carried;
     }
 }
@@ -245,6 +262,8 @@ static void give_up_others(struct runner *runner)
         if (state_get_open(&view, &attempt->execution, &run, &err) != STATUS_OK || run.session != runner->session ||
             run.attempt != attempt->number)
             attempt_disown(runner, attempt);
+        else if (run.extras.lease.standing == LEASE_REINSTATED && !attempt->outlives_lease)
+            attempt_cancel(runner, attempt, REASON_NODE_LOSS);
     }
     state_view_end(&view);
 }
@@ -255,7 +274,7 @@ void reattach_node(struct runner *runner, const struct node_row *node)
         return;
     runner->reattaching.is_pending = false;
     give_up_others(runner);
-    supervisors_share_lease(runner);
+    lease_cover_attempts(runner);
     attempts_wake(&runner->attempts); /* the loop sends the reports that waited */
 }
 

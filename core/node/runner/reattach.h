@@ -2,7 +2,7 @@
  * find them. After a restart, the plugin is asked for those that the state still gives to this node's last session. The
  * NODE_UP of the new session names the runs that were found; the leader closes all others.
  *
- * It names carried attempts in the same way: the commands of supervisors, and bound attempts after a lost lease. The
+ * It names carried attempts in the same way: commands, containers and bound attempts after a lost lease. The
  * local state may be old, so all of them are named, and none is given up before that NODE_UP is applied. Loop thread.
  */
 #ifndef CHRONOS_NODE_RUNNER_REATTACH_H
@@ -25,8 +25,9 @@ struct reattaching {
 /* [any] Keeps data of a run; returns an ABI status code. */
 int32_t reattach_keep(struct dispatcher *dispatcher, uint64_t token, uint32_t version, struct bytes data);
 
-void reattach_begin(struct runner *runner);          /* before the first NODE_UP */
-bool reattach_is_ready(const struct runner *runner); /* the plugins have answered */
+void reattach_begin(struct runner *runner);             /* before the first NODE_UP */
+bool reattach_is_ready(const struct runner *runner);    /* the plugins have answered */
+bool reattach_can_carry(const struct attempt *attempt); /* it has begun, and stays on this node */
 /* This session is over: marks the attempts that the next one names. */
 void reattach_carry(struct runner *runner);
 /* Adds the runs that were found to a NODE_UP. */

@@ -15,6 +15,7 @@
 #include "lib/plugin/thread.h"
 #include "exec/attempt/params.h"
 #include "exec/supervisor/protocol.h"
+#include "state/runs/leases.h"
 
 int64_t runner_now_ms(const struct runner *runner)
 {
@@ -131,6 +132,7 @@ static void open_supervisors(struct runner *runner)
 void runner_attach(struct runner *runner, struct cluster *cluster)
 {
     runner->cluster = cluster;
+    runner->session = runner_draw_session(runner);
     if (runner->config.supervises_commands)
         open_supervisors(runner);
     output_retention_begin(runner);
@@ -249,12 +251,18 @@ static enum status make_instances(struct runner *runner, const struct runner_con
     return STATUS_OK;
 }
 
-uint64_t runner_draw_session(void)
+/* See sessions_share_machine. */
+uint64_t runner_draw_session(const struct runner *runner)
 {
-    uint64_t session = 0;
-    while (session == 0)
-        random_bytes_secure(&session, sizeof session);
-    return session;
+    struct cluster_status cluster;
+    cluster_status_get(runner->cluster, &cluster);
+
+    uint64_t drawn = 0;
+    while (drawn == 0) {
+        random_bytes_secure(&drawn, sizeof drawn);
+        drawn &= (UINT64_C(1) << SESSION_RANDOM_BITS) - 1;
+    }
+    return cluster.raft_id << SESSION_RANDOM_BITS | drawn;
 }
 
 static enum status copy_config(struct runner *runner, const struct runner_config *config, struct error *err)
@@ -288,7 +296,6 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
         return status;
     }
     runner->loop_thread = pthread_self();
-    runner->session = runner_draw_session();
     runner->start_late.bounds_us = late_bounds_us;
     runner->has_lease = config->lease_ms == 0;
     runner->write_off_ms = WRITE_OFF_MS;

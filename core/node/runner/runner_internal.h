@@ -139,6 +139,8 @@ struct runner {
     bool has_held_waits;        /* see detach_tell_held */
     uint64_t announced_session; /* the newest session whose NODE_UP is applied; 0: none */
     int64_t lease_until_ms;     /* monotonic; INT64_MAX: without end */
+    int64_t covered_until_ms;   /* likewise, of the newest session to which the state has given the attempts; 0: none */
+    int64_t extra_ends_ms;      /* monotonic: when lease.c must look at attempts with extra time again; 0: never */
     bool has_lease;
     struct local_store *local;
     struct local_writer *writer;
@@ -172,7 +174,7 @@ struct runner {
 };
 
 int64_t runner_now_ms(const struct runner *runner); /* monotonic */
-uint64_t runner_draw_session(void);
+uint64_t runner_draw_session(const struct runner *runner);
 
 must_use enum status runner_load_teams(struct runner *runner, struct error *err); /* unless it has them */
 void output_shares_deinit(struct runner *runner);
@@ -197,7 +199,9 @@ bool lease_is_held(const struct runner *runner);
 void lease_granted(void *arg, int64_t until_ms);
 void lease_session_over(void *arg);
 void on_lease_end(uv_timer_t *timer);
-/* Cancels bound attempts if this node was removed, because no node waits for them then. */
+/* Lets the present lease count for the running attempts, unless they still belong to an earlier session. */
+void lease_cover_attempts(struct runner *runner);
+/* Cancels the attempts that have outlasted the lease if this node was removed, because it cannot report them. */
 void lease_follow_removal(struct runner *runner);
 
 /* given_up.c */
@@ -206,6 +210,7 @@ bool given_up_holds(struct runner *runner, const struct open_run *run);
 void given_up_note_end(struct runner *runner);
 
 /* conclude.c: changes of an attempt after its start. */
+bool attempt_is_command(const struct attempt *attempt); /* a run of a shell command or a container */
 void attempt_started(struct runner *runner, struct attempt *attempt);
 /* The executor has completed it, or start() failed. */
 void attempt_completed(struct runner *runner, struct attempt *attempt);
@@ -223,8 +228,7 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
                        const char *error);
 void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason reason);
 int64_t grace_of(const struct runner *runner, enum reason reason);
-/* The state has given up the attempt: it is cancelled, or continues if its job asks for that (on_lease_loss). Its
- * report has no effect. */
+/* The state has given up the attempt: it is cancelled, or continues if its job asks for that (on_lease_loss). */
 void attempt_disown(struct runner *runner, struct attempt *attempt);
 
 /* deferred.c */

@@ -93,6 +93,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
     attempt->logs_output = attempt->job->is_of_jobs_file;
     attempt->outlives_lease = attempt->job->outlives_lease;
     attempt->is_bound = run->extras.is_bound != 0;
+    attempt->lease_extra_ms = run->extras.lease.extra_ms;
     attempt->is_supervised = supervisors_take(runner, instance->dispatcher);
     if (!instance_takes_runs(instance)) {
         attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);

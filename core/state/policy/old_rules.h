@@ -174,6 +174,8 @@ enum rule {
      */
     RULE_WATCHED_NOTIFIERS = 7,
 
+    RULE_LONG_LEASES = 7, /* an attempt has only the lease of its node, and its late result is ignored */
+    RULE_NOTICES = 7,     /* no move is announced, and a repeated start only if a node has stopped after the start */
     /* No command leaves the sandbox: a job's rules lack its user, and the cause `other_version` is a failure. */
     RULE_CONSENT = 7,
     RULE_FIRST_HOME = 7,         /* a job gets its home only by a success */

@@ -154,6 +154,14 @@ struct run_wait {
     int64_t takes_turns;       /* 1: its due time has waited, so it does not start beside another such run */
 };
 
+/* Level 7: what holds for the newest attempt of a command while its node is silent (state/runs/leases.h). */
+struct run_lease {
+    int64_t extra_ms;        /* it may run so much longer than the lease of its node */
+    int64_t wait_ms;         /* for how long the run waits for that node */
+    int64_t restart_wait_ms; /* the same after an announced restart, if that is longer; otherwise 0 */
+    int64_t standing;        /* enum lease_standing */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -195,6 +203,7 @@ struct run_extras {
     struct shared_params shared;
     struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
     struct run_attachment attachment;
+    struct run_lease lease;
     struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
     struct bytes usages; /* likewise: `output_bytes` and `usage` */
 };

@@ -2,8 +2,8 @@
  * tags that only this node has. It then needs no lease, and continues while the node has no leader.
  *
  * The assignment records that, so that node and leader agree even if they cannot reach each other, or the job or the
- * tags change. The leader ends such an attempt of a lost node only if the run is cancelled or the node is removed. A
- * run of `placement: all` also ends at once as lost, because it is repeated nowhere. */
+ * tags change. The leader ends such an attempt of a lost node if the run is cancelled, the node is removed, or a time
+ * of state/runs/leases.h has passed. */
 #ifndef CHRONOS_STATE_RUNS_BINDING_H
 #define CHRONOS_STATE_RUNS_BINDING_H
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "state/policy/old_rules.h"
-#include "state/runs/interruption.h"
+#include "state/notices/notices.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/scheduler/pause_table.h"
 #include "state/tables.h"
@@ -70,27 +70,26 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
     struct pending_event *event = calloc(1, sizeof *event + row->told.size);
     if (event == NULL)
         return STATUS_NO_MEMORY;
-    *event =
-        (struct pending_event){.kind = (enum job_event)row->kind,
-                               .serial = (uint64_t)row->serial,
-                               .at_ms = row->at_ms,
-                               .scheduled_ms = row->scheduled_ms,
-                               .count = row->count,
-                               .source = (uint64_t)row->source,
-                               .notifier = (uint64_t)row->notifier,
-                               .job = row->job,
-                               .is_of_round = !id_is_zero(&row->round),
-                               .names_problem = !id_is_zero(&row->problem),
-                               .is_of_lost_line = row->kind == EVENT_UNUSUAL && row->reason == REASON_NO_LINE,
-                               .is_interruption = row->kind == EVENT_UNUSUAL && reason_is_interruption(row->reason),
-                               .problem = row->problem,
-                               .age = trouble_age_of_event(row),
-                               .is_dismissal = row->kind == EVENT_RECOVERED && row->reason == REASON_USER,
-                               .closes = row->closes,
-                               .remains = row->remains,
-                               .in_flight = in_flight,
-                               .is_repeat = row->is_repeat != 0,
-                               .told = {event + 1, row->told.size}};
+    *event = (struct pending_event){.kind = (enum job_event)row->kind,
+                                    .serial = (uint64_t)row->serial,
+                                    .at_ms = row->at_ms,
+                                    .scheduled_ms = row->scheduled_ms,
+                                    .count = row->count,
+                                    .source = (uint64_t)row->source,
+                                    .notifier = (uint64_t)row->notifier,
+                                    .job = row->job,
+                                    .is_of_round = !id_is_zero(&row->round),
+                                    .names_problem = !id_is_zero(&row->problem),
+                                    .is_of_lost_line = row->kind == EVENT_UNUSUAL && row->reason == REASON_NO_LINE,
+                                    .is_notice = event_is_notice(row),
+                                    .problem = row->problem,
+                                    .age = trouble_age_of_event(row),
+                                    .is_dismissal = row->kind == EVENT_RECOVERED && row->reason == REASON_USER,
+                                    .closes = row->closes,
+                                    .remains = row->remains,
+                                    .in_flight = in_flight,
+                                    .is_repeat = row->is_repeat != 0,
+                                    .told = {event + 1, row->told.size}};
     memcpy(event->key.bytes, key.data, sizeof event->key.bytes);
     if (row->executions.size == sizeof event->execution)
         memcpy(event->execution.bytes, row->executions.data, sizeof event->execution);

@@ -1,20 +1,65 @@
-/* Leases: a node keeps its runs for one lease after sending the newest beat that was answered. */
+/* Leases: a node keeps its runs for one lease after sending the newest beat that was answered, and some attempts for
+ * longer (state/runs/leases.h). Each leader counts by its own monotonic clock, from a moment after that beat. */
+#include "state/runs/leases.h"
+
+#include "lib/base/time_order.h"
 #include "state/scheduler/scheduler_internal.h"
 
-/* The attempt may still run there, and no other node may repeat it (state/runs/binding.h). */
-static bool awaits_lost_node(const struct run *run, const struct node *node)
+/* A tenth longer than the node counts, because clocks run at different speeds. */
+static bool has_passed(int64_t elapsed_ms, int64_t lease_ms)
 {
-    const bool is_wanted = run->cancel == REASON_NONE && !node->is_held;
-    return run->is_bound && !run->pinned && is_wanted;
+    return elapsed_ms > lease_ms + lease_ms / 10;
+}
+
+static bool awaits_lost_node(const struct scheduler *s, const struct run *run, const struct node *node)
+{
+    /* The node cannot learn of a cancellation or of its removal, so neither shortens a lease. */
+    const int64_t silent_ms = s->watched_ms - node->heard_ms;
+    const bool has_lease = run->lease.extra_ms > 0 && !has_passed(silent_ms, node->lease_ms + run->lease.extra_ms);
+    if (has_lease && !run->is_bound)
+        return true;
+
+    if (run->cancel != REASON_NONE || node->is_held)
+        return false;
+    if (run->is_bound && !run->pinned)
+        return has_lease || run->lease.extra_ms == 0;
+
+    /* The command may have finished. A node announces the capacity 0 before a restart. */
+    if (node->capacity == 0 && silent_ms < run->lease.restart_wait_ms)
+        return true;
+    return silent_ms < run->lease.wait_ms;
+}
+
+/* Another machine has got the node's name, while the old one may be cut off and still run the attempt. */
+static bool awaits_replaced_machine(const struct scheduler *s, const struct run *run, const struct node *node)
+{
+    const bool has_long_lease = run->lease.extra_ms > 0 && !run->is_bound;
+    if (!has_long_lease || sessions_share_machine(run->session, node->session))
+        return false;
+    if (node->seen_session != node->session)
+        return true;
+
+    const int64_t lease_ms = later(run->lease.wait_ms, node->lease_ms + run->lease.extra_ms);
+    return !has_passed(s->watched_ms - node->seen_session_ms, lease_ms);
+}
+
+static bool has_attempt_on_node(const struct run *run)
+{
+    return run->node >= 0 && run_is_under_way(run) && !run->is_detached;
 }
 
 bool attempt_is_over(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
-    if (run->node < 0 || !run_is_under_way(run) || run->is_detached)
+    if (!has_attempt_on_node(run))
         return false;
+
     const struct node *node = &s->nodes[run->node];
-    *ret_reason = node->session != run->session ? REASON_NODE_RESTART : REASON_NODE_LOSS;
-    return node->session != run->session || (node->health == NODE_LOST && !awaits_lost_node(run, node));
+    if (node->session != run->session) {
+        *ret_reason = REASON_NODE_RESTART;
+        return !awaits_replaced_machine(s, run, node);
+    }
+    *ret_reason = REASON_NODE_LOSS;
+    return node->health == NODE_LOST && !awaits_lost_node(s, run, node);
 }
 
 bool run_is_stranded(const struct scheduler *s, const struct run *run)
@@ -30,6 +75,7 @@ void leases_begin(struct scheduler *s)
         if (s->nodes[i].health == NODE_FREE)
             continue;
         s->nodes[i].is_watched = s->nodes[i].is_held = false;
+        s->nodes[i].seen_session = 0;
         /* It may have started again since its row was written. Its first beat has not arrived yet. */
         s->nodes[i].health = s->nodes[i].lease_ms > 0 ? NODE_SILENT : NODE_PLACEABLE;
         node_reclassify_runs(s, (int)i);
@@ -66,11 +112,37 @@ void scheduler_node_silent(struct scheduler *s, const char *name)
         s->nodes[i].health = NODE_SILENT;
 }
 
-/* A tenth longer than the node's own lease, because clocks run at different speeds. */
 static bool is_overdue(const struct node *node, int64_t now_ms)
 {
     return node->lease_ms > 0 && node->health != NODE_FREE && node->health != NODE_LOST &&
-           now_ms - node->heard_ms > node->lease_ms + node->lease_ms / 10;
+           has_passed(now_ms - node->heard_ms, node->lease_ms);
+}
+
+/* Closes the attempts that have outlasted the session of their node, once their own time is over. */
+static void watch_awaited_attempts(struct scheduler *s, int index)
+{
+    struct node *node = &s->nodes[index];
+    if (node->seen_session != node->session) {
+        node->seen_session = node->session;
+        node->seen_session_ms = s->watched_ms;
+        node->may_have_old_attempts = true;
+    }
+    if (node->health != NODE_LOST && !node->may_have_old_attempts)
+        return;
+
+    node->may_have_old_attempts = false;
+    uint32_t cursor = 0;
+    for (struct run *run = map_next(&s->runs, &cursor); run != NULL; run = map_next(&s->runs, &cursor)) {
+        if (run->node != index || !has_attempt_on_node(run))
+            continue;
+
+        node->may_have_old_attempts |= run->session != node->session;
+        enum reason reason;
+        if (run->list != &s->orphans && attempt_is_over(s, run, &reason)) {
+            run_classify(s, run);
+            s->again = true;
+        }
+    }
 }
 
 uint32_t scheduler_watch_leases(struct scheduler *s, int64_t now_ms, const char *ret_lost[])
@@ -88,6 +160,7 @@ uint32_t scheduler_watch_leases(struct scheduler *s, int64_t now_ms, const char 
             node->heard_ms = now_ms;
             node->is_watched = true;
         }
+        watch_awaited_attempts(s, (int)i);
         if (!is_overdue(node, now_ms))
             continue;
         node->health = NODE_LOST;

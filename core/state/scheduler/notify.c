@@ -96,7 +96,7 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     if (event->is_of_lost_line) /* the job stops for good, and no problem will say so */
         return (notifier->given.tells & (1 << EVENT_UNUSUAL | 1 << EVENT_MISSED)) != 0 &&
                notifier_chooses(s, notifier, event->serial);
-    if (event->is_interruption)
+    if (event->is_notice)
         return (notifier->given.tells & (1 << EVENT_UNUSUAL | 1 << EVENT_FAILED)) != 0 &&
                notifier_chooses(s, notifier, event->serial);
     if (event->kind == EVENT_UNUSUAL && job_is_paused(s, event->serial, event->at_ms, &ignored))

@@ -258,6 +258,7 @@ struct run {
     int8_t last_node;
     uint16_t refused_nodes;                      /* messages/senders.h */
     int64_t detached_ms, attach_ms, deadline_ms; /* stamps; 0: none */
+    struct run_lease lease;
 };
 
 /* What only runs of jobs with rules need. */
@@ -337,6 +338,10 @@ struct node {
     /* Attempts of this session, including those in commands in flight: all; those that take a place; of these, the
      * catch-up runs; those that wait for a connection. */
     uint32_t active, places, active_catchup, deferred;
+    /* leases.c */
+    uint64_t seen_session;
+    int64_t seen_session_ms;    /* monotonic: since when this leader knows it */
+    bool may_have_old_attempts; /* of a machine that had this name before */
     uint32_t executor_count;
     char executors[NODE_EXECUTORS_MAX][EXECUTOR_TEXT_SIZE];
     uint32_t tag_count;
@@ -616,7 +621,7 @@ struct pending_event {
     struct id job;             /* likewise */
     bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
     bool is_of_lost_line;         /* a host has left an adopted job */
-    bool is_interruption;         /* state/runs/interruption.h */
+    bool is_notice;               /* state/notices/notices.h */
     int64_t closes, remains;      /* as in event_row */
     struct id problem, execution; /* zero: none */
     struct trouble_age age;

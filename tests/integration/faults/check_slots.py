@@ -34,7 +34,7 @@ from dataclasses import dataclass, field
 
 from harness import instant
 from jobs import SPANNING_S
-from nodes import ELECTION_S, LEASE_S
+from nodes import ELECTION_S, FAILOVER_S, LEASE_S
 
 # While nothing disturbs the cluster or a node is stopped on purpose. A hand-over takes a fraction of a second; a busy machine may delay a
 # process by seconds. A lease takes longer.
@@ -77,16 +77,18 @@ def is_in_restore(disturbances, first, last):
     return any(d.kind == "restore" and d.begin <= first and last <= d.end for d in disturbances)
 
 
-def deadline(slot, disturbances, is_pinned=False, has_home=False):
-    """`is_pinned`: the run can start on one node only, and waits until that node is back. `has_home`: it waits during a planned stop."""
+def deadline(slot, disturbances, is_pinned=False, has_home=False, wait_s=0):
+    """`is_pinned`: the run can start on one node only, and waits until that node is back. `has_home`: it waits during a planned stop.
+    `wait_s`: the job's failover_after, which takes the place of the lease."""
+    recovery_s = RECOVERY_S + 1.1 * max(wait_s - LEASE_S, 0)
     at = slot + PROMPT_S
     for d in sorted(disturbances, key=lambda d: d.begin):
-        if d.begin > at or slot > d.end + RECOVERY_S:
+        if d.begin > at or slot > d.end + recovery_s:
             continue
         if not d.planned:
-            at = max(at, (max(slot, d.end) if d.stops or is_pinned else max(slot, d.begin)) + RECOVERY_S)
+            at = max(at, (max(slot, d.end) if d.stops or is_pinned else max(slot, d.begin)) + recovery_s)
         elif has_home and d.kind != "transfer":
-            at = max(at, min(d.end + PROMPT_S, max(slot, d.begin) + STOP_S + RECOVERY_S))
+            at = max(at, min(d.end + PROMPT_S, max(slot, d.begin) + STOP_S + recovery_s))
     return at
 
 
@@ -403,7 +405,7 @@ class JobCheck:
             return
         self.check_attempts(run)
         at, _, node = run.first
-        until = deadline(run.slot, self.disturbances, self.is_for_all, self.has_home)
+        until = deadline(run.slot, self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
         turn = at if self.job["concurrency"] == "allow" else self.lane(run).busy_since(at)
         if turn == at:
             self.verdict.latest_s = max(self.verdict.latest_s, at - run.slot)

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from check_hosts import Verdict, clock, group
-from nodes import LEASE_S
+from nodes import FAILOVER_S, LEASE_S
 
 # The lease, less scheduler.grace, the node's margin, and the age of its newest heartbeat; a second each. The node then ends its commands.
 CUTOFF_S = LEASE_S - 3
@@ -29,7 +29,19 @@ def reported_by(traces, events):
     return at
 
 
-def cause_of(traces, again_at, events):
+def cutoff_of(job, node, home):
+    """A substitute has only the lease of its node."""
+    return CUTOFF_S + (FAILOVER_S.get(job, LEASE_S) - LEASE_S if node == home else 0)
+
+
+def homes_of(history):
+    """The node of each job's first success, unless that node is removed later."""
+    first = {t["job"]: t["node"] for t in sorted(history["effects"], key=lambda t: -t["at"]) if t["what"] == "end"}
+    removed = {event["node"] for event in history["events"] if event["what"] == "removal"}
+    return {job: node for job, node in first.items() if node not in removed}
+
+
+def cause_of(traces, again_at, events, cutoff_s):
     """`traces` are those of the earlier attempt, and `events` those of its node. None: it has no cause."""
     if any(t["what"] == "failure" for t in traces):
         return "retry policy"
@@ -39,7 +51,7 @@ def cause_of(traces, again_at, events):
             continue
         if event["what"] in LOSSES:
             return event["what"]
-        if event["what"] == "silence" and event["end"] + RENEWAL_S - event["begin"] >= CUTOFF_S:
+        if event["what"] == "silence" and event["end"] + RENEWAL_S - event["begin"] >= cutoff_s:
             return "lease ended"
     return None
 
@@ -50,12 +62,13 @@ def has_survived(traces, events):
 
 def judge(history):
     verdict, events = Verdict(), group(history["events"], lambda e: e["node"])
+    homes = homes_of(history)
     for execution, effects in group(sorted(history["effects"], key=lambda t: t["at"]), lambda t: t["execution"]).items():
         attempts = list(group(effects, lambda t: t["attempt"]).values())
         verdict.counts["survived a restart"] += has_survived(attempts[-1], events[attempts[-1][0]["node"]])
         for before, (again, *_) in zip(attempts, attempts[1:]):
             first = before[0]
-            if cause := cause_of(before, again["at"], events[first["node"]]):
+            if cause := cause_of(before, again["at"], events[first["node"]], cutoff_of(first["job"], first["node"], homes.get(first["job"]))):
                 verdict.counts[f"repeated ({cause})"] += 1
             else:
                 verdict.problems.append(("repeated", f"{first['job']}: {execution} started at {clock(first['at'])} on {first['node']}, "

@@ -2,7 +2,7 @@
 
 Each run writes a trace to a file, which shows its effect independently of the history.
 """
-from nodes import JOBS, WITH_SECRET, certain
+from nodes import FAILOVER_S, JOBS, WITH_SECRET, certain
 from operators import EDITED, TRIGGERED
 
 EFFECT = ('echo "$CHRONOS_EXECUTION_ID $CHRONOS_JOB_NAME $CHRONOS_SCHEDULED_TIME $CHRONOS_ATTEMPT $CHRONOS_NODE_ID {what} '
@@ -21,6 +21,8 @@ KINDS = {
     "allow-all": (0, {"concurrency": "allow", **NO_SLOT_MISSED}),
     "allow-all-long": (2, {"concurrency": "allow", **NO_SLOT_MISSED}),
     "spanning": (SPANNING_S, SPANNING),
+    "patient": (2 * SPANNING_S, {**SPANNING, "failover_after": f"{FAILOVER_S['patient']}s",  # the first run gives it a home at once
+                                 "command": "{begin}; mkdir {folder}/has-home 2>/dev/null || sleep {seconds}; {end}"}),
     "spanning-spread": (SPANNING_S, {**SPANNING, "placement": "spread"}),
     "spanning-everywhere": (SPANNING_S, {**SPANNING, "placement": "all"}),
     "spread": (0, {"concurrency": "allow", **NO_SLOT_MISSED, "placement": "spread"}),
@@ -43,12 +45,15 @@ class Jobs:
 
     def document(self, name, seconds, more):
         effects = {what: EFFECT.format(what=what, folder=self.folder) for what in ("begin", "end", "failure")}
-        command = more.get("command", "{begin}; sleep {seconds}; {end}" if seconds else "{begin}; {end}").format(seconds=seconds, **effects)
+        command = more.get("command", "{begin}; sleep {seconds}; {end}" if seconds else "{begin}; {end}").format(
+            seconds=seconds, folder=self.cluster.folder, **effects)
         return {"name": name, "schedule": EACH_SECOND, **WITH_SECRET, **more,
                 "command": f"{USE_SECRET.format(folder=self.cluster.folder)}; {command}"}
 
-    def create(self):
+    def create(self, is_old_release=False):
         for name, (seconds, more) in KINDS.items():
+            if is_old_release and name in FAILOVER_S:
+                continue
             document = self.document(name, seconds, more)
             answer = certain(lambda: self.cluster.nodes[0].request("POST", JOBS, document))
             assert answer.status == 201, answer

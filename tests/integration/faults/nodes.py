@@ -20,6 +20,7 @@ from network import ALONG, MOVED, address, run
 HERE = Path(__file__).resolve().parent
 # As in the documentation, but with a lease that is short enough for a test. Nodes write snapshots every few seconds.
 ELECTION_S, LEASE_S = 1.0, 9.0
+FAILOVER_S = {"patient": 18}  # by job; with so short a lease, the others wait for no node
 DEFAULT_LEASE_S = 30.0  # with agents: the longest that they get, so a movable run ends only 3 s before its host is given up
 PATIENCE_S = 60
 JOBS = "/api/v1/jobs"

@@ -168,7 +168,7 @@ class Test:
         self.say("formed")
         jobs, registers = Jobs(self.cluster), Clients(self.cluster, self.chosen.seed)
         documents, operators = Documents(self.cluster, self.chosen.seed), Operators(self.cluster, self.chosen.seed)
-        jobs.create()
+        jobs.create(is_old_release=bool(self.chosen.upgrade))
         rounds, calls = Rounds(self.cluster, self.chosen.seed), Calls(self.cluster, self.chosen.seed)
         rotations = Rotations(self.cluster, self.chosen.seed)
         clients = (registers, documents, operators, rounds, calls, rotations, Silences(self.cluster))

@@ -6,14 +6,19 @@ from check_starts import CUTOFF_S, LOSSES, judge
 REPEATED = ((1, "begin", 100), (2, "begin", 130))
 
 
-def verdict_of(traces, *events, node="one"):
+def verdict_of(traces, *events, node="one", job="long"):
     """Traces are (attempt, what, at) on the node "one", and events are (what, begin, end) on `node`."""
-    return judge({"effects": [{"job": "long", "execution": "run", "node": "one", "attempt": attempt, "what": what, "at": at}
+    return judge({"effects": [{"job": job, "execution": "run", "node": "one", "attempt": attempt, "what": what, "at": at}
                               for attempt, what, at in traces],
                   "events": [{"node": node, "what": what, "begin": begin, "end": end} for what, begin, end in events]})
 
 
 class Starts(unittest.TestCase):
+    def test_an_outage_within_failover_after_is_no_cause(self):
+        traces = (*REPEATED, (2, "end", 160))
+        self.assertTrue(verdict_of(traces, ("silence", 101, 101 + CUTOFF_S), job="patient").lines())
+        self.assertFalse(verdict_of(traces, ("silence", 101, 125), job="patient").lines())
+
     def test_a_restart_is_no_cause(self):
         restart = (("daemon killed", 101, 101), ("start", 102, 102), ("silence", 101, 103))
         self.assertTrue(verdict_of(REPEATED, *restart).lines())

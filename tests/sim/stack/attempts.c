@@ -51,11 +51,13 @@ static void start(struct sim *sim, struct node *node, const struct open_run *run
         return; /* seen again with the next change */
     leases_check_start(sim, node, run);
     model_start(sim, node, &run->execution, run->attempt);
+    notices_start(sim, run);
     stack->attempts[stack->attempt_count++] =
         (struct attempt){.execution = run->execution,
                          .attempt = run->attempt,
                          .is_bound = run->extras.is_bound != 0,
                          .has_lock = run->extras.locks.size > 0,
+                         .lease_extra = (uint64_t)run->extras.lease.extra_ms,
                          .started_at = sim->now,
                          .finish_at = sim->now + draw_duration(sim),
                          .outcome = draw_outcome(sim),

@@ -49,9 +49,17 @@ static uint64_t grace(const struct sim *sim)
 
 /* --- processes --- */
 
+/* When the supervisor kills the process, unless the lease is renewed. */
+static uint64_t cut_off_at(const struct site *site, const struct attempt *attempt)
+{
+    if (attempt->is_bound && attempt->lease_extra == 0)
+        return UINT64_MAX;
+    return site->lease_until + attempt->lease_extra * 1000 / (uint64_t)(1000 + site->drift_per_mille);
+}
+
 static bool is_alive(const struct sim *sim, const struct site *site, const struct attempt *attempt)
 {
-    const bool is_cut_off = !attempt->is_bound && site->lease_until <= sim->now;
+    const bool is_cut_off = cut_off_at(site, attempt) <= sim->now;
     return attempt->finish_at > sim->now && !attempt->is_given_back && !is_cut_off;
 }
 
@@ -59,9 +67,10 @@ static bool is_alive(const struct sim *sim, const struct site *site, const struc
 static void cut_off(const struct sim *sim, const struct site *site, struct attempt *attempts, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (attempts[i].is_bound || site->lease_until > sim->now || attempts[i].finish_at <= site->lease_until)
+        const uint64_t at = cut_off_at(site, &attempts[i]);
+        if (at > sim->now || attempts[i].finish_at <= at)
             continue;
-        attempts[i].finish_at = site->lease_until;
+        attempts[i].finish_at = at;
         attempts[i].outcome = RUN_LOST;
         attempts[i].retry = CHRONOS_RETRY_BY_OUTCOME;
     }
@@ -189,6 +198,10 @@ void leases_name_survivors(const struct stack *stack, struct buffer *command)
 
 void leases_draw(struct sim *sim, struct job_spec *spec)
 {
+    const bool may_wait = sim->options.leases && sim->model->level >= LEVEL_MACHINES;
+    if (may_wait && sim_below(sim, 2) == 0)
+        spec->rules.failover_after = (struct failover_after){1, (int64_t)sim_below(sim, 4 * leader_lease(sim))};
+
     if (!sim->options.leases || spec->placement == PLACEMENT_ALL || sim_below(sim, 2) == 0)
         return;
     spec->placement = PLACEMENT_ANY;

@@ -307,6 +307,7 @@ static void run_changes(struct sim *sim, const struct state_change *change)
                 "runs: one that is pinned stays on its node", NULL);
     sim_require(sim, open.attempt == run->attempt || open.attempt == run->attempt + 1, "runs: attempts count up", NULL);
     rules_open(sim, run, &open);
+    notices_open(sim, &open);
     duties_open(sim, model_job_of(sim, change->serial), run, &open);
     run->attempt = open.attempt;
     run->phase = open.phase;

@@ -47,6 +47,8 @@ static struct told_event read_event(struct sim *sim, const cJSON *item)
         event.kind--;
     if (run != NULL && event.kind == EVENT_FAILED)
         run->is_untold = false;
+    if (event.kind == EVENT_UNUSUAL)
+        notices_told(event.job, run, reason_parse(text_of(item, "reason")));
     event.run = run;
     return event;
 }
@@ -223,6 +225,7 @@ void receiver_end(struct sim *sim, struct state_view *view)
     for (const struct model_run *run = model->first_run; run != NULL; run = run->next)
         if (run->is_untold)
             sim_fail(sim, "messages: not all failures of %s were told", model_job_of(sim, run->serial)->name);
+    notices_end(sim);
 }
 
 /* What level 2 has reported counts as delivered, also if it was not. */

@@ -39,7 +39,8 @@ struct attempt {
     bool started_seen;
     bool is_given_back; /* it never started, because the node is stopping */
     bool is_bound, has_lock;
-    bool is_named; /* it began in an earlier session, and the state has not moved it to this one yet */
+    uint64_t lease_extra; /* by the clock of its machine */
+    bool is_named;        /* it began in an earlier session, and the state has not moved it to this one yet */
 };
 
 /* What a machine keeps while its node is down (leases.c). */
@@ -135,6 +136,7 @@ struct model_job {
     int64_t newest_ms;      /* the latest scheduled time of the runs that have ended */
     enum run_status result; /* of the run that ended last, if it has that time; otherwise PENDING */
     struct heard heard;
+    bool has_moved, owes_move, has_told_move; /* notices.c */
 };
 
 struct model_run {
@@ -160,6 +162,7 @@ struct model_run {
     struct model_message *message; /* NULL: it is none */
     bool was_received;             /* of a message */
     bool is_untold;                /* it failed, and a message must name it */
+    int32_t untold_repetitions;    /* notices.c */
     struct model_run *next;
 };
 
@@ -251,6 +254,12 @@ void leases_name_survivors(const struct stack *stack, struct buffer *command);
 bool leases_allow_start(struct sim *sim, struct node *node); /* false: attempts_walk is called again later */
 void leases_check_start(struct sim *sim, const struct node *node, const struct open_run *run);
 void leases_give_up(struct sim *sim, struct node *node, const struct attempt *attempt);
+
+/* --- notices.c: no move or repetition is silent; only with options.leases --- */
+void notices_open(struct sim *sim, const struct open_run *open);  /* for each change of a run */
+void notices_start(struct sim *sim, const struct open_run *open); /* a node starts its attempt */
+void notices_told(struct model_job *job, struct model_run *run, enum reason reason);
+void notices_end(struct sim *sim); /* all is quiet */
 
 /* --- stop.c --- */
 #define LAST_WITHDRAWAL "last"                     /* version in the row of the node */

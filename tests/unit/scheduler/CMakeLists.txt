@@ -33,7 +33,7 @@ target_compile_options(chronos_scheduler_fleet PRIVATE -O0 -g1 -Wno-cpp) # as th
 target_link_libraries(chronos_scheduler_fleet PRIVATE chronos_flags
   PUBLIC chronos_scheduler chronos_state_check PkgConfig::CMOCKA)
 
-foreach(test approvals hosts reports backlogs host_health host_features host_limits host_histories copies copy_histories)
+foreach(test long_leases approvals hosts reports backlogs host_health host_features host_limits host_histories copies copy_histories)
   chronos_unit_test(scheduler_${test} SOURCES test_${test}.c USES chronos_scheduler_fleet chronos_state_faults)
   add_dependencies(test_scheduler_${test} storage_lmdb storage_sqlite)
 endforeach()

@@ -6,6 +6,7 @@
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/monitoring/left_out.h"
+#include "node/api/monitoring/notices.h"
 #include "node/api/monitoring/unusual.h"
 #include "node/api/preflight/preflight.h"
 #include "node/api/problems/problems.h"
@@ -93,6 +94,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = early_warnings_append(view, &scan->reader.health, 0, out, err);
     if (status == STATUS_OK)
         status = left_out_append(view, &scan->caller.scope, out, err);
+    if (status == STATUS_OK)
+        status = notices_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
         status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)

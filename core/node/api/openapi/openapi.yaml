@@ -1949,6 +1949,7 @@ types:
     output_bytes: integer or null
     error: text or null
     warning?: text - a warning about a successful run, for example about a line in $CHRONOS_OUTPUTS
+    late_result?: text - says how a lost attempt ended, if its node reported that after the end of the run
     unusual?: text - says how a successful run differs from the job's history, such as "succeeded in 2 s, usually 50 min"
     round?: RunId - the id of the run that began its round; very old runs may lack it
     only_hosts?: list of text - the `hosts` of its trigger
@@ -2445,6 +2446,12 @@ types:
   AbsentNode:
     node_id: text
     reason: down|drained|removed|no_executor|no_key|unready
+  Notice:
+    kind: moved|repeated|late_result
+    job_name: text
+    execution_id: RunId
+    time: time
+    text: text - such as "ran on chronos-2, because chronos-1 was down"
   LeftOut:
     job_name: text
     time: time
@@ -3063,6 +3070,7 @@ types:
     approvals?: list of AskedApproval - the oldest 10
     early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
     left_out?: list 1..100 of LeftOut - jobs with placement all whose newest runs have left out a node
+    notices?: list 1..100 of Notice - each job's newest move, repeated start and late result in the last 36 hours, the newest first
     unusual?: list 0..20 of UnusualRun - the newest unusual run of each job in the last 36 hours
     deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
     worst: ProblemList - the first page of the problems, at most 10

@@ -335,5 +335,6 @@ enum status homes_forget_job(struct apply *a, uint64_t job)
 
     TRY(apply_drop(a, KEY(&homes_table, job)));
     TRY(apply_drop(a, KEY(&unfit_nodes_table, job)));
+    TRY(apply_delete_all(a, KEY(&notices_table, job)));
     return apply_drop(a, KEY(&placement_notes_table, job));
 }

@@ -2,6 +2,7 @@
 #include "state/hosts/missing.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
+#include "state/notices/notices.h"
 
 static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
 {
@@ -297,6 +298,7 @@ static enum status move_to(struct rollout *r, const struct host_row *host)
         run.attempt = before.attempt;
         run.failures = before.failures;
         run.outcome = before.outcome;
+        TRY(notice_next_host(r->a, &r->id, before.attempt, before.name));
     }
     r->row.host = host->serial;
     end_selection(r);

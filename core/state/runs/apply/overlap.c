@@ -9,12 +9,14 @@
 #include "lib/base/time_order.h"
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/notices/notices.h"
 #include "state/rounds/apply/turn.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/apply/gate.h"
 #include "state/runs/binding.h"
+#include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/runs/apply/due_order.h"
@@ -318,6 +320,8 @@ static enum status begin_started(struct apply *a, const struct job_spec *spec, s
         run->session = node->session;
         if (run->pinned || spec->node_tag_count > 0) /* spares most runs the reads */
             TRY(run_bind(a, run));
+        TRY(run_grant_lease(a, run, is_away));
+        TRY(notice_assignment(a, run));
     }
     return insert_open(a, run);
 }

@@ -3,9 +3,10 @@
 
 #include <chronos/executor.h>
 
+#include "state/notices/notices.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/runs/apply/detach.h"
-#include "state/runs/interruption.h"
+#include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/runs/warning.h"
 #include "state/health/apply/senders.h"
@@ -305,12 +306,19 @@ static enum status report_one(struct apply *a, struct run_report *report)
     struct open_run run;
     struct job_marks marks;
     enum status status = load_open(a, &report->execution, &run);
-    if (status == STATUS_NOT_FOUND || (!status && !report_fits(&run, report))) {
-        apply_void_item(a, STATUS_STALE); /* late: another attempt is running, or the run has ended */
+    if (status == STATUS_NOT_FOUND) {
+        apply_void_item(a, STATUS_STALE);
+        return ended_note_late_result(a, report);
+    }
+    TRY(status);
+
+    if (report_is_result(report) && run_awaits_result(&run, report->attempt)) {
+        run_reinstate(&run);
+    } else if (!report_fits(&run, report)) {
+        apply_void_item(a, STATUS_STALE); /* late: the run has another attempt */
         return STATUS_OK;
     }
-    if (status)
-        return status;
+
     if (report->kind == REPORT_STARTED && run.phase == PHASE_ASSIGNED)
         report_note_start(a, &run, report);
     if (report->kind == REPORT_STARTED || report->kind == REPORT_HANDLE || report->kind == REPORT_WAITING_FOR)

@@ -7,6 +7,7 @@
 #include "state/hosts/read.h"
 #include "state/nodes/maintenance.h"
 #include "state/nodes/replacement.h"
+#include "state/notices/notices.h"
 #include "state/restore/kept.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
@@ -16,7 +17,7 @@
 #include "state/runs/apply/gate.h"
 #include "state/runs/apply/unstarted.h"
 #include "state/runs/binding.h"
-#include "state/runs/interruption.h"
+#include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/trends/apply_internal.h"
@@ -331,24 +332,38 @@ static enum status session_of(struct apply *a, const char *name, uint64_t *ret)
     return or_absent(status);
 }
 
-/* Attempts that kept running while the node's process was away move to its new session. */
+/* An attempt that the node still has moves to its new session. Its report follows this entry, so one that was written
+ * off is reinstated: otherwise the leader would repeat the run first. */
+static enum status keep_attempt(struct apply *a, struct open_run *run, uint32_t attempt, uint64_t before,
+                                const struct node_row *node)
+{
+    if (strcmp(run->node, node->name) != 0)
+        return STATUS_OK;
+
+    const bool is_new_session = node->session != before && node->session != run->session;
+    if (is_new_session && run_awaits_result(run, attempt))
+        run_reinstate(run);
+    else if (!attempt_fits(run, attempt, before))
+        return STATUS_OK;
+
+    run->session = node->session;
+    return save_open(a, run);
+}
+
 static enum status keep_found(struct apply *a, struct reader found, const struct node_row *node)
 {
     uint64_t before;
-    enum status status = session_of(a, node->name, &before);
-    while (!status && found.at < found.end) {
-        struct id execution = take_id(&found);
-        uint32_t attempt = take_u32(&found);
+    TRY(session_of(a, node->name, &before));
+    while (found.at < found.end) {
+        const struct id execution = take_id(&found);
+        const uint32_t attempt = take_u32(&found);
         struct open_run run;
-        status = load_open(a, &execution, &run);
-        if (!status && attempt_fits(&run, attempt, before) && strcmp(run.node, node->name) == 0) {
-            run.session = node->session;
-            status = save_open(a, &run);
-        }
-        if (status == STATUS_NOT_FOUND) /* it has ended */
-            status = STATUS_OK;
+        const enum status status = load_open(a, &execution, &run);
+        TRY(or_absent(status));
+        if (status == STATUS_OK)
+            TRY(keep_attempt(a, &run, attempt, before, node));
     }
-    return status;
+    return STATUS_OK;
 }
 
 enum status apply_node_up(struct apply *a)
@@ -414,6 +429,9 @@ static bool may_be_on(const struct open_run *run, const struct placement_node *n
 static enum status assign(struct apply *a, struct open_run *run, struct job_marks *marks,
                           const struct placement_node *node)
 {
+    if (run_awaits_result(run, run->attempt)) /* until now, a late result could have prevented the repetition */
+        TRY(notice_repetition(a, run, run->reason == REASON_NODE_RESTART ? run->reason : REASON_NODE_LOSS, false));
+
     bool waited = run->phase == PHASE_WAITING;
     /* Until it starts: the overlap policy needs this reason. */
     run_move(run, PHASE_ASSIGNED, waited && has_rule(a, RULE_LATE_TIMES_WAIT) ? REASON_WAITING : REASON_NONE);
@@ -428,6 +446,8 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
         memcpy(run->node, node->name, sizeof run->node);
         run->session = node->session;
         TRY(run_bind(a, run));
+        TRY(run_grant_lease(a, run, is_away));
+        TRY(notice_assignment(a, run));
     }
     enum status status = run->extras.on_hosts ? rollout_begin(a, run, false) : save_open(a, run);
     if (status || !waited)
@@ -595,7 +615,9 @@ enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks
         run->takeovers++;
         TRY(free_locks(a, run));
         TRY(save_open(a, run));
-        return note_interruption(a, run, reason);
+        if (run_awaits_result(run, run->attempt))
+            return run_await_result(a, run);
+        return notice_repetition(a, run, reason, report != NULL);
     }
     struct run_end end = plain_end(a, cancelled ? RUN_CANCELLED : RUN_LOST, cancelled ? run->cancel : reason);
     if (report != NULL && has_rule(a, RULE_LOST_OUTPUT)) {
@@ -627,6 +649,7 @@ static enum status close_under_way(struct apply *a, const struct close_attempt *
     memcpy(record.node, run->node, sizeof record.node);
     memcpy(record.error, text, strlen(text));
     open_run_add_attempt(run, &record);
+    run_write_off(a, run);
     status = reason == REASON_NODE_LOSS ? suspect_loss(a, run, marks) : STATUS_OK;
     return status ? status : lose_attempt(a, run, marks, reason, reason == REASON_NODE_LOSS, NULL);
 }

@@ -97,6 +97,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
         watched_look_at(s, watched_find(s, run->serial), INT64_MIN);
     wait_follow_row(run, &open);
     run->is_bound = open.extras.is_bound != 0;
+    run->lease = open.extras.lease;
     run->node = (int8_t)(open.node[0] == '\0' ? -1 : node_find(s, open.node));
     run->last_node = run->node;
     if (run->is_detached && !run->pinned)

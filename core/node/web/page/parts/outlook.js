@@ -50,6 +50,16 @@ export const LeftOut = ({jobs, now}) =>
     ),
   );
 
+export const Notices = ({notices, now}) =>
+  h("section", {className: "within"},
+    h("h2", null, "Moved or interrupted"),
+    h("ul", {className: "lines"},
+      notices.map(({kind, job_name: name, execution_id: run, text, time}) =>
+        h("li", {key: kind + run}, h(Mark, {of: "unusual"}), h("a", {href: `#/runs/${run}`}, name), h("span", null, text, h("span", {className: "quiet"}, `, ${when(Date.parse(time), now)}`))),
+      ),
+    ),
+  );
+
 const SHOWN = 5; // unusual runs
 
 export const Unusual = ({runs, now}) =>

@@ -144,6 +144,7 @@ export function Run({name: id, query, now}) {
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),
     run.placement_note && h("p", {className: "notice"}, h(Mark, {of: "unusual"}), `The job ${run.placement_note}.`),
+    run.late_result && h("p", {className: "notice"}, h(Mark, {of: "unusual"}), `An attempt counts as lost, but ${run.late_result}.`),
     run.warning && h("p", {className: "notice"}, h("strong", null, "Warning: "), run.warning),
     h(DeadlineNotice, {of: run, now}),
     kind(run) === "bad" && run.output && h(LastLines, {text: run.output}),

@@ -1,0 +1,108 @@
+/* The result of a command that arrives after the leader has written its attempt off (state/runs/leases.h). */
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/invariant.h"
+#include "lib/base/json_get.h"
+#include "state/homes/homes.h"
+#include "state/jobs/selection.h"
+#include "state/notices/notices.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/runs/leases.h"
+
+#define LATE_RESULT "late_result"
+
+/* --- an open run --- */
+
+void run_write_off(const struct apply *a, struct open_run *run)
+{
+    if (has_rule(a, RULE_LONG_LEASES) && executor_uses_node_files(run->executor))
+        run->extras.lease.standing = LEASE_WRITTEN_OFF;
+}
+
+enum status run_await_result(struct apply *a, struct open_run *run)
+{
+    const bool has_no_other_node = run->extras.is_bound && run->reason == REASON_NODE_LOSS;
+    if (!has_no_other_node || run->extras.is_warned)
+        return STATUS_OK;
+
+    char why[ERROR_TEXT_SIZE];
+    (void)snprintf(why, sizeof why,
+                   "node %s was lost during the run, so its result is unknown; start that node, or move the job",
+                   run->node);
+    return note_slow_run(a, run, &(struct slow_cause){a->wall_ms, REASON_NODE_LOSS, why});
+}
+
+bool run_awaits_result(const struct open_run *run, uint32_t attempt)
+{
+    const bool is_written_off = run->extras.lease.standing == LEASE_WRITTEN_OFF && run->attempt == attempt;
+    return is_written_off && run->phase == PHASE_READY;
+}
+
+void run_reinstate(struct open_run *run)
+{
+    invariant(run->history_count > 0 && run->takeovers > 0);
+    run->history_count--;
+    run->takeovers--;
+
+    run_move(run, run->attempt_started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED, REASON_NONE);
+    run->extras.lease = (struct run_lease){.standing = LEASE_REINSTATED};
+    run->extras.is_bound = 0; /* If the node is lost again, nothing runs there. */
+    run->extras.wait.node = NO_BYTES;
+    run->extras.wait.until_ms = 0;
+}
+
+bool report_is_result(const struct run_report *report)
+{
+    const bool is_interrupted = report->outcome == RUN_CANCELLED || report->outcome == RUN_LOST;
+    return report->kind == REPORT_FINISHED && !is_interrupted;
+}
+
+/* --- an ended run --- */
+
+static enum status find_if_lost(struct apply *a, const struct execution_row *run, uint32_t number, bool *ret)
+{
+    auto_json cJSON *record = NULL;
+    TRY(document_parse_members(run->json, (const char *const[]){"attempts", NULL}, &record, a->err));
+
+    *ret = false;
+    const cJSON *attempt;
+    cJSON_ArrayForEach(attempt, json_get(record, "attempts"))
+        if (json_get_int(attempt, "attempt", 0) == number)
+            *ret = json_has_string(attempt, "outcome", run_status_name(RUN_LOST));
+    return STATUS_OK;
+}
+
+enum status ended_note_late_result(struct apply *a, const struct run_report *report)
+{
+    const bool is_of_command = report_is_result(report) && report->exit_code >= 0;
+    if (!has_rule(a, RULE_LONG_LEASES) || !is_of_command)
+        return STATUS_OK;
+
+    const struct row_key *key = KEY(&executions_table, &report->execution);
+    struct bytes stored;
+    const enum status status = row_get_bytes(&a->view, key, &stored, a->err);
+    if (status)
+        return or_absent(status);
+
+    struct execution_row run;
+    TRY(row_decode_at(key, stored, &run, a->err));
+    bool was_lost = false;
+    TRY(find_if_lost(a, &run, report->attempt, &was_lost));
+    if (!was_lost || document_member(run.json, LATE_RESULT).size > 0)
+        return STATUS_OK;
+
+    char note[ERROR_TEXT_SIZE];
+    (void)snprintf(note, sizeof note, "its node reported later that attempt %u had %s (exit code %d)", report->attempt,
+                   report->outcome == RUN_SUCCESS ? "succeeded" : "failed", report->exit_code);
+    auto_buffer struct buffer json = {.limit = run.json.size + 2 * sizeof note};
+    buffer_append(&json, run.json.data, run.json.size - 1); /* without the closing brace */
+    buffer_appendf(&json, ",\"" LATE_RESULT "\":\"%s\"}", note);
+    if (json.failed)
+        return apply_buffer_failed(a, &json, "an execution's text");
+
+    run.json = buffer_bytes(&json);
+    TRY(apply_put(a, key, &run));
+    a->state->work.executions_bytes += apply_written(a).size - stored.size;
+    return run.status == RUN_LOST ? notice_late_result(a, run.serial, &report->execution, note) : STATUS_OK;
+}
