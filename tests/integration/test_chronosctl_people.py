@@ -77,6 +77,16 @@ class People(CtlCase):
             for words in ["list"], ["get", run["id"]]:
                 self.assertRegex(self.seen("-s", server.url, "run", *words), r"日本語\\x1b\[2J.*one\\ntwo\\x1b")
 
+    def test_no_remark_about_a_run_is_lost(self):
+        waiting = {"status": "pending", "reason": "node_absent", "awaited_node": "db", "waiting_for": "for db until 04:05 REMARK"}
+        ended = [{"status": "failed", "error": "long " * 60, field: "REMARK"} for field in ("warning", "unusual", "placement_note", "late_result")]
+        for fields in waiting, *ended:
+            run = {"id": "exec_" + "0" * 25 + "1", "job_name": "a", **fields}
+            listed, one = json.dumps({"executions": [run]}).encode(), json.dumps(run).encode()
+            with Receiver(lambda path, nth, listed=listed, one=one: (200, {}, one if "exec_" in path else listed)) as server:
+                for words in ["list"], ["get", run["id"]]:
+                    self.assertIn("REMARK", self.seen("-s", server.url, "run", *words))
+
     def test_a_wait_shows_the_output_before_the_end_and_each_attempt(self):
         gate = self.node.work / "gate"
         self.node.create(name="sync", schedule="@manually", command=f"printf begun; until [ -e {gate} ]; do sleep 0.05; done; exit 3",

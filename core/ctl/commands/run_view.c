@@ -31,6 +31,7 @@ static void append_remarks(const cJSON *run, struct buffer *text)
     add_fact(text, "unusual: ", json_get_string(run, "unusual"));
     add_fact(text, "warning: ", json_get_string(run, "warning"));
     add_fact(text, "", json_get_string(run, "placement_note"));
+    add_fact(text, "", json_get_string(run, "late_result"));
     add_fact(text, "behind run ", people_short_id(json_get_string(run, "waits_behind")));
     if (json_has_string(deadline, "state", "missed"))
         add_fact(text, "", "deadline missed");
@@ -249,9 +250,11 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
 
 bool run_view_covers(const char *member)
 {
-    static const char *const covered[] = {"id",           "job_name",    "scheduled_time", "started_at",  "status",
-                                          "reason",       "node_id",     "error",          "unusual",     "warning",
-                                          "completed_at", "duration_ms", "placement_note", "output_bytes"};
+    static const char *const covered[] = {
+        "id",           "job_name",    "scheduled_time", "started_at",   "status",
+        "reason",       "node_id",     "error",          "unusual",      "warning",
+        "completed_at", "duration_ms", "placement_note", "output_bytes", "late_result",
+        "awaited_node", "waits_until"};
     for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
         if (strcmp(member, covered[i]) == 0)
             return true;
