@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|everyday|leaving_cron|ansible]`, as root. The last line is "N passed, N failed".
+# Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short|same|upgrade|survival|everyday|leaving_cron|patch_day|ansible]`, as root. The last line is "N passed, N failed".
 #
 #   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
@@ -7,6 +7,7 @@
 #   survival only commands that outlive restarts and upgrades, in clean roots of Debian 12 and 13; $ROOTS keeps these roots
 #   everyday only everyday cron jobs and the service for commands outside the sandbox, in the same roots
 #   leaving_cron only the guide from cron to Chronos and back, in the root of Debian 12
+#   patch_day only reboots of three nodes over the due times of those jobs, on Debian 12
 #   ansible only the Ansible role, with each of $ansible_versions
 #   (none)  all of these, and: the same build twice, rpms, the Ansible role, an upgrade from an earlier commit with its data
 #
@@ -219,6 +220,10 @@ if [ "$mode" = everyday ]; then
 fi
 if [ "$mode" = leaving_cron ]; then
     check "from cron and back" on_server bookworm leaving_cron.py
+    finish
+fi
+if [ "$mode" = patch_day ]; then
+    check "patch day" on_server bookworm patch_day.py
     finish
 fi
 if [ "$mode" = ansible ]; then

@@ -27,6 +27,8 @@ class Guest(threading.Thread):
         super().__init__(name=name, daemon=True)
         self.folder, self.returns, self.downs, self.process = work / name, True, [], None
         self.root = self.folder / "root"
+        self.has_power = threading.Event()  # clear it to keep the guest off after its next reboot
+        self.has_power.set()
         self.cgroups = [parent / f"{work.name}-{name}" for parent in own_cgroups()]
         for part in ("root", "upper", "work"):
             (self.folder / part).mkdir(parents=True)
@@ -55,6 +57,7 @@ class Guest(threading.Thread):
             if code != REBOOTS:
                 return
             time.sleep(2)  # its firmware
+            self.has_power.wait()
 
     def has_booted(self):
         children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split() if self.process else []
@@ -71,6 +74,7 @@ class Guest(threading.Thread):
 
     def close(self):
         self.returns = False
+        self.has_power.set()
         while self.is_alive():
             self.process.terminate()
             self.join(1)

@@ -175,6 +175,10 @@ part_everyday() { # 23 everyday cron jobs on one installed node and on three, an
     counted sh packaging/tests/run.sh everyday
 }
 
+part_patch_day() { # three installed nodes with the everyday jobs: each reboots over a due time, and then one stays off
+    counted sh packaging/tests/run.sh patch_day
+}
+
 part_upgrade_older() { # one node from the packages of 0.3.0, of 0.4.0, and of 0.5.0
     counted env CHRONOS_TEST_RELEASED=5e015ff sh packaging/tests/run.sh upgrade
     counted env CHRONOS_TEST_RELEASED=9f311b7 sh packaging/tests/run.sh upgrade

@@ -1,0 +1,164 @@
+"""Three installed nodes with default settings reboot over the due times of their nightly jobs: `sh tests/run.sh long patch_day`, as root.
+
+The waits have their real length, so each test takes about ten minutes."""
+import re
+import subprocess
+import time
+
+import everyday_jobs
+from everyday_jobs import JOBS, USERS
+from guests import main
+from harness import instant, wait_for
+from installed import InstalledCase
+
+MESSAGES = "/var/lib/chronos-jobs/messages"
+TICKS = "/var/lib/chronos-jobs/ticks"
+FAILOVER_AFTER_S = 300
+PREPARATION_S = 30  # to edit the schedules, to drain, and to shut down
+ADDRESS_UNIT = """[Unit]
+Before=network.target
+Wants=network.target
+[Service]
+Type=oneshot
+ExecStart=sh -c 'ip address add 10.0.0.{number}/24 dev host0; ip link set host0 up'
+"""
+
+
+def wait_until(moment):
+    wait_for(lambda: time.time() >= moment, "the time", 2 * FAILOVER_AFTER_S)
+
+
+class PatchDay(InstalledCase):
+    def setUp(self):
+        super().setUp()
+        self.servers = [self.add_server(name, number) for number, name in enumerate(("alder", "birch", "cedar"), 1)]
+        first = self.servers[0]
+        self.join(first, self.servers[1:])
+        self.node_of = {server: server.ask("cluster status")["node_id"] for server in self.servers}
+        first.shell(f"chronosctl notifier set ops --command 'echo \"$(tr \"\\n\" \" \")\" >>{MESSAGES}'")
+
+    def add_server(self, name, number):
+        server = self.add_node(name, number)
+        everyday_jobs.prepare(server)
+        server.path("/etc/systemd/system/address.service").write_text(ADDRESS_UNIT.format(number=number))
+        server.shell("echo Wants=address.service multi-user.target >>/etc/systemd/system/guest.target")
+        server.shell(f"sudo chronos-setup allow-user {' '.join(USERS)}")
+        return server
+
+    def others(self, server):
+        return [other for other in self.servers if other is not server]
+
+    def create_jobs(self, server):
+        """They have no placement. Returns them by name."""
+        jobs = {f"{job.name}-{server.name}": job for job in JOBS}
+        for name, job in jobs.items():
+            server.create(name, job.command, f"--user {job.user}" if job.user else "")
+        return jobs
+
+    def make_due(self, server, names):
+        """Undoes all earlier work, gives the jobs a nightly schedule, and returns its next time."""
+        for each in self.servers:
+            everyday_jobs.undo(each)
+        due = int(time.time()) + PREPARATION_S
+        schedule = time.strftime("%-S %-M %-H * * *", time.gmtime(due))
+        server.shell("\n".join(f"chronosctl job update {name} --schedule '{schedule}' --timezone UTC" for name in names))
+        return due
+
+    def shut_down(self, server, due):
+        downs = len(server.downs)
+        server.has_power.clear()
+        server.shell("systemd-run --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot")
+        wait_for(lambda: len(server.downs) > downs, f"{server.name} to shut down")
+        self.assertLess(server.downs[-1], due)
+
+    def boot(self, server):
+        before = server.process
+        server.has_power.set()
+        wait_for(lambda: server.process is not before and server.has_booted(), f"{server.name} to boot")
+        server.await_ready()
+
+    def lines(self, file):
+        return [line for server in self.servers if server.path(file).exists() for line in server.path(file).read_text().splitlines()]
+
+    def run_at(self, asked, name, due):
+        run, = (run for run in asked.runs(name) if instant(run["scheduled_at"]) == due)
+        return asked.ask(f"run get {run['id']}")
+
+    def check_work(self, name, job, due, workers):
+        """The job has done its work once, on one of these servers. Returns the run."""
+        asked = workers[0]
+        asked.ended(name)
+        run = self.run_at(asked, name, due)
+        output = asked.shell(f"chronosctl run output {run['id']} 2>/dev/null")
+        self.assertTrue(run["status"] == "success" or job.may_fail, (run, output))
+        self.assertEqual(len(run["attempts"]), 1, run)
+
+        by_node = {self.node_of[worker]: worker for worker in workers}
+        self.assertIn(run["node_id"], by_node, run)
+        wait_for(lambda: job.is_done(by_node[run["node_id"]], output), f"the effect of {name}, which printed: {output}")
+        return run
+
+    def reboot_over_a_due_time(self, server, jobs, off_s, drains):
+        node = self.node_of[server]
+        earlier = set(self.lines(MESSAGES))
+        due = self.make_due(server, jobs)
+        if drains:
+            server.shell(f"chronosctl node drain {node} --wait")
+        self.shut_down(server, due)
+        wait_until(server.downs[-1] + off_s)
+        self.boot(server)
+        if drains:
+            server.shell(f"chronosctl node drain {node} --undo")
+
+        for name, job in jobs.items():
+            self.check_work(name, job, due, [server])
+            self.assertEqual([other.name for other in self.others(server) if job.is_done(other, "")], [], name)
+
+        allowed = [name for name, job in jobs.items() if job.may_fail]
+        if not drains:
+            allowed += [f"{node} is down", f"{node} is back"]
+        for message in set(self.lines(MESSAGES)) - earlier:
+            self.assertRegex(message, "|".join(allowed))
+
+    def test_each_machine_reboots(self):
+        for server, off_s in zip(self.servers, (45, 45, 200)):
+            jobs = self.create_jobs(server)
+            self.reboot_over_a_due_time(server, jobs, 45, drains=True)
+            self.reboot_over_a_due_time(server, jobs, off_s, drains=False)
+
+    def test_the_leader_stays_off(self):
+        leader = self.servers[0].ask("cluster status")["leader"]
+        lost, = (server for server in self.servers if self.node_of[server] == leader)
+        others = self.others(lost)
+        jobs = self.create_jobs(lost)
+        lost.shell("cp /opt/app/sync.sh /opt/app/only-here.sh")
+        lost.create("only-here", "/opt/app/only-here.sh")
+        lost.create("is-pinned", "df", f"--node {leader}")
+        lost.shell(f"chronosctl job create --name tick --schedule '*/2 * * * * *' --command 'date +%s.%N >>{TICKS}'")
+        lost.wait_until(f"test -s {TICKS} && chronosctl cluster status | grep only-here")
+        names = {*jobs, "only-here", "is-pinned"}
+        named = names & set(re.findall(r"[\w-]+", lost.shell("chronosctl cluster status")))
+
+        due = self.make_due(lost, names)
+        subprocess.run(["ip", "link", "set", f"vb-{lost.name}", "down"], check=True)  # it says no goodbye
+        lost_at = time.time()
+        self.shut_down(lost, due)
+        wait_until(lost_at + FAILOVER_AFTER_S)
+        ticks = sorted(map(float, self.lines(TICKS)))
+        self.assertLess(min(tick for tick in ticks if tick > lost_at + 1) - lost_at, 5)
+        self.assertGreater(ticks[-1], time.time() - 5)
+
+        for name, job in jobs.items():
+            run = self.check_work(name, job, due, others)
+            self.assertGreater(instant(run["started_at"]), lost_at + FAILOVER_AFTER_S - 2, run)
+        self.assertEqual({name for name in names if self.run_at(others[0], name, due)["status"] == "pending"}, named)
+        wait_for(lambda: all(name in " ".join(self.lines(MESSAGES)) for name in jobs), "a message that names the jobs", 120)
+
+        self.boot(lost)
+        for name in named:
+            run = lost.ended(name)
+            self.assertEqual((run["status"], run["node_id"]), ("success", leader))
+
+
+if __name__ == "__main__":
+    main()
