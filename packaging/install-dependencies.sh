@@ -6,6 +6,7 @@
 #   package          to build its packages
 #   service          the same, for install-service.sh
 #   release          to run release.sh
+#   publish          to run release/publish.sh, and nothing else
 #   test             to run `tests/run.sh`
 #   ci-build         to build with sanitizers, in addition
 #   ci               to run `tests/run.sh ci`; also gets a few tools from PyPI and npm
@@ -188,10 +189,10 @@ test) groups="compile optional run test" ;;
 ci) groups="compile web optional run test ci-build ci" ;;
 package-test) groups="compile web optional run package package-test" ;;
 ci-build) groups="compile web ci-build" ;;
-ansible-test | pam-test | selinux-test | long | coverage) groups=$what ;;
+ansible-test | pam-test | selinux-test | long | coverage | publish) groups=$what ;;
 bench) groups="compile web optional run bench" ;;
 *)
-    echo "usage: $0 [build|quickstart|package|service|release|test|ci-build|ci|package-test|ansible-test|pam-test|selinux-test|long|coverage|bench]" >&2
+    echo "usage: $0 [build|quickstart|package|service|release|publish|test|ci-build|ci|package-test|ansible-test|pam-test|selinux-test|long|coverage|bench]" >&2
     exit 2
     ;;
 esac

@@ -8,6 +8,7 @@ umask 022
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 
 version=@VERSION@
+published='@URL@' # empty unless the release was built for an address
 checksums='
 @CHECKSUMS@
 '
@@ -29,7 +30,8 @@ Installs Chronos $version and its service, or upgrades to it. Run it as root.
   agent      only the agent, for a machine that runs jobs
   uninstall  gives crontabs and adopted lines back to cron, then removes programs and services
 
-  --from           where the archives are (default: \$CHRONOS_INSTALL_FROM, or the folder of this script)
+  --from           where the archives are (default: \$CHRONOS_INSTALL_FROM, or the folder of this script${published:+,
+                   or $published})
   --prefix         where the programs go (default: /usr/local); the configuration is always in $etc
   --all-executors  installs more executors than shell, from the node's archive; upgrades keep them
   --join           joins a cluster with a token of \`chronosctl host token create\`
@@ -78,6 +80,12 @@ choose_archive() {
     archive=chronos-$version-linux-$architecture
     ! installed_files | grep -q '/executor_http\.so$' || all_executors=1
     [ "$role" = node ] || [ "$all_executors" ] || archive=chronos-agent-$version-linux-$architecture
+}
+
+choose_source() {
+    [ -z "$from" ] || return 0
+    from=$(dirname "$0")
+    [ -e "$from/$archive.tar.gz" ] || from=${published:-$from}
 }
 
 # The checksum proves the file, so the certificate of the server does not matter.
@@ -313,6 +321,7 @@ install_release() {
     esac
     grep -qsxF "version=$version" "$0" || refuse "save this script as a file, and run that"
     choose_archive
+    choose_source
     unpack
     lay_out
     refuse_foreign_files
@@ -368,7 +377,7 @@ purge() {
 
 # --- arguments ---
 
-role=${1:-} from=${CHRONOS_INSTALL_FROM:-$(dirname "$0")} prefix="" token="" all_executors="" purges="" old_role="" old_prefix=""
+role=${1:-} from=${CHRONOS_INSTALL_FROM:-} prefix="" token="" all_executors="" purges="" old_role="" old_prefix=""
 case $role in
 node | agent | uninstall) shift ;;
 -h | --help) usage && exit ;;

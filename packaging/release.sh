@@ -9,6 +9,9 @@
 #   --out         default: build-release
 #   --key         a key of gpg, which signs SHA256SUMS
 #   --from-build  packs an existing build, for tests: these archives need the libraries of this machine
+#
+#   $RELEASE_URL and $RELEASE_IMAGE say where the files and the image will be published, for install.sh and the chart.
+#   The part checksums builds nothing; use it after you have added rpms from another system to the folder.
 set -eu
 umask 022
 export LC_ALL=C TZ=UTC
@@ -60,6 +63,8 @@ archive_folder() { # PARENT NAME FILE
 make_chart() {
     rm -rf "$work/chart" && mkdir "$work/chart"
     cp -RL "$source/packaging/helm" "$work/chart/chronos"
+    [ -z "${RELEASE_IMAGE:-}" ] ||
+        sed -i "/^  # Build it from/d; s|^  repository: chronos$|  repository: $RELEASE_IMAGE|" "$work/chart/chronos/values.yaml"
     archive_folder "$work/chart" chronos "chronos-$version.tgz"
 }
 
@@ -73,7 +78,8 @@ make_site() {
 write_installer() {
     sums=$(cd "$out" && find . -name "chronos*-$version-linux-*.tar.gz" -printf '%P\n' | sort | xargs -r sha256sum)
     [ -n "$sums" ] || return 0
-    sums=$sums awk '$0 == "@CHECKSUMS@" {$0 = ENVIRON["sums"]} {print}' "$source/packaging/install.sh" | sed "s/@VERSION@/$version/g" >"$out/install.sh"
+    sums=$sums awk '$0 == "@CHECKSUMS@" {$0 = ENVIRON["sums"]} {print}' "$source/packaging/install.sh" |
+        sed "s/@VERSION@/$version/g; s|@URL@|${RELEASE_URL:-}|" >"$out/install.sh"
     chmod +x "$out/install.sh"
 }
 
@@ -95,13 +101,16 @@ while [ $# -gt 0 ]; do
         esac
         shift
         ;;
-    amd64 | arm64 | deb | rpm | image | chart | site) parts="$parts $1" ;;
+    amd64 | arm64 | deb | rpm | image | chart | site | checksums) parts="$parts $1" ;;
     layer) parts="$parts $native" ;;
     -h | --help) sed -n 's/^#   //p' "$0" && exit ;;
     *) fail "unknown argument $1; see --help" 2 ;;
     esac
     shift
 done
+case ${RELEASE_URL:-}${RELEASE_IMAGE:-} in
+*[!A-Za-z0-9:/._~%-]*) fail "RELEASE_URL and RELEASE_IMAGE can contain only letters, digits and : / . _ ~ % -" 2 ;;
+esac
 [ -z "$build" ] || [ -z "$parts" ] || fail "--from-build takes no part" 2
 [ -z "$build" ] || [ -x "$build/bin/chronos" ] || fail "$build is no build of Chronos: it lacks bin/chronos"
 [ -z "$key" ] || gpg --batch --list-secret-keys -- "$key" >/dev/null 2>&1 || fail "gpg has no secret key $key"

@@ -9,6 +9,7 @@
 #   published   packages, chart, site, checksums and signature
 #   rpms        after published: rpm.sh with its rpms
 #   image       the image under Docker
+#   publishing  the scripts of the release workflow, against a local registry and web server
 #
 # $RELEASES: a folder that keeps the builds, so that a later run continues in them. The last line is "N passed, N failed".
 # shellcheck disable=SC2317 # the checks are called by name
@@ -77,6 +78,13 @@ check_published() (
 check_rpms() { sh packaging/install-dependencies.sh package-test && PACKAGES=$out sh packaging/tests/rpm.sh; }
 
 check_image() { release first image && python3 -B tests/docker/image.py "$out"; }
+
+check_publishing() (
+    version=$(sed -n 's/^version: //p' packaging/helm/Chart.yaml)
+    export RELEASE_URL="http://github.localhost/Example/Chronos/releases/download/v$version" RELEASE_IMAGE=127.0.0.1:5000/example/chronos
+    sh packaging/install-dependencies.sh publish && sh tests/docker/install.sh && release first amd64 image chart &&
+        RELEASE_FOLDER=$out python3 -B tests/integration/publishing.py
+)
 
 passed=0 failed=0
 for name; do

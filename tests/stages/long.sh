@@ -215,6 +215,10 @@ part_archives_arm64() { # the archives for arm64 on old systems, under qemu
     counted sh packaging/tests/release.sh arm64
 }
 
+part_publishing() { # the scripts of the release workflow, against a local registry and web server
+    counted sh packaging/tests/release.sh publishing
+}
+
 part_published() { # the other files of a release and its signature; its rpms under systemd, and its image under Docker
     counted sh packaging/tests/release.sh published rpms image
 }
