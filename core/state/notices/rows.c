@@ -12,7 +12,7 @@ static const struct member_field notice_fields[] = {
 const struct row_table notices_table = {
     .name = "notices",
     .store = STATE_COPIES,
-    .key = {KEY_KIND(197), KEY_U64, KEY_U32},
+    .key = {KEY_KIND(188), KEY_U64, KEY_U32},
     ROW_FIELDS(notice, notice_fields),
     .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, and NOTICE_KIND_COUNT for each job", &sched_table},
     .needs = {&sched_table, {0}, NULL},

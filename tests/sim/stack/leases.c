@@ -198,10 +198,6 @@ void leases_name_survivors(const struct stack *stack, struct buffer *command)
 
 void leases_draw(struct sim *sim, struct job_spec *spec)
 {
-    const bool may_wait = sim->options.leases && sim->model->level >= LEVEL_MACHINES;
-    if (may_wait && sim_below(sim, 2) == 0)
-        spec->rules.failover_after = (struct failover_after){1, (int64_t)sim_below(sim, 4 * leader_lease(sim))};
-
     if (!sim->options.leases || spec->placement == PLACEMENT_ALL || sim_below(sim, 2) == 0)
         return;
     spec->placement = PLACEMENT_ANY;
