@@ -47,7 +47,9 @@ def make_bases(place):
         chroot old /bin/busybox --install -s /bin
         mkdir -p apt/archives/partial old/etc
         printf 'passwd: compat sss\\ngroup: compat sss\\nhosts: files dns myhostname\\n' >old/etc/nsswitch.conf
-        debian_apt "$PWD/apt" install --download-only --no-install-recommends base-files libc-bin dash coreutils grep debianutils libjemalloc2
+        touch apt/status  # apt puts its lock beside this file
+        debian_apt "$PWD/apt" -o "Dir::State::status=$PWD/apt/status" install --download-only --no-install-recommends \
+            base-files libc-bin dash coreutils grep debianutils libjemalloc2
         for package in apt/archives/*.deb; do dpkg -x "$package" debian; done
         cp debian/usr/share/libc-bin/nsswitch.conf debian/etc
         rm -r debian/usr/share debian/usr/lib/*/gconv
