@@ -216,6 +216,9 @@ static void limit_layout(struct invocation *invocation, bool has_format)
         complain_for_people(false);
     if (is_plain || arguments_has(arguments, "wide"))
         invocation->for_people = false;
+
+    /* Both streams can have distances. */
+    show_relative_for_people(invocation->for_people && complain_is_for_people());
 }
 
 static int run(struct invocation *invocation)

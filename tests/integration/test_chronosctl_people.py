@@ -2,9 +2,11 @@
 # ctest: once
 import json
 import os
+import random
 import re
 import subprocess
 import unittest
+from datetime import datetime, timedelta, timezone
 
 from ctl import CTL, DONE, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
 from harness import Receiver, wait_for
@@ -49,6 +51,7 @@ class People(CtlCase):
         self.assertRegex(self.seen("status"), "Paused: +backup, ")
         self.follow(self.seen("status"))
         self.seen("job", "pause", "backup", "--for", "2h")
+        self.assertRegex(self.seen("job", "get", "backup"), r"\n  Pause ends +.* Europe/Berlin, in ")
         self.assertIn("Resumed backup\n", self.seen("job", "resume", "backup"))
 
     def test_long_names_wide_characters_and_control_characters(self):
@@ -99,6 +102,72 @@ class People(CtlCase):
 
         self.seen("job", "update", "sync", "--command", "echo mended")
         self.assertRegex(self.seen("retry", "sync", "--wait"), r"\nStarted sync .*\nmended\nSucceeded after \S+\n$")
+
+    def test_the_sentences_of_the_node_have_the_same_times(self):
+        own, time = "due 2027-01-02 03:00:00 UTC", rf"{DAY} [\d:]+ Asia/Tokyo, (just now|\w+ ago)"
+        self.node.create(name="a", schedule="@yearly", timezone="Asia/Tokyo", command=f"echo {own}; exit 1")
+        self.assertIn(own, self.seen("job", "trigger", "a", "--wait", code=RUN_FAILED))
+        self.assertRegex(self.seen("job", "get", "a"), rf"(?s)echo {own}.*problem id: prob_.*output\| {own}")
+        self.assertRegex(self.out("status"), r"a \(due [\d-]+ [\d:]+ UTC\): failed")
+        self.assertRegex(self.seen("job", "explain", "a", "2020-01-01 00:00"), f"created {time}")
+        for command in "status", "problem list", "problem get a", "job get a", "retry a --dry-run", "job delete a":
+            with self.subTest(command):
+                self.assertRegex(" ".join(self.seen(*command.split()).split()), rf"a \(due {time}\)")
+
+    def answered(self, body, *words):
+        """The layout for people of a prepared response, in one line."""
+        with Receiver(lambda path, nth: (200, {}, json.dumps(body).encode())) as server:
+            return " ".join(self.out(*words, server=server.url, environment={"CHRONOSCTL_LAYOUT": "people"}).split())
+
+    def test_quotations_advice_and_broken_times_stay(self):
+        time, rng = "2020-01-02T03:00:00.000Z", random.Random(1)
+        kept = [f'got "at {time}"', f"see chronosctl job explain a {time}", f"add --since {time}", f"failed: at {time}", f"day={time}",
+                f"x='a {time}'", "at 2020-13-02T03:00:00.000Z", "at 2020-01-02 03:00", *(time[:size] for size in range(1, len(time)))]
+        kept += [time[:at] + rng.choice("x%'( é") + time[at + 1:] + "!" for at in rng.choices(range(len(time)), k=100)]
+        problems = [{"job_name": "a", "subject": "a", "cause": f"since {time}; {text}"} for text in kept]
+        said = self.answered({"timezone": "Asia/Tokyo", "problems": problems}, "problem", "list")
+        self.assertEqual(re.split(r" ?a: since 2020-01-02 12:00 Asia/Tokyo, \d+d ago; ", said)[1:], [text.strip() for text in kept])
+        self.assertIn(time, self.answered({"problems": [{"cause": f"no row at {time}", "health": "failing"}]}, "problem", "list"))
+
+    def test_a_name_on_its_own_line_leaves_its_room_to_the_result(self):
+        runs = [{"id": "exec_" + "0" * 25 + "1", "job_name": name, "status": "failed", "exit_code": 127, "trigger": "dependency",
+                 "scheduled_time": "2020-01-01T00:00:00.000Z", "duration_ms": 930} for name in (LONG, "a")]
+        self.assertIn("a failed: exit code 127 2020", self.answered({"executions": runs}, "run", "list"))
+
+    def test_distances_waits_and_missed_times(self):
+        def after(minutes):
+            return (datetime.now(timezone.utc) + timedelta(minutes=minutes)).strftime("%FT%T.000Z")
+
+        jobs = [{"name": "a", "next_run": after(minutes)} for minutes in (1.99, 90, 119.99, 39 * 60, 4 * 1440 - 1)]
+        self.assertEqual(re.findall(r"in (\w+)", self.answered({"jobs": jobs}, "job", "list")), ["2m", "1h30m", "2h", "1d15h", "4d"])
+
+        run = {"id": "exec_" + "0" * 25 + "1", "job_name": "a", "status": "pending", "reason": "node_absent", "awaited_node": "db",
+               "waiting_for": f"until {after(5)} for db", "timezone": "Asia/Tokyo"}
+        said = self.answered(run, "run", "get", run["id"])
+        self.assertRegex(said, rf"waits until {DAY} [\d:]+ Asia/Tokyo, in 5m, for db")
+        self.assertNotIn(".000Z", said + self.answered({"executions": [run]}, "run", "list"))
+        counts = {"open_runs": {"waiting": 2, "with_reason": 1, "reason": "node_absent"}}
+        self.assertIn("2 waiting; 1 of them waits for its node", self.answered({"counts": counts}, "status"))
+
+        job = {"name": "a", "recent_skips": {"skipped": 1, "runs": 2, "reason": "overlap"}}
+        self.assertIn("1 of the last 2 runs. The main reason: Another run", self.answered(job, "job", "get", "a"))
+
+        missed = {"executions": [], "missed": [{"first": after(-600), "last": after(-300), "count": 6, "detail": "No leader."}]}
+        self.assertRegex(self.answered(missed, "job", "missed", "a"), "^Missed 6 due times from .*10h ago, to .*5h ago No leader.$")
+
+    def test_empty_lists_and_reasons_in_words(self):
+        self.assertIn("\n(none)\n", self.seen("job", "list"))
+        self.assertEqual(self.seen("problem", "list"), "No problems found\n")
+        self.node.create(name="a", schedule="@yearly", command="true", placement={"node": "db"})
+        self.follow(self.seen("job", "missed", "a"))
+        self.seen("job", "trigger", "a")
+        wait_for(lambda: "(no_node)" in self.out("status"), "the reason")
+        for command in "status", "job get a", "job explain a":
+            self.assertNotRegex(self.seen(*command.split()), "no_node|exec_")
+
+        self.node.create(name="often", schedule="@every 20s", command="true")
+        self.assertNotIn("; then", self.seen("job", "get", "often"))
+        self.assertRegex(self.seen("forecast"), "FREQUENT JOB +RUNS +TAKES")
 
     def test_short_ids(self):
         self.node.create(name="sets", schedule="@manually", command="exit 1", params={"n": {}}, each=[{"n": "a"}, {"n": "b"}])

@@ -576,6 +576,17 @@ class Chronosctl(CtlCase):
     def new_node(self):
         return Node(listens())
 
+    def test_a_deleted_watched_job_is_not_restored(self):
+        swarm = Swarm(self.node, 1)
+        swarm.order(f"line new;root;{EACH_MINUTE};/opt/sync")
+        job, = self.node.get("/api/v1/jobs").json["jobs"]
+        swarm.order("gone replaced;/opt/sync")
+        self.assertNotIn("job restore", self.ctl("job", "delete", job["name"], environment={"CHRONOSCTL_LAYOUT": "people"})[0])
+        refusal = self.err("job", "restore", job["name"], code=1)
+        self.assertIn("could do the work twice", refusal)
+        self.ctl(*refusal.rpartition("chronosctl ")[2].split())
+        self.assertEqual(self.node.get("/api/v1/jobs").json["jobs"], [])
+
     def test_no_command_promises_what_a_line_cannot_do(self):
         swarm = Swarm(self.node, 2)
         swarm.order(f"line new;root;{EACH_MINUTE};/opt/sync")

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/terminal/people.h"
+#include "ctl/terminal/card.h"
 #include "model/files/json.h"
 #include "ctl/terminal/show.h"
 
@@ -43,11 +43,8 @@ int invocation_table(struct invocation *invocation, struct table *table)
         table_print_fitted(table, people_width(), invocation->colour, &invocation->out);
     else
         table_print(table, invocation->colour, &invocation->out);
+    if (invocation->for_people && table->cell_count == 0)
+        say_line(invocation, "(none)");
     table_deinit(table);
-    if (!complain_is_for_people() || !client_take_leaderless(invocation->client))
-        return EXIT_CODE_OK;
-
-    const int code = invocation_print(invocation);
-    complain(NULL, "warning: this node has no leader, so the list may be outdated; see chronosctl cluster status");
-    return code;
+    return say_if_outdated(invocation);
 }

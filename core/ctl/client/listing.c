@@ -29,7 +29,8 @@ void listing_init(struct listing *listing, const struct invocation *invocation, 
             continue;
         assert(count < TABLE_COLUMNS_MAX);
         usual[count] = column->usual;
-        listing->headers[count++] = column->header;
+        const bool is_renamed = invocation->for_people && column->header_for_people != NULL;
+        listing->headers[count++] = is_renamed ? column->header_for_people : column->header;
     }
     table_init(&listing->table, listing->headers);
     memcpy(listing->table.usual, usual, sizeof usual);

@@ -24,7 +24,8 @@ struct cell {
 
 struct column {
     const char *header;
-    const char *within; /* the member of the row that has `member`; NULL: the row has it */
+    const char *header_for_people; /* NULL: the same */
+    const char *within;            /* the member of the row that has `member`; NULL: the row has it */
     const char *member;
     void (*write)(struct cell *cell); /* NULL: cell_string */
     const char *if_empty;             /* NULL: "-" */

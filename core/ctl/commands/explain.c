@@ -10,6 +10,8 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/result.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
@@ -239,6 +241,18 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     buffer_deinit(&text);
 }
 
+static void say_detail(struct invocation *invocation, const char *detail, const char *timezone)
+{
+    const struct sentence_zone zone = {.name = timezone, .has_local_times = timezone != NULL};
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    say_line(invocation, "  %s", sentence_reword(invocation, detail, zone, &room));
+}
+
+static const char *shown_id(const struct invocation *invocation, const char *id)
+{
+    return invocation->for_people ? people_short_id(id) : id;
+}
+
 static void describe(struct invocation *invocation, const cJSON *answer, const char *timezone)
 {
     const cJSON *runs = json_get(answer, "executions"), *run;
@@ -260,35 +274,41 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     if (reason != NULL && (!invocation->for_people || detail == NULL))
         buffer_appendf(&text, " (%s)", reason);
     append_line(invocation, "", &text);
-    if (detail != NULL && *detail != '\0')
+    const bool has_detail = detail != NULL && *detail != '\0';
+    const bool may_quote_job = execution != NULL && !json_has_string(answer, "result", "waiting");
+    if (has_detail && may_quote_job)
         say_line(invocation, "  %s", detail);
+    else if (has_detail)
+        say_detail(invocation, detail, timezone);
     buffer_clear(&text);
     cJSON_ArrayForEach(run, runs)
         if (cJSON_IsString(run))
-            buffer_appendf(&text, "%s%s", text.size > 0 ? ", " : "", run->valuestring);
+            buffer_appendf(&text, "%s%s", text.size > 0 ? ", " : "", shown_id(invocation, run->valuestring));
     if (text.size == 0 && execution != NULL)
-        buffer_append_string(&text, execution);
+        buffer_append_string(&text, shown_id(invocation, execution));
     if (text.size > 0)
         append_line(invocation, cJSON_GetArraySize(runs) > 1 ? "runs" : "run", &text);
     buffer_deinit(&text);
 }
 
-static void describe_waiting(struct invocation *invocation, const cJSON *group)
+static void describe_waiting(struct invocation *invocation, const cJSON *group, const char *timezone)
 {
     const cJSON *runs = json_get(group, "executions");
     const char *reason = json_get_string(group, "reason"), *detail = json_get_string(group, "detail");
     const int count = cJSON_GetArraySize(runs);
     struct buffer text;
     buffer_init(&text, TEXT_MAX);
-    buffer_appendf(&text, "now: %d %s (%s)", count, count == 1 ? "run waits" : "runs wait",
-                   reason != NULL ? reason : "?");
+    buffer_appendf(&text, "now: %d %s", count, count == 1 ? "run waits" : "runs wait");
+    if (invocation->for_people && reason != NULL)
+        result_append_wait(reason, &text);
+    else
+        buffer_appendf(&text, " (%s)", reason != NULL ? reason : "?");
     append_line(invocation, "", &text);
-    buffer_clear(&text);
-    buffer_appendf(&text, "  %s", detail != NULL ? detail : "");
-    append_line(invocation, "", &text);
+    say_detail(invocation, detail != NULL ? detail : "", timezone);
     buffer_clear(&text);
     for (int i = 0; i < count && i < RUNS_NAMED; i++)
-        buffer_appendf(&text, "%s%s", i > 0 ? ", " : "", cJSON_GetArrayItem(runs, i)->valuestring);
+        buffer_appendf(&text, "%s%s", i > 0 ? ", " : "",
+                       shown_id(invocation, cJSON_GetArrayItem(runs, i)->valuestring));
     if (count > RUNS_NAMED)
         buffer_appendf(&text, " and %d more", count - RUNS_NAMED);
     append_line(invocation, count > 1 ? "runs" : "run", &text);
@@ -367,7 +387,7 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     if (cJSON_GetArraySize(answers) == 1)
         describe_near(invocation, job, answers->child, timezone);
     cJSON_ArrayForEach(one, json_get(answer, "waiting"))
-        describe_waiting(invocation, one);
+        describe_waiting(invocation, one, timezone);
     describe_held_calls(invocation, json_get_text(answer, "job_name"), json_get(answer, "held_calls"));
     return EXIT_CODE_OK;
 }

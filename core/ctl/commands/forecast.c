@@ -8,6 +8,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -205,16 +206,16 @@ static const struct column conflict_columns[] = {
     END_OF_COLUMNS,
 };
 static const struct column frequent_columns[] = {
-    {"FREQUENT", .member = "name"},
+    {"FREQUENT", .header_for_people = "FREQUENT JOB", .member = "name"},
     {"RUNS", .member = "runs", .write = cell_runs},
-    {"USUALLY", .member = "typical_ms", .write = cell_duration},
+    {"USUALLY", .header_for_people = "TAKES", .member = "typical_ms", .write = cell_duration},
     {"WHERE", .member = "place"},
     END_OF_COLUMNS,
 };
 static const struct column run_columns[] = {
     {"START", .member = "start", .write = cell_moment},
     {"NAME", .member = "name"},
-    {"USUALLY", .write = cell_takes},
+    {"USUALLY", .header_for_people = "TAKES", .write = cell_takes},
     {"WHERE", .member = "place"},
     {"NOTES", .write = cell_notes},
     END_OF_COLUMNS,
@@ -292,7 +293,9 @@ static int show_forecast(struct invocation *invocation, const struct zone *zone,
     if (code == EXIT_CODE_OK)
         code = show_list(invocation, (struct layout){run_columns, NAME_WIDTH, .arg = zone}, json_get(answer, "runs"),
                          json_get_int(totals, "listable_runs", 0));
+    const size_t begin = invocation->out.size;
     append_doubts(invocation, zone, answer);
+    say_wrap(invocation, &invocation->out, begin);
     return code;
 }
 

@@ -7,6 +7,8 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/card.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
@@ -89,6 +91,45 @@ static bool is_newer(const cJSON *run, const cJSON *row)
     return time != NULL && last != NULL && strcmp(time, last) > 0;
 }
 
+static void say_missed(struct invocation *invocation, const cJSON *row, bool is_run, const char *timezone)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    const int64_t count = json_get_int(row, "count", 1);
+    buffer_appendf(&text, "Missed %s%lld due %s ", json_has_true(row, "at_least") ? "at least " : "", (long long)count,
+                   count == 1 ? "time:" : "times from");
+    int64_t at_ms;
+    if (json_get_time(row, is_run ? "scheduled_time" : "first", &at_ms))
+        say_time(invocation, at_ms, timezone, &text);
+    if (count > 1 && json_get_time(row, "last", &at_ms)) {
+        buffer_append_string(&text, ", to ");
+        say_time(invocation, at_ms, timezone, &text);
+    }
+    if (is_run)
+        buffer_appendf(&text, " (run %s)", people_short_id(json_get_text(row, "id")));
+    say_line(invocation, "%s", text.size > 0 ? text.data : "");
+
+    const char *why = json_get_string(row, rollout_was_missed(row) ? "error" : "detail");
+    say_line(invocation, "  %s", why != NULL ? why : reason_sentence(reason_parse(json_get_string(row, "reason"))));
+}
+
+static int say_all_missed(struct invocation *invocation, const char *reference, const cJSON *answer)
+{
+    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, "?fields=timezone");
+    const cJSON *row = cJSON_GetArrayItem(json_get(answer, "missed"), 0);
+    const cJSON *run = cJSON_GetArrayItem(json_get(answer, "skipped"), 0);
+    if (row == NULL && run == NULL)
+        say_line(invocation, "No missed due times are recorded. For skipped runs, see: chronosctl job history %s",
+                 reference);
+
+    while (row != NULL || run != NULL) {
+        const bool is_run = row == NULL || (run != NULL && is_newer(run, row));
+        const cJSON **next = is_run ? &run : &row;
+        say_missed(invocation, *next, is_run, json_get_string(job, "timezone"));
+        *next = (*next)->next;
+    }
+    return say_if_outdated(invocation);
+}
+
 /* Both lists have the newest first. */
 static int show_missed(struct invocation *invocation, const cJSON *rows, const cJSON *skipped)
 {
@@ -133,6 +174,8 @@ static int run_job_missed(struct invocation *invocation)
         code = add_skipped(invocation, reference, "success", limit, answer);
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML))
         code = invocation_show(invocation, answer);
+    else if (code == EXIT_CODE_OK && invocation->for_people)
+        code = say_all_missed(invocation, reference, answer);
     else if (code == EXIT_CODE_OK)
         code = show_missed(invocation, json_get(answer, "missed"), json_get(answer, "skipped"));
     cJSON_Delete(answer);

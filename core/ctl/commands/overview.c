@@ -7,6 +7,7 @@
 #include "ctl/commands/problem/causes.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/wrap.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
@@ -256,7 +257,8 @@ static void append_cluster(struct invocation *invocation, const cJSON *cluster, 
         if (append_pause(invocation, &reader.warning, out))
             continue;
         buffer_clear(&text);
-        buffer_append_string(&text, reader.text);
+        auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+        buffer_append_string(&text, sentence_reword(invocation, reader.text, sentence_zone_of(NULL), &room));
         append_line(invocation, out, "Warning:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);
@@ -521,10 +523,11 @@ static void append_counts(const struct invocation *invocation, const struct over
     if (overview->starts_per_second >= 0 && !invocation->for_people)
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
     if (cJSON_HasObjectItem(counts, "open_runs"))
-        append_open_runs(json_get(counts, "open_runs"), &text);
+        append_open_runs(json_get(counts, "open_runs"), invocation->for_people, &text);
     else
         buffer_appendf(&text, "%" PRId64 " running", json_get_int(counts, "running", 0));
-    buffer_appendf(&text, ", %" PRId64 " late", overview->late);
+    if (!invocation->for_people || overview->late > 0)
+        buffer_appendf(&text, "%s %" PRId64 " late", invocation->for_people ? ";" : ",", overview->late);
     if (overview->late_jobs[0] != '\0')
         buffer_appendf(&text, ": %s", overview->late_jobs);
     const bool has_waiting_runs = cJSON_HasObjectItem(counts, "open_runs") || overview->late > 0;

@@ -55,12 +55,15 @@ static void say_wait(struct progress *p, const cJSON *run)
         return;
     (void)snprintf(p->wait, sizeof p->wait, "%s", text.data);
 
+    p->invocation->now_ms = clock_wall_ms();
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     int64_t at_ms;
     if (json_get_time(run, "next_attempt_at", &at_ms)) {
         buffer_append_string(&text, ", which is due ");
-        people_append_distance(&text, at_ms, clock_wall_ms());
+        people_append_distance(&text, at_ms, p->invocation->now_ms);
     }
-    say_line(p->invocation, "Run %s of %s %s", people_short_id(p->id), json_get_text(run, "job_name"), text.data);
+    say_line(p->invocation, "Run %s of %s %s", people_short_id(p->id), json_get_text(run, "job_name"),
+             run_view_reword(p->invocation, run, text.data, &room));
     if (step_awaits_approval(run))
         say_line(p->invocation, "  To approve it: chronosctl run approve %s", p->id);
 }

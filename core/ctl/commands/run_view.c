@@ -7,6 +7,7 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/result.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -84,12 +85,21 @@ static void append_detail(const cJSON *run, struct buffer *text)
     }
 }
 
+const char *run_view_reword(const struct invocation *invocation, const cJSON *run, const char *text,
+                            struct buffer *room)
+{
+    if (json_get_string(run, "awaited_node") == NULL)
+        return text;
+    return sentence_reword(invocation, text, sentence_zone_of(run), room);
+}
+
 void run_view_result(struct invocation *invocation, const char *before, const cJSON *run)
 {
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
     append_detail(run, &text);
     append_remarks(run, &text);
-    say_state(invocation, before, style_of(run), result_label(run), text.data);
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    say_state(invocation, before, style_of(run), result_label(run), run_view_reword(invocation, run, text.data, &room));
 }
 
 void run_view_change(struct invocation *invocation, const cJSON *run, const char *what)
@@ -187,8 +197,10 @@ static void cell_job(struct cell *cell)
 static void cell_words(struct cell *cell)
 {
     const int64_t series = json_get_int(cell->object, RUNS_IN_SERIES, 1);
-    cell->style = style_of(cell->object);
-    result_append_text(cell->object, cell->text);
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    result_append_text(cell->object, &text);
+    cell_put(cell, style_of(cell->object), run_view_reword(cell->invocation, cell->object, text.data, &room));
     if (series > 1)
         buffer_appendf(cell->text, " (%lld runs in a row)", (long long)series);
     append_remarks(cell->object, cell->text);
@@ -244,6 +256,8 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
         card_add(invocation, times[i][1], CELL_PLAIN, text.data);
     }
     card_add(invocation, "node", CELL_PLAIN, json_get_string(run, "node_id"));
+    if (rollout_counts(run) != NULL) /* The headline of other runs has it. */
+        card_add(invocation, "waiting_for", CELL_PLAIN, json_get_string(run, "waiting_for"));
     if (!is_terminal(run))
         card_add(invocation, "error", CELL_PLAIN, json_get_string(run, "error"));
 }
@@ -254,7 +268,7 @@ bool run_view_covers(const char *member)
         "id",           "job_name",    "scheduled_time", "started_at",   "status",
         "reason",       "node_id",     "error",          "unusual",      "warning",
         "completed_at", "duration_ms", "placement_note", "output_bytes", "late_result",
-        "awaited_node", "waits_until"};
+        "awaited_node", "waits_until", "waiting_for"};
     for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
         if (strcmp(member, covered[i]) == 0)
             return true;

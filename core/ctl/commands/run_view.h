@@ -21,4 +21,8 @@ void run_view_result(struct invocation *invocation, const char *before, const cJ
 int run_follow(struct invocation *invocation, const char *id);
 int run_follow_all(struct invocation *invocation, const cJSON *runs); /* one after the other */
 
+/* Rewords the time in a `text` about a run that waits for its node. Other results can quote the job, so they stay. */
+const char *run_view_reword(const struct invocation *invocation, const cJSON *run, const char *text,
+                            struct buffer *room);
+
 #endif

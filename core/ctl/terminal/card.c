@@ -48,6 +48,16 @@ void say_line(struct invocation *invocation, const char *format, ...)
     say_state(invocation, "", CELL_PLAIN, "", text.data);
 }
 
+int say_if_outdated(struct invocation *invocation)
+{
+    if (!complain_is_for_people() || !client_take_leaderless(invocation->client))
+        return EXIT_CODE_OK;
+
+    const int code = invocation_print(invocation);
+    complain(NULL, "warning: this node has no leader, so the list may be outdated; see chronosctl cluster status");
+    return code;
+}
+
 /* --- times --- */
 
 /* The zone of this machine has no known name, and a zone without data on this machine is shown as UTC. */

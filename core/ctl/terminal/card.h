@@ -18,6 +18,8 @@ void say_state(struct invocation *invocation, const char *before, enum cell_styl
                const char *after);
 /* Wraps the lines that `out` has after the offset `begin`. It does nothing in the plain layout. */
 void say_wrap(const struct invocation *invocation, struct buffer *out, size_t begin);
+/* Ends a list: warns people if the node has lost its leader. Returns an exit code. */
+int say_if_outdated(struct invocation *invocation);
 
 /* Appends "Sun 04:00 Europe/Berlin, in 15h". `timezone` NULL: that of the open card, or else of this machine. A card
  * names its zone only once. */

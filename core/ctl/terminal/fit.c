@@ -81,6 +81,18 @@ static void shrink(struct fitting *f, const size_t least[TABLE_COLUMNS_MAX])
     }
 }
 
+/* A name that gets a line of its own needs no room in the first column. */
+static size_t measure_short_names(const struct table *table)
+{
+    size_t widest = larger(1, strlen(table->headers[0]));
+    for (size_t cell = 0; cell < table->cell_count; cell += table->column_count) {
+        const size_t width = table->cells[cell].width;
+        if (width <= NAME_WIDTH_MIN || wrap_least_width(text_of(table, cell)) < width)
+            widest = larger(widest, width);
+    }
+    return widest;
+}
+
 static void fit(struct fitting *f)
 {
     const struct table *table = f->table;
@@ -107,6 +119,10 @@ static void fit(struct fitting *f)
         return;
     }
 
+    struct fitting named = *f;
+    shrink(&named, for_names);
+    if (named.widths[0] == NAME_WIDTH_MIN)
+        f->widths[0] = measure_short_names(table);
     shrink(f, for_names);
     while (f->count > 1 && is_too_wide(f))
         f->count--;

@@ -63,9 +63,8 @@ void people_append_clock(struct buffer *out, int64_t at_ms, int64_t now_ms, cons
 void people_append_distance(struct buffer *out, int64_t at_ms, int64_t now_ms)
 {
     char text[RELATIVE_TEXT_SIZE];
-    show_relative(at_ms, now_ms, text);
-    const bool has_just_passed = at_ms <= now_ms && now_ms - at_ms < 1000;
-    buffer_append_string(out, has_just_passed ? "just now" : text);
+    show_distance(at_ms, now_ms, text);
+    buffer_append_string(out, text);
 }
 
 /* --- ids --- */

@@ -1,6 +1,7 @@
 /* Takes the words from the response. If it has none, as with older nodes, the node's own function supplies them. */
 #include "ctl/terminal/result.h"
 
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "state/words/result.h"
 
@@ -31,6 +32,17 @@ const char *result_label(const cJSON *run)
 void result_append_text(const cJSON *run, struct buffer *out)
 {
     append_words(run, true, out);
+}
+
+void result_append_wait(const char *reason, struct buffer *out)
+{
+    auto_json cJSON *run = cJSON_CreateObject();
+    (void)cJSON_AddStringToObject(run, "status", "pending"); /* without memory, less is shown */
+    (void)cJSON_AddStringToObject(run, "reason", reason);
+
+    struct result_words words;
+    result_describe(run, &words);
+    buffer_append_string(out, words.text + strlen(words.label));
 }
 
 void result_append_detail(const cJSON *run, struct buffer *out)

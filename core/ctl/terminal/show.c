@@ -33,8 +33,50 @@ static void largest_unit(int64_t ms, char out[RELATIVE_TEXT_SIZE])
         (void)snprintf(out, RELATIVE_TEXT_SIZE, "%" PRId64 "d", ms / day_ms);
 }
 
+/* A second unit follows where the first alone would be too coarse. */
+static void nearest_units(int64_t ms, char out[RELATIVE_TEXT_SIZE])
+{
+    const int64_t minutes = (ms + minute_ms / 2) / minute_ms, hours = (ms + hour_ms / 2) / hour_ms;
+    if (ms < minute_ms)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%ds", (int)(ms / second_ms));
+    else if (minutes < 60)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%dm", (int)minutes);
+    else if (minutes < 180 && minutes % 60 != 0)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%dh%dm", (int)(minutes / 60), (int)(minutes % 60));
+    else if (hours < 24)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%dh", (int)hours);
+    else if (hours < 72 && hours % 24 != 0)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%dd%dh", (int)(hours / 24), (int)(hours % 24));
+    else
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%" PRId64 "d", (ms + day_ms / 2) / day_ms);
+}
+
+void show_distance(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE])
+{
+    const bool is_ahead = at_ms > now_ms;
+    const int64_t away_ms = is_ahead ? at_ms - now_ms : now_ms - at_ms;
+    char units[RELATIVE_TEXT_SIZE];
+    nearest_units(away_ms, units);
+    if (away_ms < second_ms)
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, "%s", is_ahead ? "now" : "just now");
+    else
+        (void)snprintf(out, RELATIVE_TEXT_SIZE, is_ahead ? "in %.16s" : "%.16s ago", units);
+}
+
+static bool is_for_people;
+
+void show_relative_for_people(bool is_wanted)
+{
+    is_for_people = is_wanted;
+}
+
 void show_relative(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE])
 {
+    if (is_for_people) {
+        show_distance(at_ms, now_ms, out);
+        return;
+    }
+
     char unit[RELATIVE_TEXT_SIZE - 5];
     char text[RELATIVE_TEXT_SIZE];
     int64_t away = at_ms > now_ms ? at_ms - now_ms : now_ms - at_ms;

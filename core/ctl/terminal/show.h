@@ -15,6 +15,9 @@ bool show_read_time(const char *text, int64_t *ret_ms); /* RFC 3339; false also 
 enum { RELATIVE_TEXT_SIZE = 24 };
 /* "in 3m", "2h ago", "now": rounded down to the largest unit of which there are at least two. */
 void show_relative(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE]);
+/* For people: "in 2m", "in 1h30m", "1d15h ago", "just now", rounded to the nearest. */
+void show_distance(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE]);
+void show_relative_for_people(bool is_wanted); /* then show_relative is show_distance */
 /* "850ms", "12.3s", "4m10s", "2h5m" */
 void show_elapsed(int64_t ms, char out[RELATIVE_TEXT_SIZE]);
 /* "512 B", "40 kB", "1.5 GB" */

@@ -37,7 +37,7 @@ size_t wrap_width(struct bytes text)
 
 /* --- parts --- */
 
-static bool begins_command(const char *at, const char *end)
+bool wrap_begins_command(const char *at, const char *end)
 {
     static const char *const programs[] = {"chronosctl ", "chronos-setup ", "chronos agent ", "sudo ",
                                            "systemctl ",  "chmod ",         "chown "};
@@ -57,7 +57,7 @@ static const char *find_closing_quote(const char *begin, const char *at, const c
 
     const char *closing = memchr(at + 1, *at, (size_t)(end - at - 1));
     const bool is_long = closing != NULL && closing - at > SHORT_QUOTATION_MAX;
-    const bool is_prose = is_long && *at == '"' && !begins_command(begin, end);
+    const bool is_prose = is_long && *at == '"' && !wrap_begins_command(begin, end);
     return is_prose ? NULL : closing;
 }
 
@@ -71,7 +71,7 @@ static const char *skip_colour(const char *at, const char *end)
 static const char *find_part_end(const char *begin, const char *end)
 {
     begin = skip_colour(begin, end);
-    const bool is_command = begins_command(begin, end);
+    const bool is_command = wrap_begins_command(begin, end);
     const char *at = begin;
     while (at < end) {
         if (*at == ' ' && (!is_command || strchr(";,", at[-1]) != NULL))
@@ -110,7 +110,7 @@ bool wrap_has_command(struct bytes text)
 {
     const char *end = (const char *)text.data + text.size;
     for (const char *at = text.data; at < end; at++)
-        if (begins_command(at, end))
+        if (wrap_begins_command(at, end))
             return true;
     return false;
 }

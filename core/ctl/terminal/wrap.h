@@ -10,6 +10,7 @@ enum { WRAP_INDENT = 2 };
 
 size_t wrap_width(struct bytes text);       /* in columns; colours take none */
 size_t wrap_least_width(struct bytes text); /* of the widest part that cannot be broken */
+bool wrap_begins_command(const char *at, const char *end);
 bool wrap_has_command(struct bytes text);
 
 /* Removes the first line from a text without newlines. It exceeds `room` columns only if it cannot be broken. */

@@ -11,6 +11,7 @@
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -32,6 +33,21 @@ static void say_deleted(struct invocation *invocation, const char *reference, co
     say_line(invocation, "Deleted %s", name);
     if (!job_is_of_crontab(job))
         say_line(invocation, "  An administrator can restore it from the audit log: chronosctl job restore %s", name);
+}
+
+static void warn_of_deletion(const struct invocation *invocation, const char *reference, const cJSON *job,
+                             const cJSON *answer)
+{
+    const struct sentence_zone zone = {.name = json_get_string(job, "timezone")};
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const cJSON *warning;
+    cJSON_ArrayForEach(warning, json_get(answer, "warnings")) {
+        const char *text = cJSON_GetStringValue(warning);
+        if (complain_is_for_people())
+            text = sentence_reword(invocation, text, zone, &room);
+        if (text != NULL)
+            complain(reference, "warning: %s", text);
+    }
 }
 
 static int delete_job(struct invocation *invocation, const char *text)
@@ -56,7 +72,7 @@ static int delete_job(struct invocation *invocation, const char *text)
         copies_warn_of_lines(job, true);
     if (code == EXIT_CODE_OK && !cancels)
         open_runs_tell_of_deletion(invocation, job, runs);
-    show_warnings(reference, json_get(answer, "warnings"));
+    warn_of_deletion(invocation, reference, job, answer);
     if (code == EXIT_CODE_OK && invocation->for_people)
         say_deleted(invocation, reference, job);
     cJSON_Delete(runs);

@@ -16,6 +16,7 @@
 #include "lib/base/json_get.h"
 #include "model/describe/defaults.h"
 #include "model/fields.h"
+#include "state/rows/record.h"
 
 /* A line below a heading, which begins with two spaces. A card has the heading as the label of the first line. */
 static void append_indented(struct invocation *invocation, const char *label, const struct buffer *line)
@@ -222,6 +223,21 @@ static void append_wording(struct invocation *invocation, char *name, const cJSO
         append_member_line(invocation, name, true, text->valuestring);
 }
 
+/* The node's text has the code of the reason. */
+static void append_skips(struct invocation *invocation, const cJSON *skips)
+{
+    const enum reason reason = reason_parse(json_get_text(skips, "reason"));
+    if (!invocation->for_people || reason == REASON_NONE) {
+        append_wording(invocation, (char[]){"skipped"}, json_get(skips, "text"));
+        return;
+    }
+
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&text, "%d of the last %d runs. The main reason: %s", (int)json_get_int(skips, "skipped", 0),
+                   (int)json_get_int(skips, "runs", 0), reason_sentence(reason));
+    card_add(invocation, "skipped", CELL_PLAIN, text.data);
+}
+
 /* The last line of the summary. Scripts may read the lines of a pipe, so there it goes to standard error. */
 static void append_sandbox(struct invocation *invocation, char *sentence)
 {
@@ -298,7 +314,7 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
         append_items(invocation, json_get(overview, "summary"), NULL);
     if (!invocation->for_people)
         append_sandbox(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
-    append_wording(invocation, (char[]){"skipped"}, json_get(json_get(overview, "recent_skips"), "text"));
+    append_skips(invocation, json_get(overview, "recent_skips"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));
 

@@ -44,7 +44,7 @@ void append_member(struct invocation *invocation, const cJSON *member);
 /* A line of a member that has several. Only the first one shows the name. */
 void append_member_line(struct invocation *invocation, char *name, bool is_first, char *text);
 /* `open_runs` of a job or of all: "4 running, 186 waiting (180 for capacity)". */
-void append_open_runs(const cJSON *counts, struct buffer *out);
+void append_open_runs(const cJSON *counts, bool is_for_people, struct buffer *out);
 /* `waits_for` of a run: "lock db, held by backup". */
 void append_lock_wait(const cJSON *wait, struct buffer *out);
 /* "0 2 * * *", "after extract, load", or both, for a job. */

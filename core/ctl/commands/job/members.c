@@ -8,6 +8,7 @@
 #include "ctl/commands/job/shown.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/result.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/wrap.h"
@@ -33,8 +34,17 @@ static void append_health(const cJSON *health, bool is_for_people, struct buffer
         buffer_appendf(out, " (%s)", run);
 }
 
+/* The plain layout has these times without a distance. */
+static void append_bare_time(struct invocation *invocation, const char *time, struct buffer *out)
+{
+    if (invocation->for_people)
+        append_exact_time(invocation, time, out);
+    else
+        buffer_append_string(out, time);
+}
+
 /* "has b (success, 2026-12-24T02:30:00.000Z), waits for a" */
-static void append_join(const cJSON *rounds, struct buffer *out)
+static void append_join(struct invocation *invocation, const cJSON *rounds, struct buffer *out)
 {
     const cJSON *round, *item;
     cJSON_ArrayForEach(round, rounds) {
@@ -47,8 +57,10 @@ static void append_join(const cJSON *rounds, struct buffer *out)
         cJSON_ArrayForEach(item, has) {
             const char *job = json_get_string(item, "job"), *status = json_get_string(item, "status"),
                        *time = json_get_string(item, "scheduled_time");
-            buffer_appendf(out, "%s%s (%s, %s), ", item == has->child ? "has " : "", job != NULL ? job : "?",
-                           status != NULL ? status : "?", time != NULL ? time : "-");
+            buffer_appendf(out, "%s%s (%s, ", item == has->child ? "has " : "", job != NULL ? job : "?",
+                           status != NULL ? status : "?");
+            append_bare_time(invocation, time != NULL ? time : "-", out);
+            buffer_append_string(out, "), ");
         }
         cJSON_ArrayForEach(item, waits)
             buffer_appendf(out, "%s%s", item == waits->child ? "waits for " : ", ",
@@ -67,7 +79,7 @@ void append_lock_wait(const cJSON *wait, struct buffer *out)
     }
 }
 
-void append_open_runs(const cJSON *counts, struct buffer *out)
+void append_open_runs(const cJSON *counts, bool is_for_people, struct buffer *out)
 {
     const int64_t waiting = json_get_int(counts, "waiting", 0), some = json_get_int(counts, "with_reason", 0);
     const char *reason = json_get_string(counts, "reason");
@@ -78,6 +90,12 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
     if (held > 0)
         buffer_appendf(out, " (%" PRId64 " waiting in the executor)", held);
     buffer_appendf(out, ", %" PRId64 " waiting", waiting);
+    if (is_for_people && reason != NULL) {
+        if (some < waiting)
+            buffer_appendf(out, "; %" PRId64 " of them %s", some, some == 1 ? "waits" : "wait");
+        result_append_wait(reason, out);
+        return;
+    }
     if (json_has_string(counts, "reason", "waiting") && some >= waiting)
         buffer_append_string(out, " for earlier runs");
     else if (reason != NULL && some < waiting)
@@ -88,15 +106,22 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
 }
 
 /* "approved by ann: totals match", "waiting for the role operator" */
-static void append_approval(const cJSON *approval, struct buffer *text)
+static void append_approval(struct invocation *invocation, const cJSON *approval, struct buffer *text)
 {
     static const char *const parts[][2] = {{"by", " by "}, {"at", " at "}, {"comment", ": "}};
     static const char *const waits[][2] = {{"role", " for the role "}, {"expires_at", " until "}, {"", ""}};
     const char *const(*shown)[2] = json_has_string(approval, "state", "waiting") ? waits : parts;
     buffer_append_string(text, json_get_string(approval, "state"));
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-        if (json_get_string(approval, shown[i][0]) != NULL)
-            buffer_appendf(text, "%s%s", shown[i][1], json_get_string(approval, shown[i][0]));
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const char *value = json_get_string(approval, shown[i][0]);
+        if (value == NULL)
+            continue;
+        buffer_append_string(text, shown[i][1]);
+        if (strcmp(shown[i][0], "at") == 0 || is_time(shown[i][0]))
+            append_bare_time(invocation, value, text);
+        else
+            buffer_append_string(text, value);
+    }
 }
 
 /* "processor 1.2s, peak memory 34 MB" */
@@ -161,15 +186,15 @@ void append_member(struct invocation *invocation, const cJSON *member)
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
         append_health(member, complain_is_for_people(), &text);
     else if (strcmp(member->string, "open_runs") == 0)
-        append_open_runs(member, &text);
+        append_open_runs(member, invocation->for_people, &text);
     else if (strcmp(member->string, "copies") == 0)
         copies_append_counts(member, &text);
     else if (strcmp(member->string, "handover") == 0)
         copies_append_handover(member, &text);
     else if (strcmp(member->string, "join") == 0)
-        append_join(member, &text);
+        append_join(invocation, member, &text);
     else if (strcmp(member->string, "approval") == 0 && json_get_string(member, "state") != NULL)
-        append_approval(member, &text);
+        append_approval(invocation, member, &text);
     else if (strcmp(member->string, "usage") == 0 &&
              (cJSON_HasObjectItem(member, "cpu_ms") || cJSON_HasObjectItem(member, "peak_memory_bytes")))
         append_usage(member, &text);

@@ -5,12 +5,13 @@
 #include "ctl/commands/job/shown.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/result.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 
-enum { LATER_TIMES_SHOWN = 2, PLACES_SHOWN = 3 };
+enum { LATER_TIMES_SHOWN = 2, PLACES_SHOWN = 3, MINUTE_MS = 60000 };
 
 /* --- the list --- */
 
@@ -137,6 +138,8 @@ static void add_next(const struct invocation *invocation, const cJSON *job, cons
             continue;
         if (at_ms <= next_ms || shown == LATER_TIMES_SHOWN)
             continue;
+        if (at_ms - next_ms < MINUTE_MS)
+            break; /* The times would look alike. */
         buffer_append_string(&text, shown++ == 0 ? "; then " : ", ");
         people_append_clock(&text, at_ms, invocation->now_ms, invocation->card->zone.zone);
     }
@@ -167,6 +170,27 @@ static void add_left_out(const struct invocation *invocation, const cJSON *exclu
 
 /* --- one job --- */
 
+static void add_reason(struct invocation *invocation, const cJSON *health, const char *reason)
+{
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const bool is_waiting = json_has_string(json_get(health, "shown"), "state", "waiting");
+    if (is_waiting || json_has_string(health, "state", "held")) /* Other reasons can quote the job. */
+        reason = sentence_reword(invocation, reason, sentence_zone_of(NULL), &room);
+    if (*reason != '\0')
+        card_add(invocation, is_waiting ? "waits" : "why", CELL_PLAIN, reason);
+    if (json_get_string(health, "pause") == NULL)
+        return;
+
+    auto_json cJSON *pause = rest_peek(invocation, "pauses", json_get_text(health, "pause"), NULL);
+    if (pause == NULL)
+        return;
+    buffer_clear(&room);
+    int64_t until_ms;
+    if (json_get_time(pause, "until", &until_ms))
+        say_time(invocation, until_ms, NULL, &room);
+    card_add(invocation, "pause_ends", CELL_PLAIN, room.size > 0 ? room.data : "when somebody ends it");
+}
+
 void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job)
 {
     const struct shown_health shown = shown_health_of(json_get(job, "health"), true);
@@ -175,8 +199,7 @@ void job_view_begin(struct invocation *invocation, struct card *card, const cJSO
     say_state(invocation, name.size > 0 ? name.data : "", shown.style, shown.word, NULL);
 
     card_begin(invocation, card, json_get_string(job, "timezone"));
-    if (shown.reason[0] != '\0')
-        card_add(invocation, "why", CELL_PLAIN, shown.reason);
+    add_reason(invocation, json_get(job, "health"), shown.reason);
 }
 
 void job_view_add_overview(struct invocation *invocation, const cJSON *job, const cJSON *overview)

@@ -12,6 +12,7 @@
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 60, PARENTS_NAMED = 4 };
@@ -106,7 +107,9 @@ static void cell_history(struct cell *cell)
 
 static void cell_worst_problem(struct cell *cell)
 {
-    cell_put(cell, CELL_PLAIN, json_get_string(cJSON_GetArrayItem(cell_value(cell), 0), "subject"));
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    cell_put(cell, CELL_PLAIN,
+             problem_words(cell->invocation, cJSON_GetArrayItem(cell_value(cell), 0), "subject", &room));
 }
 
 static void cell_values(struct cell *cell)

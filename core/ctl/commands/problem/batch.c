@@ -6,6 +6,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/problem/problems.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
@@ -157,9 +158,11 @@ void batch_show_problem(struct invocation *invocation, const cJSON *problem)
     if (invocation->format != FORMAT_TABLE)
         return;
 
-    const char *subject = json_get_text(problem, "subject"), *cause = json_get_text(problem, "cause");
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const char *subject = problem_words(invocation, problem, "subject", &room);
     text_append_safe(&invocation->out, subject, strlen(subject), TEXT_ONE_LINE);
     buffer_append_string(&invocation->out, ": ");
+    const char *cause = problem_words(invocation, problem, "cause", &room);
     text_append_safe(&invocation->out, cause, strlen(cause), TEXT_ONE_LINE);
     if (json_get_string(problem, "job_state") != NULL)
         buffer_appendf(&invocation->out, " (the job is %s)",

@@ -9,6 +9,8 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/problem/problems.h"
+#include "ctl/terminal/card.h"
+#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -53,7 +55,7 @@ static int run_list(struct invocation *invocation)
 {
     static const struct column columns[] = {
         {"ID", .member = "id"},
-        {"KIND", .member = "kind", .usual = "work"},
+        {"KIND", .member = "kind"},
         {"SINCE", .member = "since", .write = cell_time},
         {"COUNT", .member = "count", .write = cell_number, .shown = SHOWN_IF_WIDE},
         {"RUN", .member = "execution", .shown = SHOWN_IF_WIDE},
@@ -74,7 +76,9 @@ static int run_list(struct invocation *invocation)
         return code;
     for (int64_t count = cJSON_GetArraySize(problems); limit > 0 && count > limit; count--)
         cJSON_DeleteItemFromArray(problems, (int)limit);
-    if (invocation->format == FORMAT_TABLE)
+    if (invocation->for_people)
+        code = problems_show_briefly(invocation, problems);
+    else if (invocation->format == FORMAT_TABLE)
         code = listing_show(invocation, (struct layout){columns, .cell_width_max = CELL_WIDTH_MAX}, problems);
     else if (invocation->format != FORMAT_NAME)
         code = invocation_show(invocation, answer);
@@ -123,10 +127,63 @@ static bool says_nothing(const cJSON *member)
            (cJSON_IsNumber(member) && member->valueint == 0);
 }
 
+static void begin_card(struct invocation *invocation, struct card *card, const cJSON *problem)
+{
+    auto_json cJSON *job = NULL;
+    if (json_get_string(problem, "job_id") != NULL)
+        job = rest_peek(invocation, "jobs", json_get_text(problem, "job_id"), "?fields=timezone");
+    card_begin(invocation, card, json_get_string(job, "timezone"));
+
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    say_line(invocation, "%s", problem_words(invocation, problem, "subject", &room));
+}
+
+static bool is_redundant(const cJSON *problem, const cJSON *member)
+{
+    static const char *const names[] = {"subject", "kind", "job_id", "link"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(member->string, names[i]) == 0)
+            return true;
+
+    const cJSON *run = json_get(problem, "execution");
+    return member != run && cJSON_Compare(member, run, true);
+}
+
+/* False: the field needs no other form for people. */
+static bool add_to_card(struct invocation *invocation, const cJSON *problem, const cJSON *member)
+{
+    const char *name = member->string;
+    if (says_nothing(member) || is_redundant(problem, member))
+        return true;
+    if (strcmp(name, "command") == 0) {
+        card_add(invocation, "try", CELL_PLAIN, cJSON_GetStringValue(member));
+        return true;
+    }
+
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    int64_t at_ms;
+    if (strcmp(name, "cause") == 0 || strcmp(name, "alert") == 0) {
+        card_add(invocation, name, CELL_PLAIN, problem_words(invocation, problem, name, &room));
+        return true;
+    }
+    if (strcmp(name, "output") == 0 || !show_read_time(cJSON_GetStringValue(member), &at_ms))
+        return false;
+
+    say_time(invocation, at_ms, NULL, &room);
+    card_add(invocation, name, CELL_PLAIN, room.data);
+    return true;
+}
+
 static void describe(struct invocation *invocation, const cJSON *problem)
 {
+    struct card card;
+    if (invocation->for_people)
+        begin_card(invocation, &card, problem);
+
     const cJSON *member;
     cJSON_ArrayForEach(member, problem) {
+        if (invocation->for_people && add_to_card(invocation, problem, member))
+            continue;
         cJSON shown = *member;
         if (strcmp(member->string, "alert") == 0 && json_get(member, "summary") != NULL) {
             shown = *json_get(member, "summary");
@@ -135,6 +192,8 @@ static void describe(struct invocation *invocation, const cJSON *problem)
         if (strcmp(member->string, "output") != 0 && strcmp(member->string, "changes") != 0 && !says_nothing(member))
             append_member(invocation, &shown);
     }
+    if (invocation->for_people)
+        card_end(invocation);
     problem_append_output(invocation, problem, SIZE_MAX, &invocation->out);
 
     const char *line = json_get_text(problem, "changes");

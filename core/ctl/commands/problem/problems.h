@@ -9,6 +9,11 @@
 /* Appends each problem of an answer of GET /problems after an empty line, and says how many more there are.
  * `page` may be NULL. `job` NULL: the answer is about all jobs. */
 void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out);
+/* The list for people. Returns an exit code. */
+int problems_show_briefly(struct invocation *invocation, const cJSON *problems);
+/* The problem's "subject", "cause", "alert" or "retry_refusal" in the present layout. It may borrow from `room`. */
+const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
+                          struct buffer *room);
 /* Appends the last `count` lines of the problem's output, each behind a mark. */
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
 /* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list. */

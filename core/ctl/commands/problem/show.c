@@ -8,6 +8,7 @@
 #include "ctl/commands/problem/problems.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/output.h"
+#include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
@@ -27,6 +28,20 @@ static void append_safe(const struct invocation *invocation, enum cell_style sty
     style_append(out, style, invocation->colour, safe.data != NULL ? safe.data : "", safe.size);
     buffer_deinit(&plain);
     buffer_deinit(&safe);
+}
+
+const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
+                          struct buffer *room)
+{
+    const char *text = json_get_text(problem, field);
+    if (strcmp(field, "alert") == 0)
+        text = json_get_text(json_get(problem, field), "summary");
+
+    const bool may_quote_job =
+        json_get_text(problem, "output")[0] != '\0' || json_has_string(problem, "health", "failing");
+    if (may_quote_job && strcmp(field, "cause") == 0)
+        return text;
+    return sentence_reword(invocation, text, sentence_zone_of(problem), room);
 }
 
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
@@ -90,6 +105,8 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
     struct buffer facts;
     int64_t since_ms;
     buffer_init(&facts, TEXT_MAX);
+    if (invocation->for_people && json_get_string(problem, "id") != NULL)
+        buffer_append_string(&facts, "problem id: ");
     buffer_append_string(&facts, json_get_text(problem, "id"));
     /* The due times of a backfill can be much older than their failure. */
     const bool has_old_times = json_get(problem, "due_times") != NULL || json_has_string(problem, "kind", "backfill");
@@ -116,23 +133,47 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
     buffer_deinit(&facts);
 }
 
-static void append_problem(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
+static void append_head(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
 {
-    buffer_append_char(out, '\n');
-    append_safe(invocation, CELL_BAD, json_get_text(problem, "subject"), out);
-    buffer_append_string(out, ": ");
-    append_safe(invocation, CELL_PLAIN, json_get_text(problem, "cause"), out);
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    append_safe(invocation, CELL_BAD, problem_words(invocation, problem, "subject", &room), out);
+    buffer_append_string(out, invocation->for_people ? ":\n  " : ": ");
+    append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "cause", &room), out);
     buffer_append_char(out, '\n');
     append_facts(invocation, problem, out);
+}
+
+int problems_show_briefly(struct invocation *invocation, const cJSON *problems)
+{
+    struct buffer *out = &invocation->out;
+    const size_t begin = out->size;
+    const cJSON *problem;
+    cJSON_ArrayForEach(problem, problems) {
+        if (problem != problems->child)
+            buffer_append_char(out, '\n');
+        append_head(invocation, problem, out);
+    }
+    if (cJSON_GetArraySize(problems) == 0)
+        buffer_append_string(out, "No problems found\n");
+
+    say_wrap(invocation, out, begin);
+    return say_if_outdated(invocation);
+}
+
+static void append_problem(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
+{
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    buffer_append_char(out, '\n');
+    append_head(invocation, problem, out);
     if (json_get(problem, "alert") != NULL) {
         buffer_append_string(out, "  alert: ");
-        append_safe(invocation, CELL_PLAIN, json_get_text(json_get(problem, "alert"), "summary"), out);
+        append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "alert", &room), out);
         buffer_append_char(out, '\n');
     }
     problem_append_output(invocation, problem, OUTPUT_LINES, out);
     if (json_get_string(problem, "retry_refusal") != NULL) {
         buffer_append_string(out, "  no retry: ");
-        append_safe(invocation, CELL_PLAIN, json_get_text(problem, "retry_refusal"), out);
+        append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "retry_refusal", &room), out);
         buffer_append_char(out, '\n');
     }
     buffer_append_string(out, "  try: ");
@@ -173,23 +214,24 @@ void problems_append(const struct invocation *invocation, const cJSON *page, con
 static void append_group(const struct invocation *invocation, const cJSON *group, struct buffer *out)
 {
     const cJSON *first = group->child, *problem;
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     char title[64];
     (void)snprintf(title, sizeof title, "%d problems with the same error", cJSON_GetArraySize(group));
     buffer_append_char(out, '\n');
     append_safe(invocation, CELL_BAD, title, out);
     buffer_append_string(out, ": ");
-    append_safe(invocation, CELL_PLAIN, json_get_text(first, "cause"), out);
+    append_safe(invocation, CELL_PLAIN, problem_words(invocation, first, "cause", &room), out);
 
     const char *alert = json_get_string(json_get(first, "alert"), "summary");
     cJSON_ArrayForEach(problem, group) {
         buffer_append_string(out, problem == first ? "\n  " : ", ");
-        append_safe(invocation, CELL_PLAIN, json_get_text(problem, "subject"), out);
+        append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "subject", &room), out);
         if (alert != NULL && !json_has_string(json_get(problem, "alert"), "summary", alert))
             alert = NULL;
     }
     if (alert != NULL) {
         buffer_append_string(out, "\n  alert: ");
-        append_safe(invocation, CELL_PLAIN, alert, out);
+        append_safe(invocation, CELL_PLAIN, problem_words(invocation, first, "alert", &room), out);
     }
 
     buffer_append_char(out, '\n');

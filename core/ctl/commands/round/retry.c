@@ -12,6 +12,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/run_view.h"
+#include "ctl/terminal/sentence.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
@@ -25,7 +26,8 @@ void round_show_plan(struct invocation *invocation, const cJSON *answer)
     cJSON_ArrayForEach(line, json_get(answer, "plan")) {
         if (invocation->format != FORMAT_TABLE || !cJSON_IsString(line))
             continue;
-        say_line(invocation, "  %s", line->valuestring);
+        auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+        say_line(invocation, "  %s", sentence_reword(invocation, line->valuestring, sentence_zone_of(answer), &room));
     }
 }
 
