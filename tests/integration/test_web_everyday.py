@@ -40,6 +40,8 @@ class Everyday(PageCase):
             command = f"echo begun | rev; until [ -e {node.work}/go ]; do sleep 0.1; done; echo '>b<' | rev"
             page = self.show(node, "new")
             page.write("Name", "a")
+            page.write("Schedule", "MAILTO=ops\n0 4 * * * backup")
+            page.sees("several lines of a crontab")
             page.write("Description", f"30 2 1 1 * {command}")
             page.script("document.activeElement.select()")
             page.edit("cut")

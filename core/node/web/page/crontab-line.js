@@ -6,6 +6,18 @@ const MACRO = /^@(reboot|hourly|daily|midnight|weekly|monthly|yearly|annually)$/
 const USER = /^(root|www-data|nobody|apache|postgres)[ \t]+(?=[^-\s])/;
 
 const isField = (word) => /^[\d*?HL][\d*?HLW#,/()~-]*$/.test(word.replace(NAMES, "0"));
+/** Without comments and blank lines. */
+const linesOf = (text) =>
+  text
+    .split(/\r?\n/)
+    .map((line) => line.trim())
+    .filter((line) => line && !line.startsWith("#"));
+
+/** Whether the text has a line with a command and further lines, such as variables, which one form would lose. */
+export function isCrontab(text) {
+  const lines = linesOf(text);
+  return lines.length > 1 && lines.some((line) => splitCrontabLine(line));
+}
 
 /**
  * null if the text is anything else, such as a schedule with seconds. `hasPercent`: cron would cut the command there.
@@ -13,12 +25,12 @@ const isField = (word) => /^[\d*?HL][\d*?HLW#,/()~-]*$/.test(word.replace(NAMES,
  * @returns {{schedule: string, config: {command: string, user?: string}, hasPercent: boolean} | null}
  */
 export function splitCrontabLine(text) {
-  const line = text.trim();
+  const [line = "", ...others] = linesOf(text);
   const words = [...line.matchAll(/\S+/g)];
   const isMacro = MACRO.test(words[0]?.[0] ?? "");
   const fields = words.slice(0, isMacro ? 1 : 5).map(([word]) => word);
   const next = words[fields.length];
-  if (!next || line.includes("\n")) return null;
+  if (!next || others.length > 0) return null;
   if (!isMacro && !fields.every(isField)) return null;
 
   const continuesSchedule = isField(next[0]) || /^(\d+[smhd])+$/.test(next[0]); // as in "@reboot 15m"

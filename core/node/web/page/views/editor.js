@@ -13,7 +13,7 @@ import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
 import {located} from "../corrections.js";
-import {splitCrontabLine} from "../crontab-line.js";
+import {isCrontab, splitCrontabLine} from "../crontab-line.js";
 import {suitsStrict, withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
@@ -116,9 +116,10 @@ function Ping({job, schedule, setJob, errorOf}) {
 /** A part of the form. `page`: of the manual. */
 const Card = ({title, page, children}) => h("section", {className: "card"}, h("div", {className: "title"}, h("h2", null, title), h(Help, {page, about: title})), children);
 
-const lineNote = ({hasPercent}) =>
+const lineNote = ({config, hasPercent}) =>
   [
     "The crontab line has filled in the schedule and the command. Strict is off, as under cron. Check the time zone, the timeout, the user and the working directory.",
+    config.user && `The line names the user ${config.user}, so the job runs as that user.`,
     hasPercent && "Cron ends a command at %, and passes the rest as input. Here, % stays in the command.",
   ].filter(Boolean).join(" ");
 
@@ -128,6 +129,8 @@ function Schedule({job, set, onLine, meaning, errorOf, notes, now}) {
   const lines = [].concat(job.schedule || ""); // one schedule a line: Enter adds one
   const lineIn = (text) => job.executor === "shell" && splitCrontabLine(text);
   const offered = lineIn(lines.join("\n"));
+  const isWhole = isCrontab(lines.join("\n"));
+  const lineError = isWhole ? "These are several lines of a crontab. Paste only the line of one job." : offered && "This is a crontab line with a command.";
   const take = (line) => {
     setTaken(line);
     onLine(line);
@@ -147,10 +150,11 @@ function Schedule({job, set, onLine, meaning, errorOf, notes, now}) {
     set("schedule", next.length === 1 ? next[0] : next);
   };
   return h(Fragment, null,
-    h(Field, {label: "Schedule", error: offered ? "This is a crontab line with a command." : errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
+    h(Field, {label: "Schedule", error: lineError || errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
       h(Fragment, null,
         h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change, onPaste: paste}),
         offered && h("p", null, h(Button, {onClick: () => take(offered)}, "Use its schedule and command")),
+        isWhole && h("p", null, h("a", {href: "#/manual/guides/leaving-cron"}, "Bring in a whole crontab")),
         taken && h("p", {className: "notice", role: "status"}, lineNote(taken)),
         meaning?.next?.length > 0 &&
           h("p", {className: "beside"}, meaning.isNarrowed ? `${capital(meaning.description)}.` : `${capital(meaning.description)}. Next ${meaning.next.slice(0, 2).map((one) => exactly(Date.parse(one), now)).join(", then ")}.`),
