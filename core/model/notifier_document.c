@@ -75,11 +75,10 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
         field_refuse(fields, "on", "\"early_warning\" needs feature level 5; upgrade all nodes");
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
-    field_refuse(
-        fields, "on",
-        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
-        "\"blocked\", \"approval\", \"unusual\", \"early_warning\", \"success\", \"report\", \"deadline_at_risk\" and \"deadline_missed\"; "
-        "\"" RECOMMENDED_EVENTS "\" stands for the default events and early_warning");
+    field_refuse(fields, "on",
+                 "must be a list of these words: " RECOMMENDED_EVENTS
+                 ", failed, missed, recovered, running_too_long, silent, "
+                 "held, blocked, approval, unusual, early_warning, success, report, deadline_at_risk, deadline_missed");
     return 0;
 }
 

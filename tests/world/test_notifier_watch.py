@@ -38,6 +38,13 @@ class Flags(test_on_call.Case):
             self.assertIn(advice, said)
             self.assertNotIn("hunter2", said)
 
+    def test_commas_separate_recipients(self):
+        self.out("notifier", "set", "mail", "--email", "a@example.com, b@example.com", *ADDRESSES, "--smtp", "smtp://localhost")
+        self.assertEqual(self.api("GET", "/notifiers/mail")["config"]["to"], ["a@example.com", "b@example.com", "ops@example.com"])
+
+    def test_a_mistyped_event_gets_the_whole_list(self):
+        self.assertRegex(self.err("notifier", "set", "chat", "--on", "recomended", code=REFUSED), "recommended, .* deadline_missed\n")
+
     def test_the_hint_for_mailto(self):
         self.job("backup")
         hint = re.search('"(notifier set .*)"', self.err("job", "update", "backup", "--mailto", "ops@example.com", code=USAGE))[1]

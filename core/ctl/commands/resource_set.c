@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "ctl/client/rest.h"
@@ -189,13 +190,33 @@ static int find_form(const struct arguments *arguments, const struct notifier_fo
     return EXIT_CODE_OK;
 }
 
+/* Commas separate addresses, as in cron's MAILTO. */
+static bool add_addresses(const char *text, cJSON *list)
+{
+    for (;;) {
+        const size_t size = strcspn(text, ",");
+        char *address = strndup(text, size);
+        if (address == NULL)
+            return false;
+
+        const bool is_added = cJSON_AddItemToArray(list, cJSON_CreateString(address));
+        free(address);
+        if (!is_added || text[size] == '\0')
+            return is_added;
+        text += size + 1;
+        text += strspn(text, " ");
+    }
+}
+
 static bool put_addresses(const struct arguments *arguments, cJSON *config)
 {
     size_t cursor = 0;
     const char *address;
     cJSON *list = cJSON_CreateArray();
+    if (list == NULL)
+        return false;
     while ((address = arguments_next(arguments, "email", &cursor)) != NULL)
-        if (!cJSON_AddItemToArray(list, cJSON_CreateString(address))) {
+        if (!add_addresses(address, list)) {
             cJSON_Delete(list);
             return false;
         }
