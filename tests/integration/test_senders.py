@@ -7,8 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from ctl import RUN_FAILED, CtlCase
-from harness import ENDED, ROOT, Receiver, wait_for
+from ctl import REFUSED, RUN_FAILED, CtlCase
+from harness import ENDED, ROOT, Receiver, rfc3339, wait_for
 from members import QuickCluster
 from test_message_parts import messages
 
@@ -81,6 +81,7 @@ class Senders(CtlCase):
         self.assertEqual(self.out("notifier", "test", "web", "--all-nodes"), "chronos-3: sent\n")
         self.out("notifier", "set", "calm", "--webhook", chat.url + "/calm", "--notify-after", "7d", "--group-wait", "1h")
         self.node.create(name="orders", schedule="@manually", command="true", tags={"team": "web"}, max_silence="1m")
+        self.node.create(name="export", schedule="@manually", command="true", tags={"team": "web"})
         self.out("notifier", "set", "outside", "--webhook", chat.url + "/outside", "--job", "orders")
 
         def told(notifier):
@@ -88,6 +89,14 @@ class Senders(CtlCase):
         self.third.crash()
         self.pass_time_until(lambda: "node chronos-3 is down" in told("calm") and "orders" in told("outside"), "the news")
         self.assertEqual(told("web"), ["sample"])
+        self.pass_time_until(lambda: self.node.get("/api/v1/notifiers/web").json["health"]["state"] == "held", "the notifier to be held")
+        self.assertIn("only the node chronos-3", self.err("notifier", "test", "web", "--all-nodes", code=REFUSED))
+
+        self.node.trigger("export")
+        soon = rfc3339(self.node.clock.now() + 90)[11:16]
+        self.out("notifier", "set", "digest", "--webhook", chat.url + "/digest", "--on", "report", "--report-at", soon, "--timezone", "UTC")
+        report, = self.pass_time_until(lambda: [json.loads(body) for _, path, _, body in chat.received if path == "/digest"], "the report")
+        self.assertRegex(report["text"], "Waiting for a machine:\n- notifier:web .*\n- export is waiting")
 
 
 if __name__ == "__main__":

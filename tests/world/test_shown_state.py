@@ -1,5 +1,7 @@
 """Lists, counts, `status` and the report tell what Chronos knows about a job whose health is `ok`."""
+import re
 import unittest
+from collections import Counter
 
 from world import CtlCase, Fleet, Node, listens
 
@@ -98,6 +100,30 @@ class Messages(Case):
         report, = wait_for(lambda: self.events("digest"), "the report")
         self.assertIn("1 open problem, 1 deadline at risk", report["headline"])
         self.assertIn("may miss its deadline", report["report"])
+
+    def test_the_report_agrees_with_the_list(self):
+        self.notifier("digest", on=["report"], report_at="00:47", timezone="UTC")
+        self.enterContext(Fleet(self.node)).add("web-1", "web-2")
+        self.node.create(name="typo", schedule="0 3 * * *", command="/opt/bakup.sh", placement={"hosts": ["web-*"], "all": True})
+        self.job("hangs", f"sleep 1; [ ! -e {self.folder}/stuck ] || sleep 900;")
+        self.job("overlaps", "sleep 70;", schedule="* * * * *")
+        for name in ("good", "new", "paused"):
+            self.job(name)
+        self.api("POST", "/pauses", {"jobs": ["paused"]})
+        self.trigger("good")
+        for _ in range(10):
+            self.trigger("hangs")
+            self.node.clock.step(65)
+        self.fails("stuck")
+        self.trigger("hangs")
+        self.node.clock.step(60)
+
+        report, = self.events("digest")
+        listed = Counter(job["health"]["shown"]["state"].replace("_", " ") for job in self.api("GET", "/jobs")["jobs"])
+        self.assertEqual(set(listed), {"cannot start", "slow", "skipping", "ok", "no runs", "paused"})
+        self.assertCountEqual(re.search("States: (.*)", report["report"])[1].split(", "), [f"{count} {state}" for state, count in listed.items()])
+        self.assertEqual((report["open_problems"], report["early_warnings"]), (len(self.problems()), 1))
+        self.assertRegex(report["report"], r"(?s)Still open:\n- hangs.*typo cannot start.*\(on 2 machines\).*Skipping runs:\n- overlaps")
 
     def test_the_alert_for_a_hanging_run_is_announced(self):
         self.job("a", before=f"sleep 1; [ ! -e {self.folder}/hangs ] || sleep 900;", schedule="* * * * *")

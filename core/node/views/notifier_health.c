@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "model/notifier_scope.h"
+#include "node/views/shown_state.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -14,9 +15,19 @@ enum status notifier_health_read(struct state_view *view, const char *name, stru
     static const struct scope all;
     struct job_row row;
     struct id id;
-    enum status status = notifier_get(view, name, &id, &row, err);
-    return status == STATUS_OK ? job_health_read(&(struct health_reader){.scope = &all}, view, row.serial, ret, err)
-                               : status;
+    TRY(notifier_get(view, name, &id, &row, err));
+    TRY(job_health_read(&(struct health_reader){.scope = &all}, view, row.serial, ret, err));
+    if (ret->state != HEALTH_OK)
+        return STATUS_OK;
+
+    /* A message without a node makes no attempt, so it never fails. */
+    struct shown_job shown;
+    TRY(shown_wait_read(view, row.serial, &shown, err));
+    if (shown.lacks_machine) {
+        ret->state = HEALTH_HELD;
+        (void)stpcpy(ret->reason, "a message waits, because no node that may send it is up");
+    }
+    return STATUS_OK;
 }
 
 enum status notifiers_walk_health(struct state_view *view,

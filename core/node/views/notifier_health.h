@@ -1,4 +1,5 @@
-/* The health of notifiers, which are jobs: one fails while its newest message was given up. Any thread. */
+/* The health of notifiers, which are jobs: one fails while its newest message was given up, and is held
+ * while no node can send its messages. Any thread. */
 #ifndef CHRONOS_NODE_VIEWS_NOTIFIER_HEALTH_H
 #define CHRONOS_NODE_VIEWS_NOTIFIER_HEALTH_H
 

@@ -34,6 +34,11 @@ static const struct {
     [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},
 };
 
+const char *shown_name(enum shown_state state)
+{
+    return states[state].name;
+}
+
 struct verdict {
     const struct health_reader *reader;
     struct state_view *view;
@@ -44,7 +49,7 @@ struct verdict {
     enum shown_state state;
     char reason[HEALTH_REASON_SIZE];
     uint32_t problems; /* that change no health */
-    bool is_running, is_waiting;
+    bool is_running, is_waiting, lacks_machine;
     enum reason wait;                  /* of the oldest run that waits */
     char awaited[NODE_TEXT_SIZE + 32]; /* words in place of that reason, or "" */
 };
@@ -141,6 +146,12 @@ static enum status read_node_down(const struct verdict *v, const char *node, boo
     return or_absent(status);
 }
 
+static bool is_wait_for_machine(enum reason reason)
+{
+    const bool is_for_node = reason == REASON_NO_NODE || reason == REASON_NODE_ABSENT || reason == REASON_TEAM_NODES;
+    return is_for_node || reason == REASON_NO_HOST || reason == REASON_HOST_ABSENT;
+}
+
 static enum status judge_open_run(struct verdict *v, struct id execution)
 {
     struct open_run run;
@@ -158,6 +169,7 @@ static enum status judge_open_run(struct verdict *v, struct id execution)
 
     v->is_waiting = true;
     v->wait = run.reason;
+    v->lacks_machine = is_node_down || is_wait_for_machine(run.reason);
     if (run.extras.on_hosts == ON_ALL_HOSTS && run.reason == REASON_NONE)
         (void)snprintf(v->awaited, sizeof v->awaited, "for its hosts");
     if (is_node_down)
@@ -269,6 +281,34 @@ static enum status judge(struct verdict *v, enum health_state health)
         (void)offer(v, SHOWN_CANCELLED);
     if (marks.last_status == RUN_PENDING)
         (void)offer(v, SHOWN_NO_RUNS);
+    return STATUS_OK;
+}
+
+static void copy_verdict(const struct verdict *v, struct shown_job *ret)
+{
+    ret->state = v->state;
+    ret->lacks_machine = v->lacks_machine && !v->is_running;
+    (void)stpcpy(ret->reason, v->reason);
+}
+
+enum status shown_state_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+                             enum health_state health, struct shown_job *ret, struct error *err)
+{
+    struct verdict v = {.reader = reader, .view = view, .serial = serial, .err = err};
+    TRY(judge(&v, health));
+    copy_verdict(&v, ret);
+    return STATUS_OK;
+}
+
+enum status shown_wait_read(struct state_view *view, uint64_t serial, struct shown_job *ret, struct error *err)
+{
+    struct verdict v = {.view = view, .serial = serial, .err = err};
+    TRY(read_activity(&v));
+    if (v.is_waiting && !v.is_running) {
+        v.state = SHOWN_WAITING;
+        TRY(describe_wait(&v));
+    }
+    copy_verdict(&v, ret);
     return STATUS_OK;
 }
 

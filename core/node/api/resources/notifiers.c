@@ -373,6 +373,9 @@ static enum status add_run_for_each_node(const struct change *change, struct sta
         memcpy(home->node, senders.items[i].name, sizeof home->node);
     }
 
+    if (trigger->home_count == 0 && senders.count == 1)
+        return error_set(err, STATUS_CONFLICT, "only the node %s may send for this notifier, and it is down",
+                         senders.items[0].name);
     if (trigger->home_count == 0)
         return error_set(err, STATUS_CONFLICT,
                          "no running node has the executor of this notifier and the tags of its team");

@@ -10,6 +10,7 @@
 #include "lib/base/text/safe.h"
 #include "node/views/mutes.h"
 #include "node/views/paused_cause.h"
+#include "node/views/shown_state.h"
 #include "state/health/lapses.h"
 #include "state/homes/homes.h"
 #include "state/hosts/read.h"
@@ -34,9 +35,12 @@ enum section {
     SECTION_OPEN,
     SECTION_AT_RISK,
     SECTION_WARNED,
+    SECTION_STRANDED,
     SECTION_FAILED,
     SECTION_LATE,
     SECTION_MISSED,
+    SECTION_SKIPPING,
+    SECTION_UNUSUAL,
     SECTION_APPROVAL,
     SECTION_PAUSED,
     SECTION_MUTED,
@@ -51,9 +55,12 @@ static const struct {
     {"open_problems", "Still open", "open problem", "open problems"},
     {"endangered_deadlines", "Deadlines that a failure puts at risk", "deadline at risk", "deadlines at risk"},
     {"early_warnings", "Will not start", "early warning", "early warnings"},
+    {"waiting_for_machine", "Waiting for a machine", "waits for a machine", "wait for a machine"},
     {"failed_jobs", "Failed", "job failed", "jobs failed"},
     {"late_jobs", "Missed a deadline", "job missed its deadline", "jobs missed their deadlines"},
     {"missed_jobs", "Missed runs", "job missed runs", "jobs missed runs"},
+    {"skipping_jobs", "Skipping runs", "job skips runs", "jobs skip runs"},
+    {"unusual_jobs", "Unusual newest run", "unusual run", "unusual runs"},
     {"approvals", "Waiting for approval", "run waits for approval", "runs wait for approval"},
     {"paused_jobs", "Paused without an end", "job is paused", "jobs are paused"},
     {"mutes", "Muted", "mute", "mutes"},
@@ -67,7 +74,8 @@ struct report {
     const struct zone *zone;
     int64_t from_ms, until_ms;
     uint32_t jobs, runs_read;
-    struct pause_table *pauses; /* those without an end */
+    uint32_t by_health[HEALTH_COUNT], by_state[SHOWN_COUNT]; /* each job counts in one of the two */
+    struct pause_table *pauses;                              /* those without an end */
     uint32_t counts[SECTION_COUNT];
     struct buffer lines[SECTION_COUNT];
     enum status status; /* of a walk over problems or warnings */
@@ -171,17 +179,54 @@ static enum status add_problems_of(struct report *report, uint64_t serial)
     return report->status;
 }
 
+/* As in `chronosctl status`, the places with the same job and cause share a line. */
+struct warning_line {
+    struct report *report;
+    uint64_t serial;
+    struct early_warning first;
+    char job[JOB_NAME_TEXT_SIZE];
+    uint32_t places;
+};
+
+static enum status end_warning_line(struct warning_line *line)
+{
+    if (line->places == 0)
+        return STATUS_OK;
+
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    early_warning_describe(line->job, &line->first, &text);
+    if (line->places > 1)
+        buffer_appendf(&text, " (on %" PRIu32 " machines)", line->places);
+    if (text.failed)
+        return error_no_memory(line->report->r->err);
+
+    const enum status status = find_covered(line->report, line->serial);
+    if (status == STATUS_OK)
+        add_line(line->report, SECTION_WARNED, "%s", text.data);
+    return or_absent(status);
+}
+
 static bool visit_warning(void *arg, const struct job_spec *job, const struct early_warning *warning)
 {
-    struct report *report = arg;
-    auto_buffer struct buffer text = {.limit = TEXT_MAX};
-    early_warning_describe(job->name, warning, &text);
+    struct warning_line *line = arg;
+    if (line->serial == job->serial && strcmp(line->first.cause, warning->cause) == 0) {
+        line->places++;
+        return true;
+    }
 
-    const enum status status = text.failed ? error_no_memory(report->r->err) : find_covered(report, job->serial);
-    if (status == STATUS_OK)
-        add_line(report, SECTION_WARNED, "%s", text.data);
-    report->status = or_absent(status);
+    struct report *report = line->report;
+    report->status = end_warning_line(line);
+    *line = (struct warning_line){.report = report, .serial = job->serial, .first = *warning, .places = 1};
+    (void)stpcpy(line->job, job->name);
     return report->status == STATUS_OK;
+}
+
+static enum status add_warnings(struct report *report)
+{
+    struct warning_line line = {.report = report};
+    TRY(state_walk_early_warnings(report->r->view, visit_warning, &line, report->r->err));
+    TRY(report->status);
+    return end_warning_line(&line);
 }
 
 static bool visit_placement_note(void *arg, const struct job_spec *job, const struct placement_note *note)
@@ -306,6 +351,87 @@ static void add_if_paused(struct report *report, const struct job_spec *job)
         add_line(report, SECTION_PAUSED, "%s, since %s", job->name, local_time(report, pause.from_ms, time));
 }
 
+/* --- the state that lists show --- */
+
+static enum status add_if_stranded(struct report *report, const struct job_spec *job)
+{
+    struct shown_job shown;
+    TRY(shown_wait_read(report->r->view, job->serial, &shown, report->r->err));
+    if (shown.lacks_machine)
+        add_line(report, SECTION_STRANDED, "%s is waiting (%s)", job->name, shown.reason);
+    return STATUS_OK;
+}
+
+static enum status add_notifier(struct report *report, const struct job_spec *notifier)
+{
+    const struct message_reader *r = report->r;
+    struct job_health health;
+    TRY(job_health_read(&r->health, r->view, notifier->serial, &health, r->err));
+
+    const bool has_problem = health_needs_attention(health.state);
+    const bool sends_this_report = notifier->serial == r->notifier.serial;
+    return has_problem || sends_this_report ? STATUS_OK : add_if_stranded(report, notifier);
+}
+
+/* The walk over the rows of health misses a problem that is only derived, such as a run that hangs. */
+static enum status add_derived_problems(struct report *report, uint64_t serial)
+{
+    bool has_row = false;
+    TRY(row_exists(report->r->view, KEY(&health_table, serial), &has_row, report->r->err));
+    return has_row ? STATUS_OK : add_problems_of(report, serial);
+}
+
+/* The states that need attention have their lines from the problems and the early warnings. */
+static enum status add_shown_state(struct report *report, const struct job_spec *job)
+{
+    const struct message_reader *r = report->r;
+    struct job_health health;
+    struct shown_job shown;
+    TRY(job_health_read(&r->health, r->view, job->serial, &health, r->err));
+    TRY(shown_state_read(&r->health, r->view, job->serial, health.state, &shown, r->err));
+
+    if (strcmp(job->name, BACKUP_JOB) != 0) { /* which lists do not count */
+        report->jobs++;
+        if (shown.state == SHOWN_AS_HEALTH)
+            report->by_health[health.state]++;
+        else if (shown.state == SHOWN_ALWAYS_SLOW) /* lists have one word for both */
+            report->by_health[HEALTH_SLOW]++;
+        else
+            report->by_state[shown.state]++;
+    }
+
+    if (shown.state == SHOWN_SKIPPING)
+        add_line(report, SECTION_SKIPPING, "%s: %s", job->name, shown.reason);
+    if (shown.state == SHOWN_UNUSUAL)
+        add_line(report, SECTION_UNUSUAL, "%s: %s", job->name, shown.reason);
+    if (health_needs_attention(health.state))
+        return add_derived_problems(report, job->serial);
+    return shown.lacks_machine ? add_if_stranded(report, job) : STATUS_OK;
+}
+
+static void write_state_count(uint32_t count, const char *name, size_t line_start, struct buffer *out)
+{
+    if (count == 0)
+        return;
+
+    buffer_appendf(out, "%s %" PRIu32 " ", out->size == line_start ? "States:" : ",", count);
+    for (; *name != '\0'; name++)
+        buffer_append(out, *name == '_' ? " " : name, 1);
+}
+
+/* "States: 1 failing, 2 cannot start, 9 ok" */
+static void write_states(const struct report *report, struct buffer *out)
+{
+    const size_t start = out->size;
+    for (int i = 0; i < HEALTH_OK; i++)
+        write_state_count(report->by_health[i], health_name((enum health_state)i), start, out);
+    for (int i = SHOWN_AS_HEALTH + 1; i < SHOWN_COUNT; i++)
+        write_state_count(report->by_state[i], shown_name((enum shown_state)i), start, out);
+    write_state_count(report->by_health[HEALTH_OK], health_name(HEALTH_OK), start, out);
+    if (out->size > start)
+        buffer_append_char(out, '\n');
+}
+
 /* --- failures and durations --- */
 
 struct days {
@@ -386,9 +512,12 @@ static enum status add_job(struct report *report, uint64_t serial)
     struct job_spec job;
     TRY(find_covered(report, serial));
     TRY(state_get_spec(report->r->view, serial, &job, report->r->err));
-    if (job.rules.tells != 0 || job_name_is_trial(job.name))
+    if (job.rules.tells != 0)
+        return add_notifier(report, &job);
+    if (job_name_is_trial(job.name))
         return STATUS_OK;
-    report->jobs++;
+
+    TRY(add_shown_state(report, &job));
     TRY(add_lapses(report, &job));
     add_if_paused(report, &job);
 
@@ -438,6 +567,7 @@ static enum status write_text(const struct report *report, const char *timezone,
     char from[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE];
     buffer_appendf(out, "Period: %s to %s %s\nJobs: %" PRIu32 "\n", local_time(report, report->from_ms, from),
                    local_time(report, report->until_ms, until), timezone, report->jobs);
+    write_states(report, out);
     buffer_appendf(out, "Cluster: %" PRIu32 " of %" PRIu32 " nodes reachable\n", r->source->reachable_nodes,
                    r->source->nodes);
 
@@ -469,8 +599,7 @@ static enum status fill(struct report *report, cJSON *event)
     if (!is_of_team(report)) /* the lost hosts have no row of health */
         TRY(state_walk_problems(r->view, 0, visit_problem, report, r->err));
     TRY(report->status);
-    TRY(state_walk_early_warnings(r->view, visit_warning, report, r->err));
-    TRY(report->status);
+    TRY(add_warnings(report));
     TRY(state_walk_placement_notes(r->view, visit_placement_note, report, r->err));
     TRY(report->status);
     TRY(add_each(report, &health_table, add_problems_of));
