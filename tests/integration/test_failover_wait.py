@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 from harness import BUILD, DEADLINE_S, TestCase, instant, wait_for
+from laws.inbox import Inbox
 from members import QuickCluster
 from test_homes import create, create_at, run
 
@@ -55,7 +56,7 @@ class WaitTest(TestCase):
         create(self.first, "step", placement="all", depends_on=["parent"])
         for is_drained in (False, True):
             if is_drained:
-                self.ctl("node", "drain", HOME)
+                self.assertIn("skip this node if the drain outlasts", self.ctl("node", "drain", HOME))
             self.home.stop()
             self.pass_time(self.cluster.clock.now() + 20)
             self.make_due("nightly", "each", "parent")
@@ -71,6 +72,8 @@ class WaitTest(TestCase):
         create_at(self.first, "local", HOME, env={"A": "${env:ONLY_HERE}"})
         create(self.first, "each", placement="all")
         create(self.first, "counts", placement="all", every_run_counts=True)
+        inbox = self.enterContext(Inbox())
+        self.assertEqual(self.first.put("/api/v1/notifiers/ops", inbox.notifier("ops", on=["missed"])).status, 201)
         self.home.crash()
         crashed = self.cluster.clock.now()
         self.first.patch("/api/v1/jobs/frequent", {"schedule": "@every 30s", "max_runs": 1})
@@ -90,6 +93,8 @@ class WaitTest(TestCase):
         self.pass_time(until)
         self.assertEqual((self.end_of(nightly), self.end_of(each)), (("success", False), ("skipped", True)))
         wait_for(lambda: self.problems() == {"local", "counts"}, "the problems")
+        told = wait_for(lambda: [event for message in inbox.messages for event in message["events"] if event["job"] == "counts"], "the message")
+        self.assertEqual(told[0]["node"], HOME)
         self.home.start()
         self.assertEqual(self.end_of(local), ("success", True))
         self.ctl("retry", "counts")
@@ -105,7 +110,10 @@ class WaitTest(TestCase):
         self.make_due(*policies, "other")
         for name in policies:
             waiting = self.waiting(name)
+            self.assertNotIn("expected_at", self.first.execution(waiting["id"]))
+            self.assertNotIn("does not respond", self.ctl("job", "explain", name))
             said = self.ctl("job", "trigger", name)
+            self.assertIn(f"home {HOME} is drained, so this run may start on another machine", said)
             self.assertRegex(said, f"{waiting['id']}.* waits until .* for {HOME}, which is drained")
             self.assertEqual(self.waiting(name)["id"], waiting["id"])
             self.ctl(*re.search("chronosctl (job update .*)", said)[1].split())

@@ -91,6 +91,11 @@ class Supervised(Outage):
         self.home.kill9()
         self.pass_time(WAIT_S - 2 * STEP_S)
         command.goes_on()
+        wait_for(lambda: "waiting_for" in self.leader.execution(run), "the run to show the outage")
+        for shown in self.leader.execution(run), self.leader.executions("count")[0]:
+            self.assertEqual((shown["waiting_for"], shown.get("expected_at")), ("chronos-2 is unavailable, and may still run it", None))
+        for counts in self.leader.get("/api/v1/attention").json["counts"], self.leader.get("/api/v1/jobs/count").json:
+            self.assertEqual(counts["open_runs"], {"running": 0, "waiting": 1, "reason": "node_absent", "with_reason": 1})
 
         self.pass_time(2 * STEP_S)
         wait_for(lambda: not command.is_alive(), "the supervisor to end the command")
@@ -117,6 +122,7 @@ class Supervised(Outage):
         self.assertEqual((self.outcomes(locked), len(locked_command.starts())), (["success"], 1))
         self.assertIn("had succeeded", wait_for(lambda: self.leader.execution(once).get("late_result"), "the note"))
         self.assertEqual(self.notices(), [("once", "late_result")])
+        self.assertIn("attempt 1 had succeeded", self.leader.get("/api/v1/problems").body.decode())
 
     def test_the_first_move_of_each_job_in_an_outage(self):
         def run_all():

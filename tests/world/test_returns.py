@@ -71,6 +71,9 @@ class CrashTest(MovesCase):
         self.fleet.agents["db-1"].boot()
         self.step(10)
         self.assertEqual({name: self.times(name) for name in runs if self.times(name)}, {"again": [140]})
+        problem, = (one for one in self.api("GET", "/problems")["problems"] if one["job_name"] == "brief")
+        self.assertEqual(self.results("brief"), [("skipped", "host_absent")])
+        self.assertIn("the run never began", problem["cause"])
 
 
 class BootTest(MovesCase):

@@ -5,6 +5,7 @@
 
 #include "model/scope.h"
 #include "node/views/run_in_front.h"
+#include "node/views/run_json.h"
 #include "state/problems/problems.h"
 #include "state/rounds/read.h"
 #include "state/tables.h"
@@ -137,7 +138,11 @@ static enum status read_run(struct deadline_reader *r, const struct id *executio
     enum status status = state_get_open(r->outlook.view, execution, &open, r->outlook.err);
     if (status == STATUS_OK) {
         *ret_key = (struct deadline_key){*run_round(&open), open.serial};
-        status = outlook_of_run(&r->outlook, &open, &outlook);
+        TRY(outlook_of_run(&r->outlook, &open, &outlook));
+
+        bool is_node_away = false;
+        TRY(run_read_node_away(r->outlook.view, &open, &is_node_away, r->outlook.err));
+        outlook.is_guess |= is_node_away;
     } else if (status == STATUS_NOT_FOUND && r->has_any &&
                (status = state_get_execution(r->outlook.view, execution, &ended, r->outlook.err)) == STATUS_OK) {
         *ret_key = (struct deadline_key){id_is_zero(&ended.round) ? *execution : ended.round, ended.serial};
@@ -150,7 +155,7 @@ enum status deadline_append_to_run(struct deadline_reader *r, const struct id *e
 {
     static const struct shown_deadline none = {.state = DEADLINE_VOID};
     struct deadline_key key = {.serial = 0};
-    int64_t end_ms;
+    int64_t end_ms = 0;
     enum status status = read_run(r, execution, &key, &end_ms);
     if (status == STATUS_OK && r->has_any)
         status = read_of_run(r, key);

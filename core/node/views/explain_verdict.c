@@ -151,9 +151,9 @@ static enum status say_if_node_is_down(const struct explain_context *e, const cJ
     struct problem problem;
     const enum status status = state_get_system_problem(e->timetable.view, SYSTEM_NODE_DOWN, subject, &problem, e->err);
     if (status == STATUS_OK)
-        verdict_say(
-            verdict,
-            "That node is down. The run stays open until the node returns, you remove the node, or you cancel the run.");
+        verdict_say(verdict,
+                    "That node is down. The run stays open until the node returns or the lease of the run ends. "
+                    "If no other node can take it, you can also remove the node or cancel the run.");
     return or_absent(status);
 }
 
@@ -303,7 +303,9 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         return status;
     enum reason reason = reason_parse(json_get_string(execution, "reason"));
     bool has_started = json_get_string(execution, "started_at") != NULL;
-    if (run->status == RUN_PENDING) {
+    if (reason == REASON_NODE_ABSENT && json_get(execution, "awaited_node") != NULL) {
+        verdict_judge(verdict, EXPLAIN_WAITING, reason_name(reason)); /* the reason's sentence is wrong for a drain */
+    } else if (run->status == RUN_PENDING) {
         status = say_wait(e, run, reason, verdict);
     } else if (run->status == RUN_SKIPPED || !has_started) {
         verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);

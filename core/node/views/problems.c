@@ -333,6 +333,24 @@ static void say_failure(char text[HEALTH_REASON_SIZE], const struct problem_owne
         say_why(text, part);
 }
 
+/* A person must know what the machine has reported since the loss, before repeating the work. */
+static void say_late_report(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem_part *part)
+{
+    if (part->status != RUN_LOST)
+        return;
+
+    struct execution_row run;
+    struct error ignored; /* retention may have deleted the run */
+    if (state_get_execution(view, &part->execution, &run, &ignored) != STATUS_OK)
+        return;
+
+    const struct bytes result = document_member_text(run.json, "late_result");
+    if (result.size > 0)
+        say(text, "; %.*s", (int)result.size, (const char *)result.data);
+    else if (run.status == RUN_SKIPPED)
+        say(text, "; its host reported later that the run never began");
+}
+
 /* The error of a run on all hosts names those that missed it. Level 3 has left that in the run. */
 static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem *problem)
 {
@@ -387,12 +405,14 @@ static void say_work(char text[HEALTH_REASON_SIZE], struct state_view *view, con
             count == 1 ? "is" : "are", subject);
     else if (problem->key.kind == PROBLEM_TIMES && count > 1)
         say(text, "%" PRId64 " due times are not done; %s ", count, subject);
-    if (event == EVENT_FAILED)
+    if (event == EVENT_FAILED) {
         say_failure(text, owner, problem);
-    else if (event == EVENT_MISSED)
+        say_late_report(text, view, &problem->failed);
+    } else if (event == EVENT_MISSED) {
         say_miss(text, view, problem);
-    else
+    } else {
         say_block(text, view, problem);
+    }
 }
 
 /* The leader knows only that no node offers the executor. */

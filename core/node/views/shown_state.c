@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
+#include "node/views/run_json.h"
 #include "state/preflight/preflight.h"
 #include "state/problems/system.h"
 #include "state/retention/history.h"
@@ -162,6 +163,8 @@ static enum status judge_open_run(struct verdict *v, struct id execution)
     bool is_node_down = false;
     if (has_started && run.node[0] != '\0')
         TRY(read_node_down(v, run.node, &is_node_down));
+    if (!is_node_down) /* the problem opens later, and never for a drained node */
+        TRY(run_read_node_away(v->view, &run, &is_node_down, v->err));
 
     v->is_running = has_started && !is_node_down;
     if (v->is_running || v->is_waiting)

@@ -86,6 +86,7 @@ static enum status expect_run(struct outlook_reader *r, const struct open_run *r
         start_ms = later(start_ms, run->next_attempt_ms - behind_ms);
     }
     *ret = (struct outlook){.is_guess = run->phase == PHASE_APPROVAL || run->reason == REASON_PING};
+    ret->is_guess |= run->extras.wait.node.size > 0 || run->reason == REASON_NODE_ABSENT;
     ret->culprit = run->phase == PHASE_APPROVAL ? run->serial : 0;
     if (!status)
         status = usual_time(r, run->serial, values, run->scheduled_ms, is_thorough, &usual_ms);

@@ -23,6 +23,41 @@ void run_count(struct scheduler *s, const struct run *run, int sign)
     count(&run->share->counts, run, (uint32_t)sign);
 }
 
+static void recount_if_away(const struct scheduler *s, const struct run *run, struct run_counts *counts)
+{
+    const bool has_started_on_node = run->phase == PHASE_RUNNING && run->node >= 0 && !run->demand->head.is_on_hosts;
+    const bool has_own_wait = run->detached_ms != 0 || run->is_held_up || run_is_deferred(run);
+    const bool counts_as_running = has_started_on_node && !has_own_wait && run->trigger != TRIGGER_NOTIFICATION;
+    if (!counts_as_running || s->nodes[run->node].absence.stored_ms == 0)
+        return;
+
+    counts->running--;
+    counts->waiting++;
+    counts->reasons[REASON_NODE_ABSENT]++;
+}
+
+/* An attempt can outlast its node by minutes, and the cluster then only waits for it. Only an outage needs this walk.
+ */
+static void recount_absent_nodes(const struct scheduler *s, uint64_t serial, struct run_counts *counts)
+{
+    bool has_outage = false;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        has_outage |= s->nodes[i].absence.stored_ms != 0;
+    if (!has_outage)
+        return;
+
+    if (serial != 0) {
+        const struct job *job = scheduler_job(s, serial);
+        for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
+            recount_if_away(s, run, counts);
+        return;
+    }
+
+    uint32_t cursor = 0;
+    for (const struct run *run = map_next(&s->runs, &cursor); run != NULL; run = map_next(&s->runs, &cursor))
+        recount_if_away(s, run, counts);
+}
+
 void scheduler_count_runs(const struct scheduler *s, uint64_t serial, struct run_counts *counts)
 {
     const struct job_share *share = job_share_find(s, serial);
@@ -35,4 +70,6 @@ void scheduler_count_runs(const struct scheduler *s, uint64_t serial, struct run
     counts->held_up += more->held_up;
     for (int reason = 0; reason < REASON_COUNT && more->waiting > 0; reason++)
         counts->reasons[reason] += more->reasons[reason];
+    if (more->running > 0)
+        recount_absent_nodes(s, serial, counts);
 }

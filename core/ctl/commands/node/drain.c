@@ -267,7 +267,7 @@ static int show_result(struct invocation *invocation, const char *name, const cJ
     else if (is_drained)
         buffer_appendf(&invocation->out,
                        "node \"%s\" will get no new runs until node drain --undo; %lld still running\n"
-                       "jobs with placement all skip a drained node, and do not catch up there\n",
+                       "jobs with placement all skip this node if the drain outlasts their failover_after\n",
                        name, (long long)json_get_int(node, "running", 0) + local);
     else
         buffer_appendf(&invocation->out, "node \"%s\" will get new runs again\n", name);

@@ -24,14 +24,37 @@ static enum status warn_of(const struct open_run *run, const char *job, struct w
     return STATUS_OK;
 }
 
+/* On another machine the command works on other files, and a drain sends no message about that. */
+static enum status warn_of_home(struct state_view *view, const struct job_spec *job, struct warnings *warnings,
+                                struct error *err)
+{
+    struct job_home home;
+    struct node_row node;
+    TRY(state_get_used_home(view, job, &home, err));
+    TRY(state_get_node(view, home.node, &node, err));
+    if (node.drained_ms == 0 && node.absent_ms == 0)
+        return STATUS_OK;
+
+    uint32_t node_count = 0;
+    TRY(rows_count(view, KEY(&nodes_table), 2, &node_count, err));
+    if (node_count > 1)
+        warnings_add(warnings, "home_unavailable", "",
+                     "the job's home %s is %s, so this run may start on another machine", node.name,
+                     node.drained_ms != 0 ? "drained" : "unavailable");
+    return STATUS_OK;
+}
+
 enum status waiting_run_warn(const struct state *state, const struct job_spec *job, struct warnings *warnings,
                              struct error *err)
 {
-    if (job->concurrency == CONCURRENCY_ALLOW || job->placement == PLACEMENT_ALL)
+    if (job->placement == PLACEMENT_ALL)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     TRY(state_view_begin(state, &view, err));
+    TRY(or_absent(warn_of_home(&view, job, warnings, err)));
+    if (job->concurrency == CONCURRENCY_ALLOW)
+        return STATUS_OK;
 
     struct rows rows = rows_of(&view, KEY(&open_by_job_table, job->serial), err);
     enum status status = STATUS_OK;

@@ -1,4 +1,4 @@
-/* Tells the person who triggers a job that an earlier run waits for its node. */
+/* Tells the person who triggers a job that its home is away, or that an earlier run waits for its node. */
 #ifndef CHRONOS_NODE_API_JOBS_WAITING_RUN_H
 #define CHRONOS_NODE_API_JOBS_WAITING_RUN_H
 

@@ -22,6 +22,7 @@
 #include "node/views/result_description.h"
 #include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
+#include "node/views/run_json.h"
 #include "node/views/run_member.h"
 #include "state/retention/history.h"
 #include "state/rows/members.h"
@@ -205,7 +206,7 @@ static enum status list_open(struct run_list_query *query, const struct open_run
     private_params_hide_in_run(&query->jobs, &query->scope, &one, 0);
     enum status status = facts.status == RUN_PENDING
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
-                             : STATUS_OK;
+                             : run_append_node_away(query->view, open, &one, err);
     if (status == STATUS_OK && facts.status == RUN_PENDING)
         status = run_in_front_append(query->view, &open->execution, &one, err);
     if (status == STATUS_OK)

@@ -113,7 +113,11 @@ static enum status add_place(const struct message_reader *r, cJSON *event)
     TRY(state_get_execution(r->view, &id, &ended, r->err));
     TRY(document_parse_members(ended.json, needed, &run, r->err));
     add_text(event, "host", json_get_text(run, "host"));
-    add_text(event, "node", json_get_text(run, "node_id"));
+
+    /* With `placement: all`, a miss refers to the run of a node that has done the work. */
+    const bool is_of_other_node = json_has_string(event, "event", "missed") && ended.status == RUN_SUCCESS;
+    if (!is_of_other_node)
+        add_text(event, "node", json_get_text(run, "node_id"));
     return STATUS_OK;
 }
 
@@ -224,6 +228,11 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     add_text(event, "command", only_dismisses ? look : json_get_text(shown, "command"));
     if (json_get_int(shown, "host_count", 0) > 0)
         add_text(event, "host", problem.hosts);
+    if (json_has_string(event, "event", "missed") && problem.nodes[0] != '\0') {
+        char nodes[sizeof problem.nodes]; /* without the space after the last name */
+        (void)snprintf(nodes, sizeof nodes, "%.*s", (int)strlen(problem.nodes) - 1, problem.nodes);
+        add_text(event, "node", nodes);
+    }
     return message_add_line(r, &problem, event);
 }
 
