@@ -152,7 +152,7 @@ static void describe_folder(const struct run *run, const char *why, char message
 {
     if (job_cwd(run)[0] != '\0') {
         (void)snprintf(message, MESSAGE_SIZE, "cannot enter the directory \"%.200s\": %s", job_cwd(run), why);
-    } else if (run->job.is_as_cron) { /* only the guardian looks this user up */
+    } else if (run->job.is_as_cron || run->job.home[0] == '\0') { /* only the guardian looks this user up */
         (void)snprintf(message, MESSAGE_SIZE,
                        "cannot enter the home directory of \"%s\": %s; a job with cwd starts elsewhere", run->job.user,
                        why);

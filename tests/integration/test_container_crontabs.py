@@ -98,6 +98,23 @@ class Owners(Case):
         self.logged(node, "stranger.*no user has the name")
         self.assertEqual(node.log().count("APP is empty"), 1)
 
+    def test_a_user_without_a_home(self):
+        files = {"etc/passwd": "root:x:0:0::/root:/bin/sh\napp:x:1234:1234::/gone:/bin/false\n",
+                 "etc/crontabs/app": f"{RARE} pwd\n", "etc/cron.d/app": "@reboot app id\n"}
+        node = self.image(files, "--jobs=/etc/crontabs", "--jobs=/etc/cron.d/app", "--user-column").start()
+        self.assertEqual(node.output("pwd"), "/\n")
+        self.logged(node, "the lines start in /")
+        self.logged(node, "cannot enter the home directory of ..app")
+
+    def test_a_periodic_script_that_is_not_executable(self):
+        files = {"etc/periodic/README": "", "etc/periodic/daily/README": "text\n", "etc/periodic/daily/save": "#!/bin/sh\n",
+                 "etc/crontabs/root": f"{RARE} run-parts /etc/periodic/daily\n"}
+        self.logged(self.image(files, "--jobs=/etc/crontabs").start(), "a job cannot start.*daily/save is not executable")
+
+    def test_validate_knows_the_tilde(self):
+        node = self.make(f"{RARE} id\n", files={"a.yaml": "{name: a, schedule: '@daily', command: ./gone, cwd: '~'}"}).start()
+        self.assertIn("/root/gone does not exist", node.ctl("validate", "--jobs", node.work / "a.yaml"))
+
     def test_a_column_chooses_no_other_user(self):
         node = self.image({"etc/crontabs/bin": f"#!/bin/sh\n{RARE} root id\n{RARE} bin whoami\n"}, "--jobs=/etc/crontabs", "--user-column").start()
         self.assertEqual({job["config"]["command"]: job["config"]["user"] for job in node.jobs()}, {"root id": "bin", "whoami": "bin"})

@@ -2,6 +2,7 @@
 #include "ctl/validate/local_start.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <pwd.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -112,12 +113,21 @@ bool local_start_finds_fault(const cJSON *job, char ret[ERROR_MESSAGE_SIZE])
     if (is_exempt || json_get(options, "env_file") != NULL) /* that file may set PATH */
         return false;
 
+    char home[PATH_MAX];
     auto_buffer struct buffer arguments = {.limit = PROBE_BYTES_MAX};
     struct probe_subject subject = {.command = json_get_string(options, "command"),
                                     .cwd = json_get_string(options, "cwd"),
                                     .is_strict = json_has_true(options, "strict"),
                                     .files_may_appear = json_get(job, "depends_on") != NULL,
                                     .is_early = true};
+    if (json_has_string(options, "cwd", "~")) {
+        const char *name = json_get_string(options, "user");
+        const struct passwd *user = name != NULL ? getpwnam(name) : getpwuid(geteuid());
+        if (user == NULL)
+            return false;
+        (void)snprintf(home, sizeof home, "%s", user->pw_dir);
+        subject.cwd = home;
+    }
     if (subject.command == NULL)
         read_arguments(json_get(options, "argv"), &subject, &arguments);
     if (subject.command == NULL)

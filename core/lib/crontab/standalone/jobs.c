@@ -257,8 +257,19 @@ static bool owner_keeps_environment(const struct reading *r)
     return r->owner != NULL && r->jobs->origin.is_of_busybox;
 }
 
+/* Images often have users without a home, and BusyBox runs their lines. NULL: the job needs no `cwd`. */
+static const char *directory_of_user(const struct reading *r, const struct cron_entry *entry)
+{
+    const char *home = cron_entry_variable(entry, "HOME");
+    const bool lacks_home = r->owner != NULL && r->jobs->origin.lacks_home;
+    return home == NULL && lacks_home ? "/" : home;
+}
+
 static void compare_file_with_busybox(const struct reading *r)
 {
+    const bool lacks_home = r->owner != NULL && r->jobs->origin.lacks_home;
+    if (lacks_home && json_get(r->all, "HOME") == NULL)
+        r->jobs->warn(r->jobs, "the home directory of this user does not exist, so the lines start in /");
     if (r->jobs->dialect == CRON_DIALECT_CRON)
         r->jobs->warn(
             r->jobs,
@@ -416,7 +427,7 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
         json_member_string(&w, "user", entry->user);
     if (has_user || timing->at_boot)
         write_tags(r, entry->user, timing->at_boot, &w);
-    cron_job_write_work(&w, entry, has_user ? cron_entry_variable(entry, "HOME") : NULL);
+    cron_job_write_work(&w, entry, has_user ? directory_of_user(r, entry) : NULL);
     buffer_append_string(&text, policies);
     json_object_end(&w);
     return give(r, "jobs", &text);

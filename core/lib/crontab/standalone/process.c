@@ -109,6 +109,18 @@ static bool is_directory_at(const struct stat *directory, const char *path)
     return other.st_dev == directory->st_dev && other.st_ino == directory->st_ino;
 }
 
+static bool lacks_home(const char *user)
+{
+    struct passwd entry, *found = NULL;
+    char memory[PASSWD_ENTRY_SIZE];
+    (void)getpwnam_r(user, &entry, memory, sizeof memory, &found); /* after a failure, `found` is NULL */
+    if (found == NULL)
+        return false;
+
+    struct stat home;
+    return stat(found->pw_dir, &home) != 0 || !S_ISDIR(home.st_mode);
+}
+
 /* It compares directories and not paths, because a path may be relative, and Alpine's spool is a link. */
 struct cron_origin cron_process_find_origin(const char *path)
 {
@@ -123,6 +135,7 @@ struct cron_origin cron_process_find_origin(const char *path)
         const bool has_shell = shell != NULL && shell[0] != '\0';
         return (struct cron_origin){
             .owner = name,
+            .lacks_home = lacks_home(name),
             .is_of_busybox = true,
             .is_ignored = file.st_uid != 0,
             .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash ")};

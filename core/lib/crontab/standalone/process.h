@@ -12,6 +12,7 @@ const char *cron_process_zone(char name[CRON_ZONE_MAX + 1]);
 /* What the place of a crontab says about it. */
 struct cron_origin {
     const char *owner;                /* the name of a file in cron's spool or in /etc/crontabs; otherwise NULL */
+    bool lacks_home;                  /* in /etc/crontabs: the owner's home directory does not exist */
     bool is_of_busybox;               /* in /etc/crontabs */
     bool is_ignored, has_other_shell; /* by BusyBox: root does not own the file; SHELL of this process is not sh */
 };

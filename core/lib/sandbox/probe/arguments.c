@@ -1,6 +1,6 @@
 /* Any program may start a file that its arguments name, as in "java -jar app.jar". The check cannot know whether the
  * program needs such a file or creates it, so a missing one only makes the result unknown. Automatic checks report
- * no unknown results, and so skip all of this. */
+ * no unknown results, and so skip these files. */
 #include "lib/sandbox/probe/reading.h"
 
 enum { ARGUMENTS_JUDGED_MAX = 16, NOTED_PROBE_BYTES_MAX = PROBE_BYTES_MAX / 4 };
@@ -61,8 +61,22 @@ static bool look_at_argument(const struct reading *r, const struct script_call *
     return true;
 }
 
+/* run-parts skips a script that is not executable, and succeeds. In /etc/cron.daily, people disable scripts in that
+ * way, but in the /etc/periodic of an image it is a mistake. */
+static void look_at_periodic_scripts(const struct reading *r, const struct script_call *call)
+{
+    const struct script_token *directory = script_next_word(call->command, call->program);
+    if (directory == NULL || !probe_is_literal(directory))
+        return;
+    if (begins_with(directory->value, "/etc/periodic/") && !r->is_blind)
+        probe_write_call(r, "parts", false, directory->value);
+}
+
 void probe_look_at_arguments(const struct reading *r, const struct script_call *call)
 {
+    if (strcmp(call->name, "run-parts") == 0)
+        look_at_periodic_scripts(r, call);
+
     const bool takes_data = command_is_among(call->name, with_data) || command_is_among(call->name, PROBE_BUILT_IN);
     if (r->subject->is_early || takes_data)
         return;

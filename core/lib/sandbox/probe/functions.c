@@ -81,6 +81,11 @@ const char probe_functions[] =
 /* For arguments.c. */
 const char probe_argument_functions[] =
     "unchecked=\n"
+    "parts() { code=12; set +f; set -- \"${1%/}\"/*; set -f\n"
+    "  for part do line=; [ -f \"$part\" ] && [ -r \"$part\" ] && IFS= read -r line <\"$part\"\n"
+    "    case $line in '#!'*) program \"$part\" ;; esac\n"
+    "  done\n"
+    "}\n"
     "note() { unchecked=${unchecked:-$1}; }\n"
     "argument() { whole \"$2\"; [ -e \"$path\" ] || note \"the check did not find $path, which $1 may need\"; }\n";
 
