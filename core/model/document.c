@@ -408,6 +408,10 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
     if (p->defaults->feature_level < 4 && strcmp(component->id, "kubernetes") == 0 &&
         json_get(config, "labels") != NULL)
         report_config(p, "/labels", JOB_NEEDS_LEVEL_4);
+
+    const bool starts_at_home = strcmp(component->id, "shell") == 0 && json_has_string(config, "cwd", "~");
+    if (starts_at_home && p->defaults->feature_level < LEVEL_MACHINES)
+        report_config(p, "/cwd", "\"~\" needs feature level 7; upgrade all nodes, or write the absolute path");
 }
 
 static void warn_of_config(struct parsing *p, const struct plugin_component *component, const cJSON *config)

@@ -164,7 +164,7 @@ class Conflicts(TransferCase):
         self.assertEqual(self.import_text("-o", "name", "--on-conflict", "replace")[0], "a\n")
 
     def test_usage(self):
-        self.assertIn("fail, skip or replace", self.import_text("--on-conflict", "merge", code=USAGE)[1])
+        self.assertIn("fail, rename, skip or replace", self.import_text("--on-conflict", "merge", code=USAGE)[1])
         self.assertIn("needs -f FILE", self.err("job", "import", code=USAGE))
         self.import_text(server="127.0.0.1:1", code=UNREACHABLE)
 

@@ -17,12 +17,12 @@ def on_machine(name, line):
 
 
 class FirstHomeTest(TestCase):
-    def setUp(self):
+    def start(self, *names):
         if subprocess.run(on_machine("box", ["true"]), capture_output=True).returncode != 0:
             self.skipTest("needs root for other host names")
         self.cluster = QuickCluster()
         self.first = self.cluster.nodes[0]
-        for node, name in zip(self.cluster.nodes, ("twin", "web", "twin")):
+        for node, name in zip(self.cluster.nodes, names):
             node.command = lambda command=node.command, name=name: on_machine(name, command())
         self.addCleanup(self.cluster.__exit__)
         self.cluster.__enter__()
@@ -41,7 +41,32 @@ class FirstHomeTest(TestCase):
     def home(self, name):
         return self.first.get(f"/api/v1/jobs/{name}?overview=true").json.get("home")
 
+    def test_an_equal_crontab_on_two_machines(self):
+        def load(*flags, machine="web"):
+            return self.ctl("job", "import", "-f", "-", *flags, stdin=jobs, machine=machine)
+
+        self.start("mail", "web", "db")
+        jobs = self.ctl("migrate", "crontab", "-", stdin="0 3 * * * hostname\n").stdout
+        load()
+        said = load(machine="db").stderr
+        self.assertIn("runs on the node chronos-2", said)
+        rename = re.search("import them there with (.*)", said)[1].split()
+        for machine, result in (("db", '-2": created'), ("db", '-2": unchanged'), ("web", 'hostname": unchanged')):
+            done = load(*rename, machine=machine)
+            self.assertIn(result, done.stdout)
+            self.assertNotRegex(done.stderr, "warning|unchanged")
+        self.assertEqual([run(self.first, name)["output"] for name in ("hostname", "hostname-2")], ["web\n", "db\n"])
+
+        placement = re.search("placement: {.*}", load(*rename, machine="laptop").stderr)[0]
+        jobs = jobs.replace("name: hostname", "name: own\n  " + placement.replace("NAME", "chronos-1"))
+        load(*rename, machine="laptop")
+        self.assertEqual(run(self.first, "own")["node_id"], "chronos-1")
+
+        jobs = self.ctl("job", "export").stdout
+        self.assertIn("3 unchanged", load(*rename).stdout)
+
     def test_each_way_to_create_a_job(self):
+        self.start("twin", "web", "twin")
         self.assertIn("runs on chronos-2,", self.create("typed", "--failover-after", "7m"))
         self.create("broken", command="/no/script")
         for verb in ("apply", "import"):

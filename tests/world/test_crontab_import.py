@@ -37,6 +37,18 @@ class Import(CtlCase):
         self.assertIn("same work", self.load("@daily /shop/backup\n", code=REFUSED)[1])
         self.assertEqual(self.lines(), {"backup": "@weekly /shop/backup\n"})
 
+    def test_an_edited_line_names_its_earlier_job(self):
+        self.load("@daily /shop/backup\n")
+        for line, code in (("@weekly /shop/backup\n", REFUSED), ("@weekly /shop/backup --all\n", 0)):
+            self.ctl(*re.search("`chronosctl (job delete .*)`", self.load(line, code=code)[1])[1].split())
+            self.load(line)
+            self.assertEqual(list(self.lines().values()), [line])
+
+    def test_the_hint_for_mailto_creates_a_notifier(self):
+        self.ctl(*re.search("notifier set .*", self.convert("MAILTO=ann\n@daily /a\n"))[0].split())
+        config = self.node.get("/api/v1/notifiers/mail-ann").json["config"]
+        self.assertEqual((config["host"], config["tls"], config["to"]), ("localhost", "none", ["ann@localhost"]))
+
     def test_variables_and_tags_tell_equal_lines_apart(self):
         for app, machine in 2 * (("shop", "a"), ("wiki", "a"), ("shop", "b")):
             self.load(f"APP={app}\nPASSWORD=hush\n@daily /bin/backup\n", "--tag", f"crontab={machine}")
@@ -78,6 +90,15 @@ class Import(CtlCase):
             for flags, wanted in (([], (None, False)), (["--user", "ann"], ("ann", True))):
                 job, = json.loads(self.out("migrate", "systemd", source, "--hosts", "pc", "-o", "json", *flags, stdin=listed))["jobs"]
                 self.assertEqual((job.get("user"), job.get("enabled", True)), wanted)
+
+
+class OldLevel(CtlCase):
+    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "6"}
+
+    def test_a_tilde_as_directory_waits_for_the_upgrade(self):
+        job = "{name: a, schedule: '@daily', command: id, cwd: '~'}"
+        self.assertIn("needs feature level 7", self.err("job", "import", "-f", "-", stdin=job, code=REFUSED))
+        self.ctl("job", "import", "-f", "-", stdin=job.replace("~", "/"))
 
 
 if __name__ == "__main__":

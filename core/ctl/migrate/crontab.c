@@ -121,8 +121,7 @@ static void warn_of_mail(struct crontab *tab, const char *value)
     const char *domain = strchr(value, '@') == NULL ? "@localhost" : ""; /* cron's mail goes to the local server, too */
     migration_warn(tab->migration, NULL, tab->line,
                    "Chronos mails no output; for mail when a job fails, make a notifier: chronosctl notifier set "
-                   "mail-%.*s --tag mailto=%s --executor smtp --config '{\"host\": \"localhost\", \"tls\": \"none\", "
-                   "\"from\": \"%s%s\", \"to\": [\"%s%s\"]}'",
+                   "mail-%.*s --tag mailto=%s --email %s%s --smtp smtp://localhost --tls none --sender %s%s",
                    (int)strcspn(value, "@+"), value, value, value, domain, value, domain);
 }
 
@@ -281,8 +280,8 @@ static void warn_of_schedule(struct crontab *tab, struct migrated_job *job, cons
     struct migration *to = tab->migration;
     if (entry->read->timing.at_boot)
         migration_warn(to, job, tab->line,
-                       "cron runs this when the machine starts; the job only runs when it is triggered. An "
-                       "autonomous job on a host can have @reboot");
+                       "cron runs this when the machine starts; the job only runs when it is triggered, so keep "
+                       "the line in the crontab. An autonomous job on a host can have @reboot");
     if (entry->is_never)
         migration_warn(to, job, tab->line, "cron never starts this line: the job is disabled");
     if (entry->read->timing.refused != NULL)

@@ -390,9 +390,9 @@ const struct command command_migrate_crontab = {
     .summary = "Make a job file from a crontab",
     .examples = "crontab -l | chronosctl migrate crontab --user ann - > ann.yaml\n"
                 "chronosctl migrate crontab /etc/crontab --dry-run\n",
-    .details =
-        "Standard error and comments in the file say how the jobs differ from cron. Create the jobs with\n"
-        "job import --on-conflict rename. Then remove the lines from the crontab, or both schedulers run them.\n",
+    .details = "Standard error and comments in the file say how the jobs differ from cron. Create the jobs with\n"
+               "job import --on-conflict rename. Then remove the lines from the crontab, or both schedulers run them.\n"
+               "Keep the lines with @reboot.\n",
 };
 
 static const struct flag migrate_dkron_flags[] = {

@@ -40,7 +40,8 @@ static void take_entry(struct import *import, const struct plan *plan, const str
     if (exists && item->is_known)
         complain(
             entry->item->label,
-            "exists already, and does the same work with other settings; remove it from the file, or delete the stored job, or give it another name and schedule in the file");
+            "exists already, and does the same work with other settings; to keep the stored job, remove this one from the file; to replace it, run `chronosctl job delete %s` and repeat the import; to have both, change the name and schedule in the file",
+            json_get_text(entry->item->json, "name"));
     else if (exists)
         complain(entry->item->label, "%s; --on-conflict skip leaves it as it is, replace overwrites it",
                  json_get_text(problem, "detail"));
@@ -73,6 +74,8 @@ static int import_plan(struct import *import, struct plan *plan, const char *on_
         take_entry(import, plan, &plan->entries[i]);
     repeats_end();
     code = import_show(import);
+    if (!plan->is_restore && !is_refused)
+        import_tell_of_homes(import);
     if (import->has_taken_name && !import->renames)
         import_advise_rename(import);
     if (import_lacks_secrets(plan))
@@ -142,5 +145,6 @@ const struct command command_job_import = {
     .details =
         "The server checks all jobs first. If it refuses one, no job is created. You can repeat an import that was\n"
         "interrupted: jobs that already match the file are unchanged. With --on-conflict rename, a job whose name\n"
-        "belongs to other work gets a name such as backup-2, and a repeated import finds it there.\n",
+        "belongs to other work or another node's machine gets a name such as backup-2, and a repeated import finds\n"
+        "it there.\n",
 };

@@ -9,6 +9,7 @@ enum import_fate { FATE_NOT_DONE, FATE_CREATE, FATE_REPLACE, FATE_SKIP, FATE_UNC
 struct import_item {
     enum import_fate fate;
     bool is_known;            /* with `renames`: a stored job does the same work */
+    bool knows_machine;       /* with `renames`: the server has found the node of this machine */
     bool gets_ping_url;       /* a new one, which the senders of its pings lack */
     bool has_hook;            /* the URL is its hook_url */
     const char *new_ping_url; /* NULL: not known; borrowed from the plan */
@@ -37,6 +38,8 @@ int import_skip_missing_secrets(struct import *import, struct plan *plan);
 int import_choose_names(struct import *import);
 /* Prints the command that imports the same files with --on-conflict rename. */
 void import_advise_rename(const struct import *import);
+/* Says where unchanged jobs run, unless that is known to be this machine. */
+void import_tell_of_homes(const struct import *import);
 
 /* --- import_show.c --- */
 

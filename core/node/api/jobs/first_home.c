@@ -64,6 +64,14 @@ enum status edit_choose_home(struct edit *edit, const struct job_current *presen
     if (!has_choice || cluster_feature_level(api->config.cluster) < LEVEL_MACHINES)
         return STATUS_OK;
 
+    /* An import compares this node with the homes of equal jobs. The stored job keeps its home. */
+    if (present != NULL && change_is_drafted(&edit->change) && edit->change.part->rechecks) {
+        TRY(find_node(edit, &job->spec, edit->change.caller->machine, "", err));
+        if (!job_follows_parent(&job->spec) && !job->spec.rules.has_hook)
+            memcpy(edit->change.part->home, edit->first_home, sizeof edit->first_home);
+        edit->first_home[0] = '\0';
+    }
+
     const char *machine = present == NULL ? edit->change.caller->machine : "";
     const char *fallback = brings_allowed_user(present, job) ? cluster_node_id(api->config.cluster) : "";
     if (machine[0] == '\0' && fallback[0] == '\0')

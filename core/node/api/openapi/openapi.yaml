@@ -1788,6 +1788,7 @@ types:
     result?: done|not_done|failed|unknown - only in the response to an apply
     secrets_differ?: boolean
     home?: text - in a cluster, the node on which a new command will run
+    home_if_new?: text - with recheck, for a job that exists; the node of X-Chronos-Machine, if a new job like it would run there
     undoes_drift?: boolean - true if the change only restores the document as it was last deployed; its warnings then do not count
     secrets_not_compared?: boolean
     new_ping_url?: boolean - the job gets a ping URL

@@ -59,6 +59,8 @@ static void write_item(struct json_writer *w, const struct plan *plan, const str
     }
     if (item->action == ACTION_CREATE && item->home[0] != '\0')
         json_member_string(w, "home", item->home);
+    else if (item->stored.version > 0 && item->home[0] != '\0')
+        json_member_string(w, "home_if_new", item->home);
     write_flag(w, "undoes_drift", item->restores);
     write_flag(w, "secrets_differ", item->has_other_secret);
     write_flag(w, "secrets_not_compared", item->has_uncompared_secret);

@@ -496,10 +496,10 @@ static void test_mail(void **state)
 {
     (void)state;
     assert_file_warned("MAILTO=ann@example.org\n0 0 * * * x\n",
-                       "chronosctl notifier set mail-ann --tag mailto=ann@example.org --executor smtp");
-    assert_file_warned("MAILTO=root\n0 0 * * * x\n",
-                       "--tag mailto=root --executor smtp --config '{\"host\": \"localhost\", \"tls\": \"none\", "
-                       "\"from\": \"root@localhost\", \"to\": [\"root@localhost\"]}'");
+                       "chronosctl notifier set mail-ann --tag mailto=ann@example.org --email ann@example.org");
+    assert_file_warned(
+        "MAILTO=root\n0 0 * * * x\n",
+        "--tag mailto=root --email root@localhost --smtp smtp://localhost --tls none --sender root@localhost");
     assert_file_warned("MAILTO='a b'\n0 0 * * * x\n", "--tag mailto=ADDRESS");
     assert_line("MAILTO=ann@example.org\n0 0 * * * x\n", "tags", "{\"mailto\":\"ann@example.org\"}");
     assert_file_noted("0 0 * * * x\n", "Chronos mails no output");
