@@ -35,7 +35,7 @@ class PatchDay(InstalledCase):
         first = self.servers[0]
         self.join(first, self.servers[1:])
         self.node_of = {server: server.ask("cluster status")["node_id"] for server in self.servers}
-        first.shell(f"chronosctl notifier set ops --command 'echo \"$(tr \"\\n\" \" \")\" >>{MESSAGES}'")
+        first.shell(f"chronosctl notifier set ops --command 'set -f; echo $CHRONOS_EVENT_TEXT >>{MESSAGES}'")
 
     def add_server(self, name, number):
         server = self.add_node(name, number)
@@ -81,7 +81,7 @@ class PatchDay(InstalledCase):
         return [line for server in self.servers if server.path(file).exists() for line in server.path(file).read_text().splitlines()]
 
     def run_at(self, asked, name, due):
-        run, = (run for run in asked.runs(name) if instant(run["scheduled_at"]) == due)
+        run, = (run for run in asked.runs(name) if instant(run["scheduled_time"]) == due)
         return asked.ask(f"run get {run['id']}")
 
     def check_work(self, name, job, due, workers):
@@ -127,7 +127,7 @@ class PatchDay(InstalledCase):
             self.reboot_over_a_due_time(server, jobs, off_s, drains=False)
 
     def test_the_leader_stays_off(self):
-        leader = self.servers[0].ask("cluster status")["leader"]
+        leader = self.servers[0].ask("cluster status")["leader_id"]
         lost, = (server for server in self.servers if self.node_of[server] == leader)
         others = self.others(lost)
         jobs = self.create_jobs(lost)

@@ -408,8 +408,7 @@ enum status failover_write(struct state_view *view, const char *node, struct buf
     if (survey == NULL)
         return error_no_memory(err);
 
-    *survey = (struct survey){
-        .view = view, .only_node = node, .w = json_writer_on(out), .err = err};
+    *survey = (struct survey){.view = view, .only_node = node, .w = json_writer_on(out), .err = err};
     buffer_init(&survey->lack, SUMMARY_BYTES_MAX);
     buffer_init(&survey->moves, ENTRY_SIZE_MAX);
     survey->moves_writer = json_writer_on(&survey->moves);
