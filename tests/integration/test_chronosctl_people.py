@@ -38,7 +38,9 @@ class People(CtlCase):
     def test_a_day_with_one_job(self):
         created = self.seen("job", "create", "backup", "--schedule", "0 4 29 2 *", "--timezone", "Europe/Berlin", "--command", "echo done")
         self.assertRegex(created, rf"^Created backup: at 04:00.*\(Europe/Berlin\)\n  Next +{DAY} 04:00, in \w+\n  Runs +on ")
-        self.assertRegex(created, r"\n  Alerts +.*nobody")
+        self.assertRegex(created, r"\n  Alerts +none are set up")
+        self.assertIn("skips a run if the last run is still going", created)
+        self.assertIn("notifier set", self.out(*re.search("chronosctl (.*)", created)[1].split()))
         self.assertEqual((created.count("Berlin"), created.count("chronosctl:")), (1, 0))
         self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has not been due.*\nFirst due: {DAY} 04:00 Europe/Berlin, in ")
         self.assertRegex(self.seen("job", "trigger", "backup", "--wait"), r"^Started backup on node-1 \(run \w{8}\)\ndone\nSucceeded after \S+\n$")
@@ -50,7 +52,7 @@ class People(CtlCase):
         self.seen("job", "pause", "backup")
         self.assertRegex(self.seen("status"), "Paused: +backup, ")
         self.follow(self.seen("status"))
-        self.seen("job", "pause", "backup", "--for", "2h")
+        self.assertIn(" Europe/Berlin, in 2h", self.seen("job", "pause", "backup", "--for", "2h"))
         self.assertRegex(self.seen("job", "get", "backup"), r"\n  Pause ends +.* Europe/Berlin, in ")
         self.assertIn("Resumed backup\n", self.seen("job", "resume", "backup"))
 
@@ -101,7 +103,7 @@ class People(CtlCase):
         self.assertRegex(terminal.text, r"^Started .*\nbegun\nAttempt 1 failed.*3\n(.*waits.*\n)*Started .*attempt 2\)\nbegun\nFailed after .*3\n$")
 
         self.seen("job", "update", "sync", "--command", "echo mended")
-        self.assertRegex(self.seen("retry", "sync", "--wait"), r"\nStarted sync .*\nmended\nSucceeded after \S+\n$")
+        self.assertRegex(self.seen("retry", "sync", "--wait"), r" will run\n.*new settings \(version 2\)\nStarted sync .*\nmended\nSucceeded after \S+\n$")
 
     def test_the_sentences_of_the_node_have_the_same_times(self):
         own, time = "due 2027-01-02 03:00:00 UTC", rf"{DAY} [\d:]+ Asia/Tokyo, (just now|\w+ ago)"
@@ -169,6 +171,40 @@ class People(CtlCase):
         self.assertNotIn("; then", self.seen("job", "get", "often"))
         self.assertRegex(self.seen("forecast"), "FREQUENT JOB +RUNS +TAKES")
 
+    def test_the_actual_cause_is_said_once(self):
+        self.node.create(name="a", schedule="@every 1s", command="true", placement={"node": "db"})
+        wait_for(lambda: all(words in self.out("status") for words in ("each node is down", "and the name db")), "both problems")
+        for command in "status", "problem list", "job explain a", "job get a":
+            said = " ".join(self.seen(*command.split()).split())
+            self.assertIn("job needs node db, which is not in the cluster", said)
+            self.assertNotRegex(said, "executor|[Pp]lacement|had no run")
+        self.assertEqual(re.findall("only (?:on )?db", said), ["only on db"])
+
+        self.node.create(name="b", schedule="@manually", command="exit 3")
+        self.seen("job", "trigger", "b", "--wait", code=RUN_FAILED)
+        self.assertEqual(self.seen("job", "get", "b").count("code 3"), 1)
+        self.assertNotRegex(self.seen("problem", "get", "b"), "Count|Can retry|Since|exec_")
+        self.assertIn("CPU time", self.seen("run", "get", "b"))
+        self.assertIn("can no longer retry", self.seen("job", "delete", "b"))
+
+    def test_the_last_run_has_the_age_of_its_end(self):
+        due, began = "2020-01-01T00:00:00.000Z", datetime.now(timezone.utc) - timedelta(hours=5)
+        job = {"id": "1", "name": "a", "last_run": due, "last_status": "success"}
+        self.assertRegex(self.answered({"jobs": [job]}, "job", "list"), r"succeeded, due \d+d ago")
+        job["recent"] = [{"scheduled_time": due, "status": "success", "started_at": began.strftime("%FT%T.000Z"), "duration_ms": 3600000}]
+        self.assertIn("succeeded 4h ago", self.answered({"jobs": [job]}, "job", "list"))
+
+    def test_views_without_jargon(self):
+        self.assertIn("outside Chronos", self.seen("job", "create", "a", "--schedule", "@hourly", "--ping", "5m"))
+        self.assertRegex(self.seen("forecast", TZ="Asia/Tokyo"), rf"(?s)UTC\+09:00.*\n{DAY} \d\d:00 +a .*outside Chronos")
+        created = self.seen("job", "create", "b", "--depends-on", "a", "--command", "true", "--max-attempts", "2", "--retry-interval", "30m")
+        self.assertRegex(created, "(?s)Starts +after a.*if the last run is still going")
+        self.assertIn("up to 2 attempts in all, 30m apart", self.seen("job", "get", "b"))
+        self.assertNotIn("dst_gap", self.seen("audit", "list", "--action", "job.create", "--limit", "2"))
+        self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*DATA\n.*up to date\n$")
+        status = {"node_id": "a", "commit_index": 9, "peers": [{"id": "b", "match_index": 6}]}
+        self.assertRegex(self.answered(status, "cluster", "status"), "^Leader: none.* 3 changes behind$")
+
     def test_short_ids(self):
         self.node.create(name="sets", schedule="@manually", command="exit 1", params={"n": {}}, each=[{"n": "a"}, {"n": "b"}])
         self.assertTrue(self.seen("job", "trigger", "sets", "--wait", code=RUN_FAILED).endswith("\n0 of 2 runs succeeded\n"))
@@ -218,7 +254,7 @@ class People(CtlCase):
         self.node.create(name="report", schedule="@yearly", command="true", timeout="7m", tags={"team": "a"})
         exported = self.out("job", "export")
         self.assertIn("exists", self.seen("job", "restore", "report", code=REFUSED))
-        self.follow(self.seen("job", "delete", "report"))
+        self.assertRegex(self.follow(self.seen("job", "delete", "report")), "^Restored report")
         self.assertEqual(self.out("job", "export"), exported)
         self.follow(self.seen("job", "undelete", "never", code=NOT_FOUND))
 

@@ -132,6 +132,16 @@ static void append_with_names(const struct job_names *names, const char *text, s
     buffer_append_string(out, text);
 }
 
+/* The entry of a new job has all its defaults, too. */
+static void append_new_job(const cJSON *job, struct buffer *out)
+{
+    if (cJSON_GetArraySize(json_get(job, "config")) > 0)
+        append_changes("", NULL, json_get(job, "config"), out);
+    if (json_get(job, "schedule") != NULL)
+        append_changes("schedule", NULL, json_get(job, "schedule"), out);
+    buffer_append_string(out, out->size > 0 ? "; --wide shows more" : "--wide shows the settings");
+}
+
 /* Nothing for a deletion. */
 static void cell_change(struct cell *cell)
 {
@@ -143,7 +153,9 @@ static void cell_change(struct cell *cell)
     put_first(after, "config");
     struct buffer text;
     buffer_init(&text, OUT_BYTES_MAX);
-    if (after->child != NULL || cJSON_IsObject(before))
+    if (cell->invocation->for_people && json_has_string(cell->object, "action", "job.create"))
+        append_new_job(after, &text);
+    else if (after->child != NULL || cJSON_IsObject(before))
         append_changes("", before, after, &text);
     append_with_names(cell->arg, text.size > 0 ? text.data : "", cell->text);
     buffer_deinit(&text);

@@ -9,6 +9,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/node/failover.h"
 #include "ctl/commands/node_keys.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
@@ -21,10 +22,11 @@ enum { BODY_MAX = 4096, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ }
 
 /* --- showing --- */
 
-/* `arg` is the id of the node that answers if it was removed, otherwise NULL. */
+/* `arg` is the status of the cluster, or NULL. */
 static void cell_state(struct cell *cell)
 {
-    const char *removed = cell->arg, *state = json_get_text(cell->object, "state");
+    const char *removed = json_has_true(cell->arg, "removed") ? json_get_string(cell->arg, "node_id") : NULL;
+    const char *state = json_get_text(cell->object, "state");
     if (removed != NULL && json_has_string(cell->object, "id", removed))
         cell_put(cell, CELL_PLAIN, "Removed"); /* the node's own list of members is older */
     else if (json_get_string(cell->object, "drained_at") != NULL)
@@ -42,9 +44,26 @@ static void cell_reachable(struct cell *cell)
         cell->style = CELL_BAD;
 }
 
+/* `arg` is the status. Only the leader knows the logs of the nodes. */
+static void cell_lag(struct cell *cell)
+{
+    const int64_t stored = json_get_int(cell->object, "match_index", -1);
+    if (stored < 0)
+        return;
+
+    const int64_t lag = json_get_int(cell->arg, "commit_index", 0) - stored;
+    if (lag > 0)
+        buffer_appendf(cell->text, "%" PRId64 " change%s behind", lag, lag == 1 ? "" : "s");
+    else
+        buffer_append_string(cell->text, "up to date");
+}
+
 static void cell_log_index(struct cell *cell)
 {
-    cell_number(cell);
+    if (cell->invocation->for_people)
+        cell_lag(cell);
+    else
+        cell_number(cell);
     if (cell->text->size == 0)
         cell->style = CELL_FAINT;
 }
@@ -57,11 +76,10 @@ static int show_peers(struct invocation *invocation, const cJSON *status)
         {"STATE", .write = cell_state},
         {"REACHABLE", .member = "reachable", .write = cell_reachable},
         {"VERSION", .member = "version"},
-        {"LOG", .member = "match_index", .write = cell_log_index},
+        {"LOG", .header_for_people = "DATA", .member = "match_index", .write = cell_log_index},
         END_OF_COLUMNS,
     };
-    const char *removed = json_has_true(status, "removed") ? json_get_string(status, "node_id") : NULL;
-    return listing_show(invocation, (struct layout){.columns = columns, .arg = removed}, json_get(status, "peers"));
+    return listing_show(invocation, (struct layout){.columns = columns, .arg = status}, json_get(status, "peers"));
 }
 
 static void append_line(struct invocation *invocation, const char *name, const char *value)
@@ -71,7 +89,20 @@ static void append_line(struct invocation *invocation, const char *name, const c
     buffer_append_char(&invocation->out, '\n');
 }
 
-static void append_summary(struct invocation *invocation, const cJSON *status)
+static void say_leader(struct invocation *invocation, const cJSON *status)
+{
+    const char *leader = json_get_string(status, "leader_id"), *node = json_get_text(status, "node_id");
+    if (leader != NULL)
+        say_line(invocation, "Leader: %s (the node that schedules the runs)", leader);
+    else
+        say_line(invocation, "Leader: none, as %s sees it; nothing can be changed until a leader is elected", node);
+    if (leader != NULL && !json_has_true(status, "is_leader"))
+        say_line(invocation, "This is the view of %s; only the leader knows the DATA column.", node);
+    say_line(invocation, "Feature level: %" PRId64 " (it can rise after an upgrade of all nodes)",
+             json_get_int(status, "feature_level", 1));
+}
+
+static void append_raft_state(struct invocation *invocation, const cJSON *status)
 {
     const char *leader = json_get_string(status, "leader_id"), *node = json_get_string(status, "node_id");
     append_line(invocation, "Asked:", node != NULL ? node : "-");
@@ -84,6 +115,14 @@ static void append_summary(struct invocation *invocation, const cJSON *status)
                    "Level:", json_get_int(status, "feature_level", 1));
     if (leader != NULL && !json_has_true(status, "is_leader"))
         append_line(invocation, "Note:", "only the leader knows the LOG column: send the request to it");
+}
+
+static void append_summary(struct invocation *invocation, const cJSON *status)
+{
+    if (invocation->for_people)
+        say_leader(invocation, status);
+    else
+        append_raft_state(invocation, status);
     if (json_has_true(status, "removed"))
         append_line(invocation, "Note:", "this node was removed from the cluster");
     else if (cJSON_GetArraySize(json_get(status, "peers")) == 0)

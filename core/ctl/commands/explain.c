@@ -8,6 +8,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/no_node.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/result.h"
@@ -234,9 +235,11 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     if (json_get_string(answer, member) == NULL)
         return;
     buffer_init(&text, TEXT_MAX);
+    if (invocation->for_people)
+        buffer_append_string(&text, "due ");
     append_job_time(invocation, answer, member, timezone, &text);
     mark_left_out(invocation, job, json_get_string(answer, member), &text);
-    const char *label = strcmp(member, "before") == 0 ? "due before" : "due next";
+    const char *label = strcmp(member, "before") == 0 ? "previous" : "next";
     append_line(invocation, invocation->for_people ? label : member, &text);
     buffer_deinit(&text);
 }
@@ -274,6 +277,9 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     if (reason != NULL && (!invocation->for_people || detail == NULL))
         buffer_appendf(&text, " (%s)", reason);
     append_line(invocation, "", &text);
+    /* The present cause need not be that of an earlier time. */
+    if (invocation->for_people && json_has_string(answer, "detail", reason_sentence(REASON_NO_NODE)))
+        detail = "No node could run the job at that time.";
     const bool has_detail = detail != NULL && *detail != '\0';
     const bool may_quote_job = execution != NULL && !json_has_string(answer, "result", "waiting");
     if (has_detail && may_quote_job)
@@ -291,7 +297,7 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     buffer_deinit(&text);
 }
 
-static void describe_waiting(struct invocation *invocation, const cJSON *group, const char *timezone)
+static void describe_waiting(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
 {
     const cJSON *runs = json_get(group, "executions");
     const char *reason = json_get_string(group, "reason"), *detail = json_get_string(group, "detail");
@@ -304,6 +310,8 @@ static void describe_waiting(struct invocation *invocation, const cJSON *group, 
     else
         buffer_appendf(&text, " (%s)", reason != NULL ? reason : "?");
     append_line(invocation, "", &text);
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    detail = no_node_reword(invocation, job, detail, &room);
     say_detail(invocation, detail != NULL ? detail : "", timezone);
     buffer_clear(&text);
     for (int i = 0; i < count && i < RUNS_NAMED; i++)
@@ -387,7 +395,7 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     if (cJSON_GetArraySize(answers) == 1)
         describe_near(invocation, job, answers->child, timezone);
     cJSON_ArrayForEach(one, json_get(answer, "waiting"))
-        describe_waiting(invocation, one, timezone);
+        describe_waiting(invocation, job, one, timezone);
     describe_held_calls(invocation, json_get_text(answer, "job_name"), json_get(answer, "held_calls"));
     return EXIT_CODE_OK;
 }

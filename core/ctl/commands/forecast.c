@@ -53,8 +53,14 @@ static void append_clock(struct buffer *out, int64_t local_s)
     buffer_appendf(out, "%02d:%02d", (int)(local_s % DAY_S / HOUR_S), (int)(local_s % HOUR_S / 60));
 }
 
-static void append_moment(struct buffer *out, int64_t local_s)
+static void append_moment(const struct invocation *invocation, const struct zone *zone, struct buffer *out,
+                          int64_t local_s)
 {
+    if (invocation->for_people) {
+        people_append_clock(out, local_s / 60 * 60000, local_of(zone, invocation->now_ms) * 1000, NULL);
+        return;
+    }
+
     append_day(out, local_s, 1);
     buffer_append_char(out, ' ');
     append_clock(out, local_s);
@@ -126,8 +132,10 @@ static void append_calendar(struct invocation *invocation, const struct zone *zo
         return;
     cJSON_ArrayForEach(step, steps)
         most_ms = work_of(step) > most_ms ? work_of(step) : most_ms;
-    buffer_append_string(&invocation->out,
-                         "\n            00    03    06    09    12    15    18    21          RUNS\n");
+    if (invocation->for_people)
+        buffer_append_string(&invocation->out, "\nA higher bar means more or longer runs in that hour:");
+    buffer_appendf(&invocation->out, "\n%-12s00    03    06    09    12    15    18    21          RUNS\n",
+                   invocation->for_people ? "HOUR" : "");
     cJSON_ArrayForEach(step, steps) {
         const int64_t local_s = local_member(zone, step, "start");
         if (local_s / DAY_S > day.local_s / DAY_S) {
@@ -152,7 +160,7 @@ static void append_calendar(struct invocation *invocation, const struct zone *zo
 
 static void cell_moment(struct cell *cell)
 {
-    append_moment(cell->text, local_member(cell->arg, cell->object, cell->member));
+    append_moment(cell->invocation, cell->arg, cell->text, local_member(cell->arg, cell->object, cell->member));
 }
 
 static void cell_takes(struct cell *cell)
@@ -170,6 +178,14 @@ static void cell_runs(struct cell *cell)
     char number[WORDS_SIZE];
     buffer_appendf(cell->text, "%s%s", json_has_true(cell->object, "estimate") ? "about " : "",
                    grouped(json_get_int(cell->object, cell->member, 0), number));
+}
+
+static void cell_place(struct cell *cell)
+{
+    if (cell->invocation->for_people && json_has_string(cell->object, cell->member, "elsewhere"))
+        cell_put(cell, CELL_PLAIN, "outside Chronos");
+    else
+        cell_string(cell);
 }
 
 static void cell_conflict(struct cell *cell)
@@ -209,14 +225,14 @@ static const struct column frequent_columns[] = {
     {"FREQUENT", .header_for_people = "FREQUENT JOB", .member = "name"},
     {"RUNS", .member = "runs", .write = cell_runs},
     {"USUALLY", .header_for_people = "TAKES", .member = "typical_ms", .write = cell_duration},
-    {"WHERE", .member = "place"},
+    {"WHERE", .member = "place", .write = cell_place},
     END_OF_COLUMNS,
 };
 static const struct column run_columns[] = {
     {"START", .member = "start", .write = cell_moment},
     {"NAME", .member = "name"},
     {"USUALLY", .header_for_people = "TAKES", .write = cell_takes},
-    {"WHERE", .member = "place"},
+    {"WHERE", .member = "place", .write = cell_place},
     {"NOTES", .write = cell_notes},
     END_OF_COLUMNS,
 };
@@ -244,16 +260,20 @@ static void append_summary(struct invocation *invocation, const struct zone *zon
     (void)json_get_time(answer, "from", &from_ms);
     append_count(out, json_get_int(totals, "runs", 0), "run");
     buffer_append_string(out, " from ");
-    append_moment(out, local_of(zone, from_ms > invocation->now_ms ? from_ms : invocation->now_ms));
+    append_moment(invocation, zone, out, local_of(zone, from_ms > invocation->now_ms ? from_ms : invocation->now_ms));
     buffer_append_string(out, " to ");
-    append_moment(out, local_member(zone, answer, "until"));
-    buffer_append_string(out, ", local time.\n");
+    append_moment(invocation, zone, out, local_member(zone, answer, "until"));
+    if (invocation->for_people) {
+        buffer_append_string(out, ", in this machine's time zone,");
+        say_zone(zone, false, from_ms, out);
+    }
+    buffer_append_string(out, invocation->for_people ? ".\n" : ", local time.\n");
     if (!cJSON_IsObject(quietest) || json_get_int(totals, "runs", 0) == 0)
         return;
-    buffer_append_string(out, "The quietest hour begins on ");
-    append_moment(out, local_member(zone, quietest, "start"));
+    buffer_append_string(out, invocation->for_people ? "The quietest hour begins " : "The quietest hour begins on ");
+    append_moment(invocation, zone, out, local_member(zone, quietest, "start"));
     buffer_append_string(out, ", with ");
-    append_count(out, json_get_int(quietest, "runs", 0), "start");
+    append_count(out, json_get_int(quietest, "runs", 0), invocation->for_people ? "run" : "start");
     buffer_append_string(out, ".\n");
 }
 
@@ -265,8 +285,13 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
     struct buffer *out = &invocation->out;
     if (json_get_int(totals, "runs", 0) > 0)
         buffer_append_string(
-            out, "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
-    if (unknown > 0)
+            out, invocation->for_people
+                     ? "\nThis forecast assumes that each run succeeds and takes its usual time.\n"
+                     : "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
+    if (unknown > 0 && invocation->for_people)
+        buffer_appendf(out, "That time is not known yet for %" PRId64 " of %" PRId64 " jobs, so it counts as zero.\n",
+                       unknown, json_get_int(totals, "jobs", 0));
+    else if (unknown > 0)
         buffer_appendf(out,
                        "Jobs and lines without a usual duration count as taking no time: %" PRId64 " of %" PRId64 ".\n",
                        unknown, json_get_int(totals, "jobs", 0));
@@ -275,14 +300,16 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
     if (local_member(zone, answer, "checked_until") == 0)
         return;
     buffer_append_string(out, "Conflicts of frequent jobs were checked only until ");
-    append_moment(out, local_member(zone, answer, "checked_until"));
+    append_moment(invocation, zone, out, local_member(zone, answer, "checked_until"));
     buffer_append_string(out, ".\n");
 }
 
 static int show_forecast(struct invocation *invocation, const struct zone *zone, const cJSON *answer)
 {
     const cJSON *totals = json_get(answer, "totals");
+    const size_t top = invocation->out.size;
     append_summary(invocation, zone, answer);
+    say_wrap(invocation, &invocation->out, top);
     if (json_get_int(totals, "runs", 0) > 0)
         append_calendar(invocation, zone, answer);
     int code = show_list(invocation, (struct layout){conflict_columns, .arg = zone}, json_get(answer, "conflicts"),

@@ -535,6 +535,21 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
     return code;
 }
 
+/* People get the times of a pause of one job in the zone of that job. */
+static void append_pause_time(struct invocation *invocation, const cJSON *pause, const char *field, struct buffer *out)
+{
+    const cJSON *jobs = json_get(pause, "jobs");
+    auto_json cJSON *job = NULL;
+    if (invocation->for_people && cJSON_GetArraySize(jobs) == 1 && cJSON_IsString(jobs->child))
+        job = rest_peek(invocation, "jobs", jobs->child->valuestring, "?fields=timezone");
+
+    int64_t at_ms;
+    if (job != NULL && json_get_time(pause, field, &at_ms))
+        say_time(invocation, at_ms, json_get_string(job, "timezone"), out);
+    else
+        append_exact_time(invocation, json_get_string(pause, field), out);
+}
+
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what)
 {
     const char *id = json_get_string(pause, "id"), *until = json_get_string(pause, "until");
@@ -551,11 +566,11 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
                    scope.data, strcmp(scope.data, "all") == 0 ? " jobs" : "");
     if (state != NULL && strcmp(state, "planned") == 0) {
         buffer_append_string(&line, ", from ");
-        append_exact_time(invocation, json_get_string(pause, "from"), &line);
+        append_pause_time(invocation, pause, "from", &line);
     }
     buffer_append_string(&line, ", until ");
     if (until != NULL)
-        append_exact_time(invocation, until, &line);
+        append_pause_time(invocation, pause, "until", &line);
     else if (strcmp(invocation->arguments.command->group, "job") == 0 && !json_has_string(pause, "state", "planned"))
         buffer_appendf(&line, "`chronosctl job resume %s` ends it", scope.data);
     else

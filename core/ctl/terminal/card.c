@@ -61,7 +61,7 @@ int say_if_outdated(struct invocation *invocation)
 /* --- times --- */
 
 /* The zone of this machine has no known name, and a zone without data on this machine is shown as UTC. */
-static void append_zone(const struct zone *zone, bool has_name, int64_t at_ms, struct buffer *out)
+void say_zone(const struct zone *zone, bool has_name, int64_t at_ms, struct buffer *out)
 {
     if (zone != NULL && has_name) {
         buffer_appendf(out, " %s", zone_name(zone));
@@ -80,13 +80,13 @@ void say_time(const struct invocation *invocation, int64_t at_ms, const char *ti
     if (card != NULL) {
         people_append_clock(out, at_ms, invocation->now_ms, card->zone.zone);
         if (!card->has_named_zone || card->zone.zone == NULL)
-            append_zone(card->zone.zone, true, at_ms, out);
+            say_zone(card->zone.zone, true, at_ms, out);
         card->has_named_zone = true;
     } else {
         struct when_zone zone;
         when_zone_open(timezone, &zone);
         people_append_clock(out, at_ms, invocation->now_ms, zone.zone);
-        append_zone(zone.zone, timezone != NULL, at_ms, out);
+        say_zone(zone.zone, timezone != NULL, at_ms, out);
         when_zone_close(&zone);
     }
 

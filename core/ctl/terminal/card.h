@@ -24,6 +24,8 @@ int say_if_outdated(struct invocation *invocation);
 /* Appends "Sun 04:00 Europe/Berlin, in 15h". `timezone` NULL: that of the open card, or else of this machine. A card
  * names its zone only once. */
 void say_time(const struct invocation *invocation, int64_t at_ms, const char *timezone, struct buffer *out);
+/* Appends " Europe/Berlin", or without `has_name` the offset at that time: " UTC+01:00". */
+void say_zone(const struct zone *zone, bool has_name, int64_t at_ms, struct buffer *out);
 
 struct card {
     struct table table;

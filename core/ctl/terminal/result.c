@@ -36,6 +36,11 @@ void result_append_text(const cJSON *run, struct buffer *out)
 
 void result_append_wait(const char *reason, struct buffer *out)
 {
+    if (strcmp(reason, "no_node") == 0) {
+        buffer_append_string(out, " for a node that can run the job");
+        return;
+    }
+
     auto_json cJSON *run = cJSON_CreateObject();
     (void)cJSON_AddStringToObject(run, "status", "pending"); /* without memory, less is shown */
     (void)cJSON_AddStringToObject(run, "reason", reason);

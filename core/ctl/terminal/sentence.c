@@ -5,6 +5,7 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/phrases.h"
 #include "ctl/terminal/wrap.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -112,6 +113,7 @@ const char *sentence_reword(const struct invocation *invocation, const char *tex
                 buffer_append_char(room, ','); /* "until today 04:05 UTC, in 5m, for db-1" */
         }
 
+        at += phrase_simplify(at, room);
         size_t size = strcspn(at, " ");
         if (ends_own_words(at, size, end))
             break;

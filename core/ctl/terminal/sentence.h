@@ -1,5 +1,5 @@
-/* Gives the times in a node's sentence the form for people. Nodes store some sentences, and scripts read them, so only
- * the client can do this.
+/* Gives the times and phrases in a node's sentence the form for people. Nodes store some sentences, and scripts read
+ * them, so only the client can do this.
  *
  * Pass only the node's own words, never a setting, the output or the error of a job. A sentence can quote these, or
  * give advice, so it stays unchanged from its first quotation, command, flag or report of a failure. */

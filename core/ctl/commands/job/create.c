@@ -1,6 +1,7 @@
 #include "ctl/commands/job/create.h"
 
 #include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
 #include "ctl/commands/job/flag_advice.h"
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/job/view.h"
@@ -91,8 +92,10 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
         overview = rest_peek(invocation, "jobs", json_get_text(created, "name"), "?overview=true&consistent=true");
     if (!is_alone && json_get(overview, "home") != NULL)
         complain(prefix, "runs on %s", json_get_text(overview, "placement_description"));
-    code = show_job_with_schedule(invocation, prefix, created, dry_run ? "is valid and would be created" : "created",
-                                  is_alone ? overview : NULL);
+    const char *what = dry_run ? "is valid and would be created" : "created";
+    if (invocation->for_people && invocation->arguments.command == &command_job_restore)
+        what = dry_run ? "would be restored" : "restored";
+    code = show_job_with_schedule(invocation, prefix, created, what, is_alone ? overview : NULL);
     if (is_alone)
         job_view_check_start(invocation, created);
     return code;

@@ -7,6 +7,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/secret_urls.h"
+#include "ctl/commands/job/shown.h"
 #include "ctl/commands/job/view.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
@@ -233,8 +234,9 @@ static void append_skips(struct invocation *invocation, const cJSON *skips)
     }
 
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    const char *why = reason == REASON_NO_NODE ? "No node could run the job." : reason_sentence(reason);
     buffer_appendf(&text, "%d of the last %d runs. The main reason: %s", (int)json_get_int(skips, "skipped", 0),
-                   (int)json_get_int(skips, "runs", 0), reason_sentence(reason));
+                   (int)json_get_int(skips, "runs", 0), why);
     card_add(invocation, "skipped", CELL_PLAIN, text.data);
 }
 
@@ -272,6 +274,38 @@ static void append_field(struct invocation *invocation, const cJSON *member, con
     }
 }
 
+/* False: the policy has further settings, so it needs a line for each. */
+static bool add_retries(const struct invocation *invocation, const cJSON *policy, const cJSON *non_default)
+{
+    const cJSON *setting;
+    cJSON_ArrayForEach(setting, json_get(non_default, "retry_policy"))
+        if (!is_among(setting->string, (const char *const[]){"max_attempts", "initial_interval", "max_interval", NULL}))
+            return false;
+    const int attempts = (int)json_get_int(policy, "max_attempts", 0);
+    if (attempts < 2)
+        return false;
+
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&text, "up to %d attempts in all, %s", attempts, json_get_text(policy, "initial_interval"));
+    if (attempts > 2 && !json_has_string(policy, "max_interval", json_get_text(policy, "initial_interval")))
+        buffer_appendf(&text, " to %s", json_get_text(policy, "max_interval"));
+    buffer_append_string(&text, " apart");
+    card_add(invocation, "retries", CELL_PLAIN, text.data);
+    return true;
+}
+
+/* False: the field needs no other form for people. */
+static bool add_to_card(const struct invocation *invocation, const cJSON *member, const cJSON *overview,
+                        const cJSON *non_default)
+{
+    if (strcmp(member->string, "retry_policy") == 0)
+        return add_retries(invocation, member, non_default);
+
+    const bool is_one_node = strcmp(member->string, "placement") == 0 && cJSON_GetArraySize(member) == 1 &&
+                             json_get_string(member, "node") != NULL;
+    return is_one_node && json_get(overview, "summary") != NULL; /* The summary names the node. */
+}
+
 static int describe_job(struct invocation *invocation, cJSON *job, const char *reference)
 {
     const bool is_wide = arguments_switch(&invocation->arguments, "wide", false);
@@ -302,6 +336,8 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
         if (!is_wide && says_nothing(job, member, non_default))
             continue;
         if (has_waiting && strcmp(member->string, "running") == 0)
+            continue;
+        if (invocation->for_people && add_to_card(invocation, member, overview, non_default))
             continue;
 
         append_field(invocation, member, non_default);
@@ -344,7 +380,7 @@ static int get_job(struct invocation *invocation, const char *text)
     else
         code = show_job_done_with_urls(invocation, job, "", SHOWS_ALL_URLS);
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
-        problems_append_of_job(invocation, reference);
+        problems_append_of_job(invocation, reference, shown_health_of(json_get(job, "health"), true).reason);
     cJSON_Delete(job);
     return code;
 }

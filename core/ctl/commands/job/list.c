@@ -11,6 +11,7 @@
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
 enum { LONG_LIST = 10000 };
@@ -110,8 +111,6 @@ static int job_table(struct invocation *invocation, const cJSON *rows)
         {"COMMAND", .within = "config", .write = cell_command, .shown = SHOWN_IF_WANTED},
         END_OF_COLUMNS,
     };
-    if (invocation->for_people)
-        return job_view_list(invocation, rows);
 
     /* Scripts count the columns, so only people get the command, with --wide. */
     const struct layout layout = {.columns = columns, .cell_width_max = 60, .wants_optional = complain_is_for_people()};
@@ -120,7 +119,7 @@ static int job_table(struct invocation *invocation, const cJSON *rows)
 
 static int run_job_list(struct invocation *invocation)
 {
-    struct buffer path;
+    auto_buffer struct buffer path = {.data = NULL};
     cJSON *answer = NULL;
     int64_t limit = arguments_number(&invocation->arguments, "limit", 0);
     static const char *const same[] = {"node", "sort"};
@@ -136,13 +135,14 @@ static int run_job_list(struct invocation *invocation)
             query_append(&path, same[i], arguments_text(&invocation->arguments, same[i]));
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "jobs", limit, &answer);
-    buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
     cJSON *rows = json_get(answer, "jobs");
     secret_urls_prepare_list(invocation, rows, SHOWS_ALL_URLS);
     if (invocation->format == FORMAT_NAME)
         append_names(invocation, rows);
+    else if (invocation->for_people)
+        code = job_view_list(invocation, rows, path.data);
     else if (invocation->format == FORMAT_TABLE)
         code = job_table(invocation, rows);
     else

@@ -125,13 +125,13 @@ static void append_approval(struct invocation *invocation, const cJSON *approval
 }
 
 /* "processor 1.2s, peak memory 34 MB" */
-static void append_usage(const cJSON *usage, struct buffer *out)
+static void append_usage(const cJSON *usage, bool is_for_people, struct buffer *out)
 {
     const int64_t cpu_ms = json_get_int(usage, "cpu_ms", -1), bytes = json_get_int(usage, "peak_memory_bytes", -1);
     char text[RELATIVE_TEXT_SIZE];
     if (cpu_ms >= 0) {
         show_elapsed(cpu_ms, text);
-        buffer_appendf(out, "processor %s%s", text, bytes >= 0 ? ", " : "");
+        buffer_appendf(out, "%s %s%s", is_for_people ? "CPU time" : "processor", text, bytes >= 0 ? ", " : "");
     }
     if (bytes >= 0) {
         show_bytes(bytes, text);
@@ -197,7 +197,7 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_approval(invocation, member, &text);
     else if (strcmp(member->string, "usage") == 0 &&
              (cJSON_HasObjectItem(member, "cpu_ms") || cJSON_HasObjectItem(member, "peak_memory_bytes")))
-        append_usage(member, &text);
+        append_usage(member, invocation->for_people, &text);
     else if (strcmp(member->string, "deadline") == 0 && json_get_string(member, "state") != NULL)
         append_deadline(invocation, member, &text);
     else if (strcmp(member->string, "managed_by") == 0)
@@ -211,7 +211,7 @@ void append_member(struct invocation *invocation, const cJSON *member)
     if (text.size == 0)
         buffer_append_char(&text, '-');
     if (invocation->card != NULL) {
-        card_add(invocation, member->string, CELL_PLAIN, text.data);
+        card_add(invocation, strcmp(member->string, "open_runs") == 0 ? "now" : member->string, CELL_PLAIN, text.data);
         buffer_deinit(&text);
         return;
     }

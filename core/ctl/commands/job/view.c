@@ -2,6 +2,7 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/no_node.h"
 #include "ctl/commands/job/shown.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/result.h"
@@ -43,6 +44,33 @@ static void append_last_result(const cJSON *job, struct buffer *out)
         buffer_append_string(out, result_label(run));
 }
 
+/* The field `last_run` is a due time, which a retry keeps. False: `recent` does not have the end of that run. */
+static bool find_last_end(const cJSON *job, int64_t *ret_ms)
+{
+    const cJSON *run;
+    cJSON_ArrayForEach(run, json_get(job, "recent")) {
+        const bool is_last = json_has_string(run, "scheduled_time", json_get_text(job, "last_run")) &&
+                             json_has_string(run, "status", json_get_text(job, "last_status"));
+        if (!is_last)
+            continue;
+        if (!json_get_time(run, "started_at", ret_ms))
+            return false;
+        *ret_ms += json_get_int(run, "duration_ms", 0);
+        return true;
+    }
+    return false;
+}
+
+/* `arg` has the first jobs of the list with their recent runs. */
+static const cJSON *find_overview(const struct cell *cell)
+{
+    const cJSON *overviews = cell->arg, *job;
+    cJSON_ArrayForEach(job, overviews)
+        if (json_has_string(job, "id", json_get_text(cell->object, "id")))
+            return json_has_string(job, "last_run", json_get_text(cell->object, "last_run")) ? job : NULL;
+    return NULL;
+}
+
 static void cell_last(struct cell *cell)
 {
     int64_t at_ms;
@@ -51,7 +79,8 @@ static void cell_last(struct cell *cell)
         buffer_appendf(cell->text, "%s now", shown_activity_of(cell->object));
     } else if (json_get_time(cell->object, "last_run", &at_ms)) {
         append_last_result(cell->object, cell->text);
-        buffer_append_char(cell->text, ' ');
+        const bool has_end = find_last_end(find_overview(cell), &at_ms);
+        buffer_append_string(cell->text, has_end ? " " : ", due ");
         people_append_distance(cell->text, at_ms, cell->invocation->now_ms);
     }
 }
@@ -64,7 +93,7 @@ static void cell_next(struct cell *cell)
         cell_time(cell);
 }
 
-int job_view_list(struct invocation *invocation, const cJSON *jobs)
+int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
@@ -74,7 +103,17 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs)
         {"NEXT", .member = "next_run", .write = cell_next},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = 60}, jobs);
+
+    auto_buffer struct buffer query = {.limit = CELL_TEXT_MAX};
+    buffer_append_string(&query, path);
+    query_append(&query, "overview", "true");
+    query_append(&query, "limit", "200"); /* An overview is costly, so further jobs show their due time. */
+    if (query.failed != STATUS_OK)
+        return complain_no_memory();
+
+    auto_json cJSON *page = rest_try(invocation, &(struct request){.method = "GET", .path = query.data});
+    const struct layout layout = {.columns = columns, .cell_width_max = 60, .arg = json_get(page, "jobs")};
+    return listing_show(invocation, layout, jobs);
 }
 
 /* --- lines of a card --- */
@@ -102,10 +141,12 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
     cJSON_ArrayForEach(sentence, summary) {
         if (!cJSON_IsString(sentence))
             continue;
+        auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+        const char *words = sentence_reword(invocation, sentence->valuestring, sentence_zone_of(NULL), &room);
         if (sentence == summary->child)
-            add_place(invocation, sentence->valuestring, json_get_text(overview, "timezone"));
+            add_place(invocation, words, json_get_text(overview, "timezone"));
         else
-            card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, sentence->valuestring);
+            card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, words);
     }
     card_add(invocation, "sandbox", CELL_PLAIN, json_get_string(overview, "sandbox_summary"));
 }
@@ -118,7 +159,8 @@ static void add_last(const struct invocation *invocation, const cJSON *job)
         return;
 
     append_last_result(job, &text);
-    buffer_append_string(&text, "; due ");
+    const bool has_end = find_last_end(job, &at_ms);
+    buffer_append_string(&text, has_end ? " " : "; due ");
     say_time(invocation, at_ms, NULL, &text);
     card_add(invocation, "last_run", CELL_PLAIN, text.data);
 }
@@ -174,7 +216,8 @@ static void add_reason(struct invocation *invocation, const cJSON *health, const
 {
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     const bool is_waiting = json_has_string(json_get(health, "shown"), "state", "waiting");
-    if (is_waiting || json_has_string(health, "state", "held")) /* Other reasons can quote the job. */
+    const bool is_stopped = json_has_string(health, "state", "held") || json_has_string(health, "state", "paused");
+    if (is_waiting || is_stopped) /* Other reasons can quote the job. */
         reason = sentence_reword(invocation, reason, sentence_zone_of(NULL), &room);
     if (*reason != '\0')
         card_add(invocation, is_waiting ? "waits" : "why", CELL_PLAIN, reason);
@@ -199,7 +242,12 @@ void job_view_begin(struct invocation *invocation, struct card *card, const cJSO
     say_state(invocation, name.size > 0 ? name.data : "", shown.style, shown.word, NULL);
 
     card_begin(invocation, card, json_get_string(job, "timezone"));
-    add_reason(invocation, json_get(job, "health"), shown.reason);
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const cJSON *health = json_get(job, "health");
+    const char *reason = shown.reason;
+    if (!json_has_string(health, "state", "failing"))
+        reason = no_node_reword(invocation, json_get_string(job, "id"), reason, &room);
+    add_reason(invocation, health, reason);
 }
 
 void job_view_add_overview(struct invocation *invocation, const cJSON *job, const cJSON *overview)
@@ -212,7 +260,7 @@ void job_view_add_overview(struct invocation *invocation, const cJSON *job, cons
     auto_json cJSON *upcoming = NULL;
     if (json_has_true(job, "enabled"))
         upcoming = rest_peek(invocation, "jobs", json_get_text(job, "id"), "/upcoming?count=5");
-    add_last(invocation, job);
+    add_last(invocation, overview != NULL ? overview : job);
     add_next(invocation, job, upcoming);
     add_left_out(invocation, json_get(upcoming, "excluded"));
     add_summary(invocation, overview);
@@ -248,6 +296,11 @@ void job_view_change(struct invocation *invocation, const cJSON *job, const char
     struct card card;
     card_begin(invocation, &card, json_get_string(job, "timezone"));
     card.has_named_zone = schedule != NULL;
+    if (overview != NULL && cJSON_GetArraySize(json_get(job, "depends_on")) > 0) {
+        buffer_clear(&text);
+        cell_causes(&(struct cell){.invocation = invocation, .object = job, .text = &text});
+        card_add(invocation, "starts", CELL_PLAIN, text.data);
+    }
     add_next(invocation, job, NULL);
     add_summary(invocation, overview);
     if (url != NULL) {

@@ -5,7 +5,7 @@
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/terminal/card.h"
 
-int job_view_list(struct invocation *invocation, const cJSON *jobs);
+int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path); /* `path` has listed them */
 
 /* Prints the headline, and opens a card with the reason of the job's state. */
 void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job);

@@ -126,10 +126,10 @@ static int show_list(struct invocation *invocation, const cJSON *pipelines)
         {"STEPS", .member = "step_count", .write = cell_count},
         {"STATE", .write = cell_state},
         {"NEXT", .member = "next_run", .write = cell_time},
-        {"LAST", .member = "recent", .write = cell_newest_time},
+        {"LAST", .header_for_people = "LAST DUE", .member = "recent", .write = cell_newest_time},
         {"RESULT", .member = "recent", .write = cell_newest_result},
-        {"ROUNDS", .member = "recent", .write = cell_history},
-        {"PROBLEM", .member = "problems", .write = cell_worst_problem},
+        {"ROUNDS", .header_for_people = "HISTORY", .member = "recent", .write = cell_history},
+        {"PROBLEM", .member = "problems", .write = cell_worst_problem, .usual = "-"},
         END_OF_COLUMNS,
     };
     return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, pipelines);

@@ -140,10 +140,15 @@ static void begin_card(struct invocation *invocation, struct card *card, const c
 
 static bool is_redundant(const cJSON *problem, const cJSON *member)
 {
-    static const char *const names[] = {"subject", "kind", "job_id", "link"};
+    static const char *const names[] = {"subject", "kind", "job_id", "link", "can_retry"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(member->string, names[i]) == 0)
             return true;
+
+    if (strcmp(member->string, "count") == 0)
+        return member->valueint == 1;
+    if (strcmp(member->string, "since") == 0)
+        return cJSON_Compare(member, json_get(problem, "scheduled_time"), true);
 
     const cJSON *run = json_get(problem, "execution");
     return member != run && cJSON_Compare(member, run, true);
@@ -155,6 +160,10 @@ static bool add_to_card(struct invocation *invocation, const cJSON *problem, con
     const char *name = member->string;
     if (says_nothing(member) || is_redundant(problem, member))
         return true;
+    if (strcmp(name, "execution") == 0) {
+        card_add(invocation, "run", CELL_PLAIN, people_short_id(cJSON_GetStringValue(member)));
+        return true;
+    }
     if (strcmp(name, "command") == 0) {
         card_add(invocation, "try", CELL_PLAIN, cJSON_GetStringValue(member));
         return true;
@@ -170,7 +179,7 @@ static bool add_to_card(struct invocation *invocation, const cJSON *problem, con
         return false;
 
     say_time(invocation, at_ms, NULL, &room);
-    card_add(invocation, name, CELL_PLAIN, room.data);
+    card_add(invocation, strcmp(name, "scheduled_time") == 0 ? "due" : name, CELL_PLAIN, room.data);
     return true;
 }
 

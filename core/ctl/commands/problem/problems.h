@@ -16,8 +16,9 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
                           struct buffer *room);
 /* Appends the last `count` lines of the problem's output, each behind a mark. */
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
-/* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list. */
-void problems_append_of_job(struct invocation *invocation, const char *job);
+/* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list.
+ * People have read `shown_cause` already. */
+void problems_append_of_job(struct invocation *invocation, const char *job, const char *shown_cause);
 
 /* --- old_node.c --- */
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/client/rest.h"
+#include "ctl/commands/job/no_node.h"
 #include "ctl/commands/problem/causes.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/terminal/card.h"
@@ -41,7 +42,11 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
         json_get_text(problem, "output")[0] != '\0' || json_has_string(problem, "health", "failing");
     if (may_quote_job && strcmp(field, "cause") == 0)
         return text;
-    return sentence_reword(invocation, text, sentence_zone_of(problem), room);
+
+    auto_buffer struct buffer cause = {.limit = CELL_TEXT_MAX};
+    const char *exact = no_node_reword(invocation, json_get_string(problem, "job_id"), text, &cause);
+    const char *words = sentence_reword(invocation, exact, sentence_zone_of(problem), room);
+    return words != exact ? words : text; /* `cause` ends here */
 }
 
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
@@ -136,8 +141,14 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
 static void append_head(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
 {
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const bool omits_cause = invocation->for_people && json_get(problem, "cause") == NULL;
+    if (omits_cause)
+        buffer_append_string(out, "Open problem of ");
     append_safe(invocation, CELL_BAD, problem_words(invocation, problem, "subject", &room), out);
-    buffer_append_string(out, invocation->for_people ? ":\n  " : ": ");
+    if (omits_cause)
+        buffer_append_char(out, ':');
+    else
+        buffer_append_string(out, invocation->for_people ? ":\n  " : ": ");
     append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "cause", &room), out);
     buffer_append_char(out, '\n');
     append_facts(invocation, problem, out);
@@ -278,10 +289,14 @@ static cJSON *read_page(struct invocation *invocation, const char *job, const ch
     return page;
 }
 
-void problems_append_of_job(struct invocation *invocation, const char *job)
+void problems_append_of_job(struct invocation *invocation, const char *job, const char *shown_cause)
 {
     mutes_append(invocation, job);
     cJSON *page = read_page(invocation, job, "?limit=10");
+    cJSON *first = cJSON_GetArrayItem(json_get(page, "problems"), 0);
+    if (invocation->for_people && json_has_string(first, "cause", shown_cause))
+        cJSON_DeleteItemFromObjectCaseSensitive(first, "cause");
+
     if (json_get_int(page, "total", 0) > 0) {
         if (!invocation->for_people)
             buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));

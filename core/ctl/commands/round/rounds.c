@@ -101,7 +101,7 @@ static int show_table(struct invocation *invocation, const cJSON *rounds)
     static const struct column columns[] = {
         {"ID", .member = "id"},
         {"JOB", .write = cell_step_name},
-        {"SCHEDULED", .member = "scheduled_time", .write = cell_time},
+        {"SCHEDULED", .header_for_people = "DUE", .member = "scheduled_time", .write = cell_time},
         {"TRIGGER", .member = "trigger"},
         {"STATUS", .write = cell_round_status},
         {"DURATION", .write = cell_elapsed},
