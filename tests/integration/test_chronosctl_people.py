@@ -38,7 +38,7 @@ class People(CtlCase):
     def test_a_day_with_one_job(self):
         created = self.seen("job", "create", "backup", "--schedule", "0 4 29 2 *", "--timezone", "Europe/Berlin", "--command", "echo done")
         self.assertRegex(created, rf"^Created backup: at 04:00.*\(Europe/Berlin\)\n  Next +{DAY} 04:00, in \w+\n  Runs +on ")
-        self.assertRegex(created, r"\n  Alerts +none are set up")
+        self.assertRegex(created, r"\n  Alerts +none for this job")
         self.assertIn("skips a run if the last run is still going", created)
         self.assertIn("notifier set", self.out(*re.search("chronosctl (.*)", created)[1].split()))
         self.assertEqual((created.count("Berlin"), created.count("chronosctl:")), (1, 0))

@@ -163,12 +163,23 @@ static void cell_moment(struct cell *cell)
     append_moment(cell->invocation, cell->arg, cell->text, local_member(cell->arg, cell->object, cell->member));
 }
 
+static void cell_typical(struct cell *cell)
+{
+    if (cell->invocation->for_people && !cJSON_IsNumber(json_get(cell->object, cell->member)))
+        cell_put(cell, CELL_FAINT, "unknown");
+    else
+        cell_duration(cell);
+}
+
 static void cell_takes(struct cell *cell)
 {
     char text[RELATIVE_TEXT_SIZE];
     int64_t start_ms, end_ms;
-    if (!json_get_time(cell->object, "start", &start_ms) || !json_get_time(cell->object, "end", &end_ms))
+    if (!json_get_time(cell->object, "start", &start_ms) || !json_get_time(cell->object, "end", &end_ms)) {
+        if (cell->invocation->for_people)
+            cell_put(cell, CELL_FAINT, "unknown");
         return;
+    }
     show_elapsed(end_ms - start_ms, text);
     cell_put(cell, CELL_PLAIN, text);
 }
@@ -224,7 +235,7 @@ static const struct column conflict_columns[] = {
 static const struct column frequent_columns[] = {
     {"FREQUENT", .header_for_people = "FREQUENT JOB", .member = "name"},
     {"RUNS", .member = "runs", .write = cell_runs},
-    {"USUALLY", .header_for_people = "TAKES", .member = "typical_ms", .write = cell_duration},
+    {"USUALLY", .header_for_people = "TAKES", .member = "typical_ms", .write = cell_typical},
     {"WHERE", .member = "place", .write = cell_place},
     END_OF_COLUMNS,
 };
@@ -270,7 +281,8 @@ static void append_summary(struct invocation *invocation, const struct zone *zon
     buffer_append_string(out, invocation->for_people ? ".\n" : ", local time.\n");
     if (!cJSON_IsObject(quietest) || json_get_int(totals, "runs", 0) == 0)
         return;
-    buffer_append_string(out, invocation->for_people ? "The quietest hour begins " : "The quietest hour begins on ");
+    buffer_append_string(
+        out, invocation->for_people ? "No full hour is quieter than the one from " : "The quietest hour begins on ");
     append_moment(invocation, zone, out, local_member(zone, quietest, "start"));
     buffer_append_string(out, ", with ");
     append_count(out, json_get_int(quietest, "runs", 0), invocation->for_people ? "run" : "start");

@@ -118,7 +118,9 @@ static int say_all_missed(struct invocation *invocation, const char *reference, 
     const cJSON *row = cJSON_GetArrayItem(json_get(answer, "missed"), 0);
     const cJSON *run = cJSON_GetArrayItem(json_get(answer, "skipped"), 0);
     if (row == NULL && run == NULL)
-        say_line(invocation, "No missed due times are recorded. For skipped runs, see: chronosctl job history %s",
+        say_line(invocation,
+                 "No run is recorded as missed. Runs that were skipped on purpose, as for an overlap, "
+                 "are in: chronosctl job history %s",
                  reference);
 
     while (row != NULL || run != NULL) {

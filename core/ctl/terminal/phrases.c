@@ -6,11 +6,11 @@
 static const struct {
     const char *of_node, *for_people;
 } phrases[] = {
-    {"a failure alerts nobody, because no notifier covers it", "none are set up; see chronosctl notifier set --help"},
+    {"a failure alerts nobody, because no notifier covers it", "none for this job; see chronosctl notifier set --help"},
     {"nobody will get one, because there is no notifier", "none will be sent, because no alerts are set up"},
     {"a run that would overlap is skipped", "skips a run if the last run is still going"},
     {"a run that would overlap waits if a parent starts it, and is skipped otherwise",
-     "if the last run is still going, a run that follows another job waits, and any other run is skipped"},
+     "waits for its last run to end (a manual or scheduled start is skipped instead)"},
     {"runs on its parent's node or", "runs on the node of the job that it follows, or else on"},
     {"runs on only", "runs only on"},
     {"runs elsewhere; its time zone", "runs outside Chronos, and reports to its ping URL; its time zone"},
