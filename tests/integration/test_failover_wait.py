@@ -17,6 +17,8 @@ class WaitTest(TestCase):
         self.cluster = QuickCluster(extra="scheduler: {misfire_threshold: 10m}")
         self.first, self.second, self.home = self.cluster.nodes
         self.home.environment["ONLY_HERE"] = "yes"
+        for node in self.cluster.nodes:
+            node.environment["OWN_FILES"] = str(node.work)
         self.enterContext(self.cluster)
 
     def ctl(self, *words):
@@ -99,6 +101,44 @@ class WaitTest(TestCase):
         self.assertEqual(self.end_of(local), ("success", True))
         self.ctl("retry", "counts")
         wait_for(lambda: not self.problems(), "the end of the problems")
+
+    def test_a_pipeline_waits_for_the_script_of_a_step(self):
+        def install(node):
+            script = node.work / "upload.sh"
+            script.write_text("#!/bin/sh\n")
+            script.chmod(0o755)
+
+        def staying():
+            return {(one["name"], one["node_id"]) for one in self.first.get("/api/v1/cluster/failover").json["obstacles"] if one["waits"]}
+
+        def create_step(name, parent, command):
+            self.first.create(name=name, depends_on=[parent], executor="shell", config={"command": command, "cwd": "${env:OWN_FILES}"})
+
+        install(self.home)
+        create_at(self.first, "build", HOME, failover_after="0s")
+        create_step("generate", "build", "echo 'rm made.sh' >made.sh")
+        create_step("use", "generate", "sh ./made.sh")
+        create_at(self.first, "dump", HOME, failover_after="0s")
+        create_step("pack", "dump", "true")
+        create_step("upload", "pack", "./upload.sh")
+        wait_for(lambda: staying() == {(job, HOME) for job in ("dump", "pack", "upload")}, "the checks")
+        for said in self.ctl("cluster", "status"), self.ctl("node", "drain", HOME):
+            self.assertRegex(said, f"job dump needs {HOME}; .*its step upload.*upload.sh")
+
+        self.make_due("dump", "build")
+        self.assertIsNone(self.waiting("dump")["waits_until"])
+        self.assertEqual(self.end_of(wait_for(lambda: self.runs("use"), "the moved pipeline")[0]), ("success", False))
+
+        install(self.second)
+        self.pass_time(self.cluster.clock.now() + WAIT_S)
+        step = self.first.ended(wait_for(lambda: self.runs("upload"), "the next check")[0]["id"])
+        self.assertEqual((step["status"], step["node_id"]), ("success", self.second.name))
+
+        (self.second.work / "upload.sh").unlink()
+        create_step("other", "build", "./upload.sh")
+        wait_for(lambda: ("build", HOME) in staying(), "the checks of the new step")
+        self.first.patch("/api/v1/jobs/other", {"preflight": False})
+        wait_for(lambda: ("build", HOME) not in staying(), "the exemption")
 
     def test_a_trigger_moves_no_run(self):
         policies = ("forbid", "replace")

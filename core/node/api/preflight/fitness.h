@@ -1,5 +1,6 @@
 /* What checks contribute to placement: each node of a cluster records the jobs that it cannot start
- * (state/homes/homes.h). That alerts nobody, so a single check is enough. */
+ * (state/homes/homes.h). That alerts nobody, so a single check is enough. A job also counts as such if a step that
+ * would follow it cannot start. */
 #ifndef CHRONOS_NODE_API_PREFLIGHT_FITNESS_H
 #define CHRONOS_NODE_API_PREFLIGHT_FITNESS_H
 

@@ -12,6 +12,7 @@
 #include "lib/schedule/rare.h"
 #include "model/document.h"
 #include "node/agent_server/checks.h"
+#include "model/lineage.h"
 #include "node/api/preflight/findings.h"
 #include "node/api/preflight/fitness.h"
 #include "node/api/preflight/groups.h"
@@ -46,7 +47,7 @@ enum {
     ANCESTORS_MAX = 16,
 };
 
-enum purpose { FOR_PASS, FOR_EDIT, FOR_SUSPICION, FOR_CONFIRMATION, FOR_WATCH, FOR_FAILURE, FOR_FITNESS };
+enum purpose { FOR_PASS, FOR_EDIT, FOR_SUSPICION, FOR_CONFIRMATION, FOR_WATCH, FOR_FAILURE, FOR_FITNESS, FOR_PIPELINE };
 
 struct appointment {
     uint64_t job;
@@ -184,6 +185,18 @@ static void appoint_for_fitness(struct patrol *patrol, uint64_t job)
         appoint(patrol, job, 0, FOR_FITNESS, 0);
 }
 
+/* The fitness for a step depends on the check of its home, and the fitness for the jobs above it depends on both. */
+static void appoint_pipeline(struct patrol *patrol, struct state_view *view, uint64_t step)
+{
+    __attribute__((cleanup(lineage_deinit))) struct lineage above;
+    lineage_init(&above, view, &parents_table);
+    lineage_add_links(&above, step);
+    if (above.first != NULL)
+        appoint_for_fitness(patrol, step);
+    for (const struct relative *at = lineage_next(&above, NULL); at != NULL; at = lineage_next(&above, at))
+        appoint_for_fitness(patrol, at->serial);
+}
+
 static void follow_members(struct patrol *patrol)
 {
     struct cluster_status cluster;
@@ -240,6 +253,9 @@ void patrol_changes(struct patrol *patrol, const struct state_changes *changes)
         } else if (change->kind == CHANGE_JOB) {
             appoint(patrol, change->serial, 0, FOR_EDIT, SETTLE_MS);
             appoint_for_fitness(patrol, change->serial);
+        } else if (change->kind == CHANGE_UNFIT_NODES || change->kind == CHANGE_HOME) {
+            if (patrol->member_count > 1)
+                appoint(patrol, change->serial, 0, FOR_PIPELINE, 0);
         } else if (is_failure_here(patrol, change)) {
             appoint(patrol, change->serial, change->host, FOR_FAILURE, 0);
             appoint_for_fitness(patrol, change->serial);
@@ -462,7 +478,7 @@ static enum status take_result(const struct open_check *check, const struct chec
     struct check_result judged = *result;
     sightings_judge(&patrol->sightings, key, &judged);
 
-    /* Placement avoids a node only for a certain fault. After another fault, the run may still come here. */
+    /* After an uncertain fault, the run may still come here. */
     if (check->uses.places)
         TRY(fitness_settle(patrol->api, &view, finding->job, result, err));
     if (!check->uses.warns)
@@ -579,6 +595,11 @@ static bool is_left_to_agents(const struct patrol *patrol)
 static enum status begin_visit(struct patrol *patrol, struct state_view *view, struct error *err)
 {
     patrol->work_left -= WORK_OF_JOB;
+    if (patrol->visit.purpose == FOR_PIPELINE) {
+        appoint_pipeline(patrol, view, patrol->visit.job);
+        return STATUS_NOT_FOUND;
+    }
+
     const enum status status = load_job(patrol, view, err);
     TRY(or_absent(status));
 
