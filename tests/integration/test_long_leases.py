@@ -124,6 +124,52 @@ class Supervised(Outage):
         self.assertEqual(self.notices(), [("once", "late_result")])
         self.assertIn("attempt 1 had succeeded", self.leader.get("/api/v1/problems").body.decode())
 
+    def test_a_late_success_during_the_repetition(self):
+        run, command = self.count_at_home(locks=["disk"])
+        self.home.kill9()
+        command.end()
+        wait_for(lambda: not self.home.supervisors(), "the supervisor to save the result")
+        (command.folder / "end").unlink()
+        self.leader.patch("/api/v1/jobs/count", {"failover_after": "0s"})
+        self.lose_session()
+        command.goes_on()
+
+        self.home.start()
+        wait_for(lambda: "had succeeded" in self.leader.execution(run)["attempts"][0]["error"], "the note")
+        command.end()
+        self.assertEqual((self.outcomes(run), len(command.starts())), (["lost", "success"], 2))
+
+    def test_the_advice_after_a_late_success(self):
+        def problems():
+            return {one["job_name"]: one for one in self.leader.get("/api/v1/problems").json["problems"] if one["job_name"]}
+
+        commands = {name: Counting(self) for name in ("plain", "counts")}
+        for name, command in commands.items():
+            self.create_at_home(name, config=command.config, locks=[name], on_node_loss="fail", every_run_counts=name == "counts")
+        write(self.leader, name="step", command="true", depends_on=["plain"])
+        self.begin("plain")
+        self.leader.patch("/api/v1/jobs/counts", {"schedule": "@every 1s", "max_runs": 1})
+        wait_for(lambda: self.leader.executions("counts")[0]["status"] == "running", "the due time")
+        for command in commands.values():
+            command.goes_on()
+        self.home.kill9()
+        for command in commands.values():
+            command.end()
+        wait_for(lambda: not self.home.supervisors(), "the supervisor to save the results")
+        self.lose_session()
+        wait_for(lambda: problems().keys() >= commands.keys(), "the problems")
+        wait_for(lambda: "--include-lost" in problems()["plain"]["command"], "the end of the round")
+
+        self.home.start()
+        wait_for(lambda: not any(problems()[name]["can_retry"] for name in commands), "the late results")
+        self.assertIn("trigger the steps", problems()["plain"]["retry_refusal"])
+        self.assertIn(" --due ", problems()["counts"]["command"])
+        for name in commands:
+            program, *words = problems()[name]["command"].split()
+            subprocess.run([BUILD / "bin" / program, "--server", f"http://{self.leader.address()}", *words], check=True, capture_output=True)
+        self.assertEqual(self.outcomes(self.leader.trigger("step")["id"]), ["success"])
+        self.assertEqual((problems(), [len(command.starts()) for command in commands.values()]), ({}, [1, 1]))
+
     def test_the_first_move_of_each_job_in_an_outage(self):
         def run_all():
             for name in "dump", "report", "dump":

@@ -265,10 +265,10 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
 bool run_view_covers(const char *member)
 {
     static const char *const covered[] = {
-        "id",           "job_name",    "scheduled_time", "started_at",   "status",
-        "reason",       "node_id",     "error",          "unusual",      "warning",
-        "completed_at", "duration_ms", "placement_note", "output_bytes", "late_result",
-        "awaited_node", "waits_until", "waiting_for"};
+        "id",           "job_name",     "scheduled_time", "started_at",   "status",
+        "reason",       "node_id",      "error",          "unusual",      "warning",
+        "completed_at", "duration_ms",  "placement_note", "output_bytes", "late_result",
+        "late_success", "awaited_node", "waits_until",    "waiting_for"};
     for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
         if (strcmp(member, covered[i]) == 0)
             return true;

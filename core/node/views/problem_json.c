@@ -25,6 +25,7 @@
 #include "lib/base/messages/released.h"
 #include "node/views/delivery.h"
 #include "node/views/retry/advice.h"
+#include "node/views/retry/late_success.h"
 #include "node/views/retry/due_times.h"
 #include "node/views/retry/suspect_edit.h"
 
@@ -328,6 +329,14 @@ static enum status write_help(const struct writing *p)
     const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
     const bool is_hidden = has_hidden_cause(p);
     const char *no_retry = is_job ? explain_no_retry(p, &spec) : NULL;
+    struct late_success late = {.why_no_retry = NULL};
+    if (is_job)
+        TRY(late_success_find(p->view, p->problem, &late, p->err));
+    if (late.why_no_retry != NULL) {
+        no_retry = late.why_no_retry;
+        memcpy(remedy, late.command, sizeof remedy);
+    }
+
     enum waiting_retry retry = WAITING_RETRY_NONE;
     if (kind == PROBLEM_SLOW && waiting_retry_judge(p->view, &p->part->execution, &retry, &ignored) != STATUS_OK)
         retry = WAITING_RETRY_NONE;

@@ -44,5 +44,7 @@ void run_reinstate(struct open_run *run); /* needs run_awaits_result; the caller
 bool report_is_result(const struct run_report *report);
 /* The report is about no open run. If it is the result of a lost attempt, the ended run gains a note. */
 must_use enum status ended_note_late_result(struct apply *a, const struct run_report *report);
+/* For an open run that has a later attempt. The note becomes the error of the lost attempt. */
+must_use enum status run_note_late_result(struct apply *a, struct open_run *run, const struct run_report *report);
 
 #endif

@@ -1951,6 +1951,7 @@ types:
     error: text or null
     warning?: text - a warning about a successful run, for example about a line in $CHRONOS_OUTPUTS
     late_result?: text - says how a lost attempt ended, if its node reported that after the end of the run
+    late_success?: boolean - whether the attempt in late_result succeeded
     unusual?: text - says how a successful run differs from the job's history, such as "succeeded in 2 s, usually 50 min"
     round?: RunId - the id of the run that began its round; very old runs may lack it
     only_hosts?: list of text - the `hosts` of its trigger
@@ -2975,7 +2976,7 @@ types:
     mute?: MuteId - the mute that withholds the messages about this problem
     muted_until?: time
     alert?: Alert
-    retry_refusal?: text - why a retry would be refused now
+    retry_refusal?: text - why a retry would be refused now, or would repeat finished work
     opened_at: time or null
     edited_at?: time - the job was edited then, and has not succeeded since
     due_times?: list 0..100 of DueTimes - the missing due times, if the kind is `times`

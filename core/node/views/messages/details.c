@@ -10,6 +10,7 @@
 #include "model/lookup.h"
 #include "node/views/messages/line.h"
 #include "node/views/messages/report.h"
+#include "node/views/retry/late_success.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
@@ -219,13 +220,16 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     TRY(state_find_problem(r->view, &id, &problem, r->err));
     TRY(message_read_problem(r, &problem, &shown));
 
+    struct late_success late;
+    TRY(late_success_find(r->view, &problem, &late, r->err));
+
     /* Only a dismissal closes the failure of a watched line or a ping at once, but a reader must first see the run. */
     char look[PROBLEM_REMEDY_SIZE];
     const char *run = json_get_text(shown, "execution");
     const bool is_work_of_job = problem_is_work(problem.key.kind) && json_get(shown, "notifier") == NULL;
     const bool only_dismisses = is_work_of_job && !json_has_true(shown, "can_retry") && run[0] != '\0';
     (void)snprintf(look, sizeof look, "chronosctl run get %.*s", ID_TEXT_SIZE, run);
-    add_text(event, "command", only_dismisses ? look : json_get_text(shown, "command"));
+    add_text(event, "command", only_dismisses && late.why_no_retry == NULL ? look : json_get_text(shown, "command"));
     if (json_get_int(shown, "host_count", 0) > 0)
         add_text(event, "host", problem.hosts);
     if (json_has_string(event, "event", "missed") && problem.nodes[0] != '\0') {

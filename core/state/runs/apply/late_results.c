@@ -58,7 +58,34 @@ bool report_is_result(const struct run_report *report)
     return report->kind == REPORT_FINISHED && !is_interrupted;
 }
 
-/* --- an ended run --- */
+/* --- a result that no longer counts --- */
+
+static bool is_worth_a_note(const struct apply *a, const struct run_report *report)
+{
+    const bool is_of_command = report_is_result(report) && report->exit_code >= 0;
+    return is_of_command && has_rule(a, RULE_LONG_LEASES);
+}
+
+static void describe(const struct run_report *report, char note[ERROR_TEXT_SIZE])
+{
+    (void)snprintf(note, ERROR_TEXT_SIZE, "its node reported later that attempt %u had %s (exit code %d)",
+                   report->attempt, report->outcome == RUN_SUCCESS ? "succeeded" : "failed", report->exit_code);
+}
+
+enum status run_note_late_result(struct apply *a, struct open_run *run, const struct run_report *report)
+{
+    if (!is_worth_a_note(a, report))
+        return STATUS_OK;
+
+    for (uint32_t i = 0; i < run->history_count; i++) {
+        struct attempt_record *record = &run->history[i];
+        if (record->attempt == report->attempt && record->outcome == RUN_LOST) {
+            describe(report, record->error);
+            return save_open(a, run);
+        }
+    }
+    return STATUS_OK;
+}
 
 static enum status find_if_lost(struct apply *a, const struct execution_row *run, uint32_t number, bool *ret)
 {
@@ -75,8 +102,7 @@ static enum status find_if_lost(struct apply *a, const struct execution_row *run
 
 enum status ended_note_late_result(struct apply *a, const struct run_report *report)
 {
-    const bool is_of_command = report_is_result(report) && report->exit_code >= 0;
-    if (!has_rule(a, RULE_LONG_LEASES) || !is_of_command)
+    if (!is_worth_a_note(a, report))
         return STATUS_OK;
 
     const struct row_key *key = KEY(&executions_table, &report->execution);
@@ -93,11 +119,11 @@ enum status ended_note_late_result(struct apply *a, const struct run_report *rep
         return STATUS_OK;
 
     char note[ERROR_TEXT_SIZE];
-    (void)snprintf(note, sizeof note, "its node reported later that attempt %u had %s (exit code %d)", report->attempt,
-                   report->outcome == RUN_SUCCESS ? "succeeded" : "failed", report->exit_code);
+    describe(report, note);
     auto_buffer struct buffer json = {.limit = run.json.size + 2 * sizeof note};
     buffer_append(&json, run.json.data, run.json.size - 1); /* without the closing brace */
-    buffer_appendf(&json, ",\"" LATE_RESULT "\":\"%s\"}", note);
+    buffer_appendf(&json, ",\"" LATE_RESULT "\":\"%s\",\"late_success\":%s}", note,
+                   report->outcome == RUN_SUCCESS ? "true" : "false");
     if (json.failed)
         return apply_buffer_failed(a, &json, "an execution's text");
 

@@ -316,7 +316,7 @@ static enum status report_one(struct apply *a, struct run_report *report)
         run_reinstate(&run);
     } else if (!report_fits(&run, report)) {
         apply_void_item(a, STATUS_STALE); /* late: the run has another attempt */
-        return STATUS_OK;
+        return run_note_late_result(a, &run, report);
     }
 
     if (report->kind == REPORT_STARTED && run.phase == PHASE_ASSIGNED)
