@@ -103,7 +103,7 @@ class People(CtlCase):
         self.assertRegex(terminal.text, r"^Started .*\nbegun\nAttempt 1 failed.*3\n(.*waits.*\n)*Started .*attempt 2\)\nbegun\nFailed after .*3\n$")
 
         self.seen("job", "update", "sync", "--command", "echo mended")
-        self.assertRegex(self.seen("retry", "sync", "--wait"), r" will run\n.*new settings \(version 2\)\nStarted sync .*\nmended\nSucceeded after \S+\n$")
+        self.assertRegex(self.seen("retry", "sync", "--wait"), r" gets a new run\n.*new settings \(version 2\)\nStarted sync .*\nmended\nSucceeded after \S+\n$")
 
     def test_the_sentences_of_the_node_have_the_same_times(self):
         own, time = "due 2027-01-02 03:00:00 UTC", rf"{DAY} [\d:]+ Asia/Tokyo, (just now|\w+ ago)"
@@ -201,7 +201,7 @@ class People(CtlCase):
         self.assertRegex(created, "(?s)Starts +after a.*if the last run is still going")
         self.assertIn("up to 2 attempts in all, 30m apart", self.seen("job", "get", "b"))
         self.assertNotIn("dst_gap", self.seen("audit", "list", "--action", "job.create", "--limit", "2"))
-        self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*DATA\n.*up to date\n$")
+        self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*REPLICATION\n.*up to date\n$")
         status = {"node_id": "a", "commit_index": 9, "peers": [{"id": "b", "match_index": 6}]}
         self.assertRegex(self.answered(status, "cluster", "status"), "^Leader: none.* 3 changes behind$")
 

@@ -76,7 +76,7 @@ static int show_peers(struct invocation *invocation, const cJSON *status)
         {"STATE", .write = cell_state},
         {"REACHABLE", .member = "reachable", .write = cell_reachable},
         {"VERSION", .member = "version"},
-        {"LOG", .header_for_people = "DATA", .member = "match_index", .write = cell_log_index},
+        {"LOG", .header_for_people = "REPLICATION", .member = "match_index", .write = cell_log_index},
         END_OF_COLUMNS,
     };
     return listing_show(invocation, (struct layout){.columns = columns, .arg = status}, json_get(status, "peers"));

@@ -266,6 +266,8 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     buffer_init(&text, TEXT_MAX);
     if (json_has_string(answer, "result", "not_a_slot"))
         result = "not due";
+    if (invocation->for_people && json_has_string(answer, "reason", "not_created"))
+        result = "the job did not exist yet";
     (void)snprintf(words, sizeof words, "%s", result != NULL ? result : "?");
     for (char *at = words; (at = strchr(at, '_')) != NULL;)
         *at = ' ';

@@ -199,7 +199,14 @@ static void cell_words(struct cell *cell)
     const int64_t series = json_get_int(cell->object, RUNS_IN_SERIES, 1);
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-    result_append_text(cell->object, &text);
+    const bool lacks_node =
+        json_has_string(cell->object, "status", "pending") && json_has_string(cell->object, "reason", "no_node");
+    if (lacks_node && json_get_string(cell->object, "waiting_for") == NULL) {
+        buffer_append_string(&text, result_label(cell->object));
+        result_append_wait("no_node", &text);
+    } else {
+        result_append_text(cell->object, &text);
+    }
     cell_put(cell, style_of(cell->object), run_view_reword(cell->invocation, cell->object, text.data, &room));
     if (series > 1)
         buffer_appendf(cell->text, " (%lld runs in a row)", (long long)series);
@@ -246,7 +253,7 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
 
     auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=timezone");
     card_begin(invocation, card, json_get_string(job, "timezone"));
-    card_add(invocation, "run", CELL_PLAIN, json_get_string(run, "id"));
+    card_add(invocation, "full id", CELL_PLAIN, json_get_string(run, "id"));
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
         int64_t at_ms;
         if (!json_get_time(run, times[i][0], &at_ms))

@@ -17,7 +17,7 @@ static const struct {
     {"a pause covers it", "somebody has paused it"},
     {"1 due time had no run", "1 scheduled run did not start"},
     {"# due times had no run", "# scheduled runs did not start"},
-    {") runs", ") will run"},
+    {") runs", ") gets a new run"},
     {"has changed since its run; the present version # runs",
      "was edited after that run; the retry uses the new settings (version #)"},
     {"this drops unfinished work of the problem", "you can no longer retry the problem"},
