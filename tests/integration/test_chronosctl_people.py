@@ -4,6 +4,7 @@ import json
 import os
 import random
 import re
+import shlex
 import subprocess
 import unittest
 from datetime import datetime, timedelta, timezone
@@ -33,7 +34,7 @@ class People(CtlCase):
 
     def follow(self, text, **more):
         """Runs the advice as it is printed."""
-        return self.seen(*re.findall(r"chronosctl (.*)", text)[-1].split(), **more)
+        return self.seen(*shlex.split(re.findall(r"chronosctl (.*)", text)[-1]), **more)
 
     def test_a_day_with_one_job(self):
         created = self.seen("job", "create", "backup", "--schedule", "0 4 29 2 *", "--timezone", "Europe/Berlin", "--command", "echo done")
@@ -42,7 +43,7 @@ class People(CtlCase):
         self.assertIn("skips a run if the last run is still going", created)
         self.assertIn("notifier set", self.out(*re.search("chronosctl (.*)", created)[1].split()))
         self.assertEqual((created.count("Berlin"), created.count("chronosctl:")), (1, 0))
-        self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has not been due.*\nFirst due: {DAY} 04:00 Europe/Berlin, in ")
+        self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has had no scheduled run.*\nFirst scheduled run: {DAY} 04:00 Europe/Berlin, in ")
         self.assertRegex(self.seen("job", "trigger", "backup", "--wait"), r"^Started backup on node-1 \(run \w{8}\)\ndone\nSucceeded after \S+\n$")
         self.assertRegex(self.seen("job", "get", "backup"), r"(?s)^backup: ok\n  Command +echo done\n.*Last run +succeeded")
         self.assertRegex(self.seen("job", "list"), r"\nbackup +ok +0 4 29 2 \* \(Europe/Berlin\) +succeeded ")
@@ -112,9 +113,10 @@ class People(CtlCase):
         self.assertRegex(self.seen("job", "get", "a"), rf"(?s)echo {own}.*problem id: prob_.*output\| {own}")
         self.assertRegex(self.out("status"), r"a \(due [\d-]+ [\d:]+ UTC\): failed")
         self.assertRegex(self.seen("job", "explain", "a", "2020-01-01 00:00"), f"created {time}")
-        for command in "status", "problem list", "problem get a", "job get a", "retry a --dry-run", "job delete a":
+        for command in "status", "problem list", "problem get a", "job get a":
             with self.subTest(command):
-                self.assertRegex(" ".join(self.seen(*command.split()).split()), rf"a \(due {time}\)")
+                self.assertRegex(" ".join(self.seen(*command.split()).split()), r"a \(started by hand (just now|\w+ ago)\)")
+        self.assertRegex(self.seen("retry", "a", "--dry-run"), rf"a \(due {time}\)")
 
     def answered(self, body, *words):
         """The layout for people of a prepared response, in one line."""
@@ -169,7 +171,7 @@ class People(CtlCase):
 
         self.node.create(name="often", schedule="@every 20s", command="true")
         self.assertNotIn("; then", self.seen("job", "get", "often"))
-        self.assertRegex(self.seen("forecast"), "FREQUENT JOB +RUNS +TAKES")
+        self.assertRegex(self.seen("forecast"), "FREQUENT JOB +RUNS +DURATION")
 
     def test_the_actual_cause_is_said_once(self):
         self.node.create(name="a", schedule="@every 1s", command="true", placement={"node": "db"})
@@ -177,7 +179,7 @@ class People(CtlCase):
         for command in "status", "problem list", "job explain a", "job get a":
             said = " ".join(self.seen(*command.split()).split())
             self.assertIn("job needs node db, which is not in the cluster", said)
-            self.assertNotRegex(said, "executor|[Pp]lacement|had no run")
+            self.assertNotRegex(said, "executor|[Pp]lacement|had no run|pinned|held")
         self.assertEqual(re.findall("only (?:on )?db", said), ["only on db"])
 
         self.node.create(name="b", schedule="@manually", command="exit 3")
@@ -185,7 +187,7 @@ class People(CtlCase):
         self.assertEqual(self.seen("job", "get", "b").count("code 3"), 1)
         self.assertNotRegex(self.seen("problem", "get", "b"), "Count|Can retry|Since|exec_")
         self.assertIn("CPU time", self.seen("run", "get", "b"))
-        self.assertIn("can no longer retry", self.seen("job", "delete", "b"))
+        self.assertIn("can no longer retry", " ".join(self.seen("job", "delete", "b").split()))
 
     def test_the_last_run_has_the_age_of_its_end(self):
         due, began = "2020-01-01T00:00:00.000Z", datetime.now(timezone.utc) - timedelta(hours=5)
@@ -198,12 +200,43 @@ class People(CtlCase):
         self.assertIn("outside Chronos", self.seen("job", "create", "a", "--schedule", "@hourly", "--ping", "5m"))
         self.assertRegex(self.seen("forecast", TZ="Asia/Tokyo"), rf"(?s)UTC\+09:00.*\n{DAY} \d\d:00 +a .*outside Chronos")
         created = self.seen("job", "create", "b", "--depends-on", "a", "--command", "true", "--max-attempts", "2", "--retry-interval", "30m")
-        self.assertRegex(created, "(?s)Starts +after a.*if the last run is still going")
+        self.assertRegex(created, "(?s)Starts +after a.*delays a run if the last run is still going.*by hand is skipped")
         self.assertIn("up to 2 attempts in all, 30m apart", self.seen("job", "get", "b"))
         self.assertNotIn("dst_gap", self.seen("audit", "list", "--action", "job.create", "--limit", "2"))
         self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*REPLICATION\n.*up to date\n$")
         status = {"node_id": "a", "commit_index": 9, "peers": [{"id": "b", "match_index": 6}]}
         self.assertRegex(self.answered(status, "cluster", "status"), "^Leader: none.* 3 changes behind$")
+
+    def test_a_manual_run_with_another_config_says_so(self):
+        self.node.create(name="a", schedule="@manually", command="true")
+        self.node.post("/api/v1/jobs/a/trigger", {"config": {"command": "false"}})
+        wait_for(lambda: "changed config" in self.seen("problem", "list"), "the problem")
+
+    def test_a_retry_has_its_time(self):
+        self.node.create(name="a", schedule="@yearly", command="exit 1", retry_policy={"max_attempts": 2, "initial_interval": "30m"})
+        self.seen("job", "trigger", "a")
+        wait_for(lambda: "waits to retry" in self.seen("job", "list"), "the first attempt")
+        self.assertRegex(self.seen("job", "explain", "a"), r"^now: .*\n.*code 1\n.*next attempt is due .*, in \d+m.\n  run id ")
+        self.assertRegex(self.seen("job", "get", "a"), r"Retry at .*, in \d+m")
+        self.assertRegex(self.seen("run", "get", "a"), "(?s)Requested .*RESULT +DETAILS")
+        self.assertRegex(self.seen("forecast"), "no data .*unfinished run")
+        self.assertRegex(self.seen("job", "delete", "a"), r"cancels its unfinished run \w{8}\n")
+
+    def test_due_times_in_one_minute_differ(self):
+        self.assertIn("warning: no node is named", self.seen("job", "create", "a", "--schedule", "@every 1s", "--node", "db", "--command", "true"))
+        wait_for(lambda: "previous " in self.seen("job", "explain", "a"), "two due times")
+        self.assertGreaterEqual(len(set(re.findall(r"[\d:]+ UTC", self.seen("job", "explain", "a")))), 3)
+
+    def test_a_pipeline_in_words(self):
+        self.node.create(name="a", schedule="@manually", command="true")
+        self.seen("job", "create", "b", "--depends-on", "a", "--command", "true")
+        self.seen("job", "trigger", "a")
+        wait_for(lambda: "1 of 1 succeeded" in self.seen("pipeline", "list"), "the round")
+        self.assertIn("2 of 2 succeeded", self.seen("round", "list", "a"))
+        self.assertNotRegex(self.seen("audit", "list", "--action", "job.create", "--limit", "2"), "CHANGE:|DETAILS:")
+        self.assertIn("their depends_on", self.err("job", "delete", "a", code=REFUSED))
+        self.follow(self.seen("job", "delete", "a", code=REFUSED))
+        self.seen("job", "delete", "a")
 
     def test_short_ids(self):
         self.node.create(name="sets", schedule="@manually", command="exit 1", params={"n": {}}, each=[{"n": "a"}, {"n": "b"}])

@@ -139,7 +139,7 @@ static void append_new_job(const cJSON *job, struct buffer *out)
         append_changes("", NULL, json_get(job, "config"), out);
     if (json_get(job, "schedule") != NULL)
         append_changes("schedule", NULL, json_get(job, "schedule"), out);
-    buffer_append_string(out, out->size > 0 ? "; --wide shows more" : "--wide shows the settings");
+    buffer_append_string(out, out->size > 0 ? "; add --wide to see all settings" : "--wide shows the settings");
 }
 
 /* Nothing for a deletion. */
@@ -169,7 +169,7 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
         {"FROM", .member = "address"},
         {"ACTION", .member = "action"},
         {"TARGET", .write = cell_target},
-        {"CHANGE", .write = cell_change},
+        {"CHANGE", .header_for_people = "DETAILS", .write = cell_change},
         END_OF_COLUMNS,
     };
     const struct job_names names = {invocation, entries, cJSON_CreateObject()};

@@ -97,8 +97,8 @@ static void say_leader(struct invocation *invocation, const cJSON *status)
     else
         say_line(invocation, "Leader: none, as %s sees it; nothing can be changed until a leader is elected", node);
     if (leader != NULL && !json_has_true(status, "is_leader"))
-        say_line(invocation, "This is the view of %s; only the leader knows the DATA column.", node);
-    say_line(invocation, "Feature level: %" PRId64 " (it can rise after an upgrade of all nodes)",
+        say_line(invocation, "This is the view of %s; only the leader knows the REPLICATION column.", node);
+    say_line(invocation, "Feature level: %" PRId64 " (the set of features that all nodes have agreed to use)",
              json_get_int(status, "feature_level", 1));
 }
 

@@ -458,8 +458,8 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
         {"NODE", .member = "node_id"},
         {"STARTED", .member = "started_at", .write = cell_attempt_time},
         {"COMPLETED", .member = "completed_at", .write = cell_attempt_time},
-        {"OUTCOME", .member = "outcome", .write = cell_status},
-        {"RESULT", .write = cell_result},
+        {"OUTCOME", .header_for_people = "RESULT", .member = "outcome", .write = cell_status},
+        {"RESULT", .header_for_people = "DETAILS", .write = cell_result},
         END_OF_COLUMNS,
     };
     (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */

@@ -215,6 +215,24 @@ static void append_line(struct invocation *invocation, const char *label, const 
     say_wrap(invocation, &invocation->out, begin);
 }
 
+/* People get the seconds, too, because several due times can lie in one minute. */
+static void append_due_time(struct invocation *invocation, const cJSON *answer, const char *member,
+                            const char *timezone, struct buffer *text)
+{
+    int64_t at_ms;
+    if (invocation->for_people && json_get_time(answer, member, &at_ms))
+        say_time(invocation, at_ms - at_ms % 1000, timezone, text);
+    else
+        append_job_time(invocation, answer, member, timezone, text);
+}
+
+static const char *label_of_runs(const struct invocation *invocation, int count)
+{
+    if (invocation->for_people)
+        return count > 1 ? "run ids" : "run id";
+    return count > 1 ? "runs" : "run";
+}
+
 /* Says so if a calendar or a pause leaves out the time `at`. */
 static void mark_left_out(struct invocation *invocation, const char *job, const char *at, struct buffer *text)
 {
@@ -237,7 +255,7 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     buffer_init(&text, TEXT_MAX);
     if (invocation->for_people)
         buffer_append_string(&text, "due ");
-    append_job_time(invocation, answer, member, timezone, &text);
+    append_due_time(invocation, answer, member, timezone, &text);
     mark_left_out(invocation, job, json_get_string(answer, member), &text);
     const char *label = strcmp(member, "before") == 0 ? "previous" : "next";
     append_line(invocation, invocation->for_people ? label : member, &text);
@@ -272,7 +290,7 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     for (char *at = words; (at = strchr(at, '_')) != NULL;)
         *at = ' ';
     if (json_get_string(answer, "time") != NULL) {
-        append_job_time(invocation, answer, "time", timezone, &text);
+        append_due_time(invocation, answer, "time", timezone, &text);
         buffer_append_string(&text, ": ");
     }
     buffer_append_string(&text, words);
@@ -295,14 +313,55 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     if (text.size == 0 && execution != NULL)
         buffer_append_string(&text, shown_id(invocation, execution));
     if (text.size > 0)
-        append_line(invocation, cJSON_GetArraySize(runs) > 1 ? "runs" : "run", &text);
+        append_line(invocation, label_of_runs(invocation, cJSON_GetArraySize(runs)), &text);
     buffer_deinit(&text);
+}
+
+static bool describe_retry(struct invocation *invocation, const cJSON *runs, const char *timezone)
+{
+    if (cJSON_GetArraySize(runs) != 1)
+        return false;
+    auto_json cJSON *run = rest_peek(invocation, "executions", cJSON_GetStringValue(runs->child), NULL);
+    int64_t at_ms;
+    if (!json_get_time(run, "next_attempt_at", &at_ms))
+        return false;
+
+    auto_buffer struct buffer time = {.limit = TEXT_MAX};
+    say_time(invocation, at_ms, timezone, &time);
+    if (json_get_string(run, "error") != NULL)
+        say_line(invocation, "  The last attempt failed: %s", json_get_text(run, "error"));
+    say_line(invocation, "  The next attempt is due %s.", time.size > 0 ? time.data : "");
+    return true;
+}
+
+static bool describe_needed_node(struct invocation *invocation, const char *reference)
+{
+    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, NULL);
+    const char *node = json_get_string(json_get(job, "placement"), "node");
+    const char *obstacle = node != NULL ? no_node_obstacle(invocation, node) : NULL;
+    if (obstacle != NULL)
+        say_line(invocation, "  The job needs node %s, which %s.", node, obstacle);
+    return obstacle != NULL;
+}
+
+static void describe_cause(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
+{
+    if (invocation->for_people) {
+        if (json_has_string(group, "reason", "retry") &&
+            describe_retry(invocation, json_get(group, "executions"), timezone))
+            return;
+        if (json_has_string(group, "reason", "no_node") && describe_needed_node(invocation, job))
+            return;
+    }
+
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    say_detail(invocation, no_node_reword(invocation, job, json_get_text(group, "detail"), &room), timezone);
 }
 
 static void describe_waiting(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
 {
     const cJSON *runs = json_get(group, "executions");
-    const char *reason = json_get_string(group, "reason"), *detail = json_get_string(group, "detail");
+    const char *reason = json_get_string(group, "reason");
     const int count = cJSON_GetArraySize(runs);
     struct buffer text;
     buffer_init(&text, TEXT_MAX);
@@ -312,16 +371,14 @@ static void describe_waiting(struct invocation *invocation, const char *job, con
     else
         buffer_appendf(&text, " (%s)", reason != NULL ? reason : "?");
     append_line(invocation, "", &text);
-    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-    detail = no_node_reword(invocation, job, detail, &room);
-    say_detail(invocation, detail != NULL ? detail : "", timezone);
+    describe_cause(invocation, job, group, timezone);
     buffer_clear(&text);
     for (int i = 0; i < count && i < RUNS_NAMED; i++)
         buffer_appendf(&text, "%s%s", i > 0 ? ", " : "",
                        shown_id(invocation, cJSON_GetArrayItem(runs, i)->valuestring));
     if (count > RUNS_NAMED)
         buffer_appendf(&text, " and %d more", count - RUNS_NAMED);
-    append_line(invocation, count > 1 ? "runs" : "run", &text);
+    append_line(invocation, label_of_runs(invocation, count), &text);
     buffer_deinit(&text);
 }
 
@@ -375,8 +432,8 @@ static bool describe_never_due(struct invocation *invocation, const cJSON *answe
     auto_buffer struct buffer time = {.limit = TEXT_MAX};
     append_job_time(invocation, first, "after", json_get_string(answer, "timezone"), &time);
     mark_left_out(invocation, json_get_string(answer, "job_id"), json_get_string(first, "after"), &time);
-    say_line(invocation, "%s has not been due yet on its present schedule.", json_get_text(answer, "job_name"));
-    say_line(invocation, "First due: %s", time.size > 0 ? time.data : "");
+    say_line(invocation, "%s has had no scheduled run since its schedule was set.", json_get_text(answer, "job_name"));
+    say_line(invocation, "First scheduled run: %s", time.size > 0 ? time.data : "");
     return true;
 }
 
@@ -387,6 +444,9 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
         return invocation_show(invocation, answer);
     const cJSON *answers = json_get(answer, "answers");
     const char *job = json_get_string(answer, "job_id"), *timezone = json_get_string(answer, "timezone");
+    if (invocation->for_people) /* The present matters most. */
+        cJSON_ArrayForEach(one, json_get(answer, "waiting"))
+            describe_waiting(invocation, job, one, timezone);
     if (invocation->for_people && is_latest && describe_never_due(invocation, answer))
         answers = NULL;
     cJSON_ArrayForEach(one, answers) {
@@ -396,8 +456,9 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     }
     if (cJSON_GetArraySize(answers) == 1)
         describe_near(invocation, job, answers->child, timezone);
-    cJSON_ArrayForEach(one, json_get(answer, "waiting"))
-        describe_waiting(invocation, job, one, timezone);
+    if (!invocation->for_people)
+        cJSON_ArrayForEach(one, json_get(answer, "waiting"))
+            describe_waiting(invocation, job, one, timezone);
     describe_held_calls(invocation, json_get_text(answer, "job_name"), json_get(answer, "held_calls"));
     return EXIT_CODE_OK;
 }
@@ -424,8 +485,8 @@ static int describe_newest_failure(struct invocation *invocation, const char *re
         buffer_appendf(&text, "newest run: %s%s%s", json_get_text(run, "status"), *error != '\0' ? ": " : "", error);
         append_line(invocation, "", &text);
         buffer_clear(&text);
-        buffer_append_string(&text, id);
-        append_line(invocation, "run", &text);
+        buffer_append_string(&text, shown_id(invocation, id));
+        append_line(invocation, label_of_runs(invocation, 1), &text);
         buffer_deinit(&text);
     }
     cJSON_Delete(list);

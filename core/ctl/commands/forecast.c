@@ -133,7 +133,7 @@ static void append_calendar(struct invocation *invocation, const struct zone *zo
     cJSON_ArrayForEach(step, steps)
         most_ms = work_of(step) > most_ms ? work_of(step) : most_ms;
     if (invocation->for_people)
-        buffer_append_string(&invocation->out, "\nA higher bar means more or longer runs in that hour:");
+        buffer_append_string(&invocation->out, "\nLoad by hour, one row for each day (▁ light, █ the busiest hour):");
     buffer_appendf(&invocation->out, "\n%-12s00    03    06    09    12    15    18    21          RUNS\n",
                    invocation->for_people ? "HOUR" : "");
     cJSON_ArrayForEach(step, steps) {
@@ -166,7 +166,7 @@ static void cell_moment(struct cell *cell)
 static void cell_typical(struct cell *cell)
 {
     if (cell->invocation->for_people && !cJSON_IsNumber(json_get(cell->object, cell->member)))
-        cell_put(cell, CELL_FAINT, "unknown");
+        cell_put(cell, CELL_FAINT, "no data");
     else
         cell_duration(cell);
 }
@@ -177,7 +177,7 @@ static void cell_takes(struct cell *cell)
     int64_t start_ms, end_ms;
     if (!json_get_time(cell->object, "start", &start_ms) || !json_get_time(cell->object, "end", &end_ms)) {
         if (cell->invocation->for_people)
-            cell_put(cell, CELL_FAINT, "unknown");
+            cell_put(cell, CELL_FAINT, "no data");
         return;
     }
     show_elapsed(end_ms - start_ms, text);
@@ -217,6 +217,9 @@ static void cell_notes(struct cell *cell)
     char number[WORDS_SIZE];
     const int64_t sets = json_get_int(run, "sets", 1);
     add_note(cell, "", json_has_string(run, "kind", "job") ? NULL : json_get_string(run, "kind"));
+    int64_t due_ms;
+    if (cell->invocation->for_people && json_get_time(run, "due", &due_ms) && due_ms < cell->invocation->now_ms)
+        add_note(cell, "", "unfinished run");
     add_note(cell, "after ", json_get_string(run, "after"));
     add_note(cell, "sets: ", sets > 1 ? grouped(sets, number) : NULL);
     add_note(cell, "waits for the lock ", json_get_string(run, "waits_for_lock"));
@@ -235,14 +238,14 @@ static const struct column conflict_columns[] = {
 static const struct column frequent_columns[] = {
     {"FREQUENT", .header_for_people = "FREQUENT JOB", .member = "name"},
     {"RUNS", .member = "runs", .write = cell_runs},
-    {"USUALLY", .header_for_people = "TAKES", .member = "typical_ms", .write = cell_typical},
+    {"USUALLY", .header_for_people = "DURATION", .member = "typical_ms", .write = cell_typical},
     {"WHERE", .member = "place", .write = cell_place},
     END_OF_COLUMNS,
 };
 static const struct column run_columns[] = {
     {"START", .member = "start", .write = cell_moment},
     {"NAME", .member = "name"},
-    {"USUALLY", .header_for_people = "TAKES", .write = cell_takes},
+    {"USUALLY", .header_for_people = "DURATION", .write = cell_takes},
     {"WHERE", .member = "place", .write = cell_place},
     {"NOTES", .write = cell_notes},
     END_OF_COLUMNS,
@@ -281,8 +284,7 @@ static void append_summary(struct invocation *invocation, const struct zone *zon
     buffer_append_string(out, invocation->for_people ? ".\n" : ", local time.\n");
     if (!cJSON_IsObject(quietest) || json_get_int(totals, "runs", 0) == 0)
         return;
-    buffer_append_string(
-        out, invocation->for_people ? "No full hour is quieter than the one from " : "The quietest hour begins on ");
+    buffer_append_string(out, invocation->for_people ? "The quietest hour begins " : "The quietest hour begins on ");
     append_moment(invocation, zone, out, local_member(zone, quietest, "start"));
     buffer_append_string(out, ", with ");
     append_count(out, json_get_int(quietest, "runs", 0), invocation->for_people ? "run" : "start");
@@ -301,7 +303,7 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
                      ? "\nThis forecast assumes that each run succeeds and takes its usual time.\n"
                      : "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
     if (unknown > 0 && invocation->for_people)
-        buffer_appendf(out, "That time is not known yet for %" PRId64 " of %" PRId64 " jobs, so it counts as zero.\n",
+        buffer_appendf(out, "%" PRId64 " of %" PRId64 " jobs have no measured duration yet; it assumes 0s for them.\n",
                        unknown, json_get_int(totals, "jobs", 0));
     else if (unknown > 0)
         buffer_appendf(out,

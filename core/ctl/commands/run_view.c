@@ -233,7 +233,7 @@ int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_v
         {due, .write = cell_due},
         {"TRIGGER", .member = "trigger", .write = cell_trigger, .usual = "schedule"},
         {"TOOK", .write = cell_elapsed},
-        {"RUN", .member = "id"},
+        {"RUN ID", .member = "id"},
         END_OF_COLUMNS,
     };
     const int code = listing_show(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
@@ -260,7 +260,8 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
             continue;
         buffer_clear(&text);
         say_time(invocation, at_ms, NULL, &text);
-        card_add(invocation, times[i][1], CELL_PLAIN, text.data);
+        const bool is_request = i == 0 && json_has_string(run, "trigger", "manual");
+        card_add(invocation, is_request ? "requested" : times[i][1], CELL_PLAIN, text.data);
     }
     card_add(invocation, "node", CELL_PLAIN, json_get_string(run, "node_id"));
     if (rollout_counts(run) != NULL) /* The headline of other runs has it. */

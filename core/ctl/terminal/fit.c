@@ -12,6 +12,8 @@
 
 enum { GAP = 2, TEXT_WIDTH_MIN = 20, NAME_WIDTH_MIN = 16, LABEL_WIDTH_MAX = 20 };
 
+static const char details_header[] = "DETAILS"; /* Below its row, such a cell needs no label. */
+
 struct fitting {
     const struct table *table;
     size_t width;                     /* of the terminal */
@@ -82,12 +84,12 @@ static void shrink(struct fitting *f, const size_t least[TABLE_COLUMNS_MAX])
 }
 
 /* A name that gets a line of its own needs no room in the first column. */
-static size_t measure_short_names(const struct table *table)
+static size_t measure_short_names(const struct table *table, size_t room)
 {
     size_t widest = larger(1, strlen(table->headers[0]));
     for (size_t cell = 0; cell < table->cell_count; cell += table->column_count) {
         const size_t width = table->cells[cell].width;
-        if (width <= NAME_WIDTH_MIN || wrap_least_width(text_of(table, cell)) < width)
+        if (width <= room || wrap_least_width(text_of(table, cell)) < width)
             widest = larger(widest, width);
     }
     return widest;
@@ -121,8 +123,8 @@ static void fit(struct fitting *f)
 
     struct fitting named = *f;
     shrink(&named, for_names);
-    if (named.widths[0] == NAME_WIDTH_MIN)
-        f->widths[0] = measure_short_names(table);
+    if (named.widths[0] < f->widths[0])
+        f->widths[0] = measure_short_names(table, named.widths[0]);
     shrink(f, for_names);
     while (f->count > 1 && is_too_wide(f))
         f->count--;
@@ -173,7 +175,9 @@ static void print_moved_cells(const struct fitting *f, size_t first, struct buff
         if (f->widths[column] == 0 || cell_is(table, first + column, "-"))
             continue;
         const struct bytes text = text_of(table, first + column);
-        buffer_appendf(out, "%s%s: ", out->size > begin ? "; " : "  ", table->headers[column]);
+        buffer_append_string(out, out->size > begin ? "; " : "  ");
+        if (strcmp(table->headers[column], details_header) != 0)
+            buffer_appendf(out, "%s: ", table->headers[column]);
         style_append(out, table->cells[first + column].style, f->colour, text.data, text.size);
     }
     wrap_lines(out, begin, f->width);

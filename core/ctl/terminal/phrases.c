@@ -8,19 +8,13 @@ static const struct {
 } phrases[] = {
     {"a failure alerts nobody, because no notifier covers it", "none for this job; see chronosctl notifier set --help"},
     {"nobody will get one, because there is no notifier", "none will be sent, because no alerts are set up"},
-    {"a run that would overlap is skipped", "skips a run if the last run is still going"},
-    {"a run that would overlap waits if a parent starts it, and is skipped otherwise",
-     "waits for its last run to end (a manual or scheduled start is skipped instead)"},
     {"runs on its parent's node or", "runs on the node of the job that it follows, or else on"},
     {"runs on only", "runs only on"},
-    {"runs elsewhere; its time zone", "runs outside Chronos, and reports to its ping URL; its time zone"},
-    {"a pause covers it", "somebody has paused it"},
     {"1 due time had no run", "1 scheduled run did not start"},
     {"# due times had no run", "# scheduled runs did not start"},
     {") runs", ") gets a new run"},
     {"has changed since its run; the present version # runs",
      "was edited after that run; the retry uses the new settings (version #)"},
-    {"this drops unfinished work of the problem", "you can no longer retry the problem"},
 };
 
 /* Returns the size of the phrase in `text`, or 0. */

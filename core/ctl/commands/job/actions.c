@@ -6,6 +6,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/secret_urls.h"
@@ -15,6 +16,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/warnings.h"
 
 /* Calls `one` for each operand, also after a failure; returns the exit code of the first failure. */
 static int for_each_job(struct invocation *invocation, int (*one)(struct invocation *invocation, const char *text))
@@ -35,19 +37,94 @@ static void say_deleted(struct invocation *invocation, const char *reference, co
         say_line(invocation, "  An administrator can restore it from the audit log: chronosctl job restore %s", name);
 }
 
-static void warn_of_deletion(const struct invocation *invocation, const char *reference, const cJSON *job,
-                             const cJSON *answer)
+/* False: only the node's sentence tells what has happened. `runs` were open before the deletion. */
+static bool tell_of_loss(const char *reference, const struct warning *warning, const cJSON *runs)
 {
+    const char *id = warning->subject.name;
+    if (id == NULL)
+        return false;
+    if (strcmp(warning->code, "closes_problem") == 0) {
+        complain(NULL, "warning: %s had failed or missed work, which you can no longer retry (problem %s)", reference,
+                 id);
+        return true;
+    }
+    if (strcmp(warning->code, "deletes_open_runs") != 0)
+        return false;
+
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs) {
+        if (json_has_string(run, "id", id) && rollout_counts(run) == NULL) {
+            complain(NULL, "warning: deleting %s cancels its unfinished run %s", reference, people_short_id(id));
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_deletion(const struct invocation *invocation, const char *reference, const cJSON *job,
+                             const cJSON *runs, const cJSON *answer)
+{
+    if (!complain_is_for_people() || !invocation->for_people) {
+        show_warnings(reference, json_get(answer, "warnings"));
+        return;
+    }
+
     const struct sentence_zone zone = {.name = json_get_string(job, "timezone")};
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-    const cJSON *warning;
-    cJSON_ArrayForEach(warning, json_get(answer, "warnings")) {
-        const char *text = cJSON_GetStringValue(warning);
-        if (complain_is_for_people())
-            text = sentence_reword(invocation, text, zone, &room);
-        if (text != NULL)
-            complain(reference, "warning: %s", text);
+    for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
+        if (!tell_of_loss(reference, &reader.warning, runs))
+            complain(reference, "warning: %s", sentence_reword(invocation, reader.text, zone, &room));
+}
+
+/* False: it has printed nothing, because the caller cannot see all the jobs that depend on this one. */
+static bool tell_of_dependents(struct invocation *invocation, const char *name)
+{
+    auto_json cJSON *pipeline = rest_peek(invocation, "pipelines", name, NULL);
+    if (json_get_int(pipeline, "hidden_steps", 0) > 0 || json_has_true(pipeline, "is_truncated"))
+        return false;
+
+    const cJSON *steps = json_get(pipeline, "steps"), *step, *parent;
+    bool has_told = false;
+    cJSON_ArrayForEach(step, steps) {
+        const cJSON *parents = json_get(step, "parents");
+        const char *child = json_get_text(step, "job_name");
+        cJSON_ArrayForEach(parent, parents) {
+            if (!json_has_string(cJSON_GetArrayItem(steps, parent->valueint), "job_name", name))
+                continue;
+            complain(NULL, "cannot delete %s, because %s runs after it", name, child);
+            if (cJSON_GetArraySize(parents) == 1)
+                inform("to remove that dependency: chronosctl job update %s --depends-on ''", child);
+            else
+                inform("remove %s from the list depends_on: chronosctl job edit %s", name, child);
+            has_told = true;
+        }
     }
+    return has_told;
+}
+
+static int report_refusal(struct invocation *invocation, const cJSON *job, const struct response *response)
+{
+    auto_json cJSON *problem = cJSON_ParseWithLength(response->body.data, response->body.size);
+    const bool is_for_people = invocation->for_people && complain_is_for_people();
+    if (is_for_people && json_has_string(problem, "cause", "in_use") &&
+        tell_of_dependents(invocation, json_get_text(job, "name")))
+        return EXIT_CODE_REFUSED;
+    return problem_report(&invocation->arguments, NULL, client_server(invocation->client), response);
+}
+
+static int send_deletion(struct invocation *invocation, const char *path, const cJSON *job, cJSON **ret)
+{
+    struct response response;
+    struct error err;
+    if (client_call(invocation->client, &(struct request){.method = "DELETE", .path = path}, &response, &err) !=
+        STATUS_OK)
+        return complain_error(NULL, &err);
+
+    const bool is_success = response.status >= 200 && response.status <= 299;
+    const int code =
+        is_success ? rest_parse(invocation, NULL, &response, ret) : report_refusal(invocation, job, &response);
+    response_deinit(&response);
+    return code;
 }
 
 static int delete_job(struct invocation *invocation, const char *text)
@@ -66,13 +143,13 @@ static int delete_job(struct invocation *invocation, const char *text)
         query_append(&path, "keep_cron_line", "true");
     cJSON *job = copies_peek_at_job(invocation, reference), *runs = open_runs_read(invocation, job);
     auto_json cJSON *answer = NULL;
-    code = rest_json(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &answer, NULL);
+    code = send_deletion(invocation, path.data, job, &answer);
     buffer_deinit(&path);
     if (code == EXIT_CODE_OK && !keeps_line)
         copies_warn_of_lines(job, true);
     if (code == EXIT_CODE_OK && !cancels)
         open_runs_tell_of_deletion(invocation, job, runs);
-    warn_of_deletion(invocation, reference, job, answer);
+    warn_of_deletion(invocation, reference, job, runs, answer);
     if (code == EXIT_CODE_OK && invocation->for_people)
         say_deleted(invocation, reference, job);
     cJSON_Delete(runs);

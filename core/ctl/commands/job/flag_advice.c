@@ -62,6 +62,9 @@ void show_warnings_as_flags(const cJSON *response)
         if (reader.warning.fix_line > 0 && strcmp(reader.warning.code, "pipe_hides_failure") == 0)
             reader.warning.fix = "strict: true";
 
+        if (complain_is_for_people() && strcmp(reader.warning.field, "/placement/node") == 0)
+            reader.text = reader.message; /* It names the node. */
+
         const struct spelling *spelling = find_spelling(&reader.warning);
         const char *place = spelling != NULL ? strstr(reader.text, reader.warning.fix) : NULL;
         auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};

@@ -21,8 +21,7 @@ static bool take_lookup(const struct invocation *invocation)
     return count++ < LOOKUPS_MAX;
 }
 
-/* NULL: the list of nodes shows no obstacle. */
-static const char *find_obstacle(struct invocation *reader, const char *name)
+const char *no_node_obstacle(struct invocation *reader, const char *name)
 {
     auto_json cJSON *response = rest_try(reader, &(struct request){.method = "GET", .path = "/api/v1/cluster/nodes"});
     const cJSON *nodes = json_get(response, "nodes"), *node;
@@ -46,7 +45,7 @@ static void append_cause(const struct invocation *invocation, const char *refere
     auto_json cJSON *job = rest_peek(&reader, "jobs", reference, NULL);
     const cJSON *health = json_get(job, "health");
     const char *node = json_get_string(json_get(job, "placement"), "node");
-    const char *obstacle = node != NULL ? find_obstacle(&reader, node) : NULL;
+    const char *obstacle = node != NULL ? no_node_obstacle(&reader, node) : NULL;
     if (obstacle != NULL)
         buffer_appendf(out, "the job needs node %s, which %s", node, obstacle);
     else if (json_has_string(health, "state", "held"))

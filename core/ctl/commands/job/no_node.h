@@ -8,4 +8,7 @@
  * `text` itself in the plain layout, if it has another reason, and if the cause is unknown. */
 const char *no_node_reword(const struct invocation *invocation, const char *job, const char *text, struct buffer *room);
 
+/* Why the node takes no runs, such as "is drained". NULL: the list of nodes shows no obstacle. */
+const char *no_node_obstacle(struct invocation *reader, const char *name);
+
 #endif

@@ -32,6 +32,9 @@ struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
         (void)snprintf(result.word, sizeof result.word, "%s", state);
     result.style = is_refined ? style_of(shown) : show_status_style(result.word);
 
+    if (is_for_people && strcmp(state, "held") == 0)
+        (void)snprintf(result.word, sizeof result.word, "cannot run");
+
     char *gap = strchr(result.word, '_');
     if (gap != NULL && is_for_people)
         *gap = ' ';

@@ -67,14 +67,31 @@ static const cJSON *find_overview(const struct cell *cell)
     const cJSON *overviews = cell->arg, *job;
     cJSON_ArrayForEach(job, overviews)
         if (json_has_string(job, "id", json_get_text(cell->object, "id")))
-            return json_has_string(job, "last_run", json_get_text(cell->object, "last_run")) ? job : NULL;
+            return cJSON_Compare(json_get(job, "last_run"), json_get(cell->object, "last_run"), true) ? job : NULL;
     return NULL;
+}
+
+static bool waits_for(const struct cell *cell, const char *reason)
+{
+    const char *activity = shown_activity_of(cell->object);
+    if (activity == NULL || strcmp(activity, "waiting") != 0)
+        return false;
+
+    const cJSON *overview = find_overview(cell), *run;
+    cJSON_ArrayForEach(run, json_get(overview, "recent"))
+        if (json_has_string(run, "status", "pending") && json_has_string(run, "reason", reason))
+            return true;
+    return false;
 }
 
 static void cell_last(struct cell *cell)
 {
     int64_t at_ms;
-    if (shown_activity_of(cell->object) != NULL) {
+    if (waits_for(cell, "retry")) {
+        cell_put(cell, CELL_BUSY, "waits to retry");
+    } else if (waits_for(cell, "no_node")) {
+        cell_put(cell, CELL_BUSY, "waits for a node");
+    } else if (shown_activity_of(cell->object) != NULL) {
         cell->style = CELL_BUSY;
         buffer_appendf(cell->text, "%s now", shown_activity_of(cell->object));
     } else if (json_get_time(cell->object, "last_run", &at_ms)) {
@@ -134,7 +151,27 @@ static void add_place(const struct invocation *invocation, const char *sentence,
     card_add(invocation, "runs", CELL_PLAIN, text.size > 0 ? text.data : sentence);
 }
 
-/* The first sentence is about the place, and the last one about alerts. */
+/* For a job whose runs must not overlap. */
+static void add_limits(const struct invocation *invocation, const cJSON *job)
+{
+    const char *timeout = json_get_text(job, "timeout");
+    const bool has_timeout = strpbrk(timeout, "123456789") != NULL;
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    if (has_timeout)
+        buffer_appendf(&text, "times out after %s", timeout);
+    else
+        buffer_append_string(&text, "never times out");
+
+    const bool is_step = cJSON_GetArraySize(json_get(job, "depends_on")) > 0;
+    buffer_appendf(&text, "; %s a run if the last run is still going", is_step ? "delays" : "skips");
+    card_add(invocation, "", CELL_PLAIN, text.data);
+    if (is_step)
+        card_add(invocation, "", CELL_PLAIN,
+                 has_clock(job) ? "(a manual or scheduled run is skipped, not delayed)"
+                                : "(a run that you start by hand is skipped, not delayed)");
+}
+
+/* The first sentence is about the place, the second one about limits, and the last one about alerts. */
 static void add_summary(const struct invocation *invocation, const cJSON *overview)
 {
     const cJSON *summary = json_get(overview, "summary"), *sentence;
@@ -143,7 +180,13 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
             continue;
         auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
         const char *words = sentence_reword(invocation, sentence->valuestring, sentence_zone_of(NULL), &room);
-        if (sentence == summary->child)
+        const bool is_of_ping = json_get_given(overview, "ping") != NULL;
+        const bool is_about_limits = !is_of_ping && sentence == summary->child->next && sentence->next != NULL;
+        if (is_about_limits && json_has_string(overview, "concurrency", "forbid"))
+            add_limits(invocation, overview);
+        else if (sentence == summary->child && is_of_ping)
+            card_add(invocation, "runs", CELL_PLAIN, "outside Chronos, and reports to its ping URL");
+        else if (sentence == summary->child)
             add_place(invocation, words, json_get_text(overview, "timezone"));
         else
             card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, words);
@@ -219,12 +262,15 @@ static void add_reason(struct invocation *invocation, const cJSON *health, const
     const bool is_stopped = json_has_string(health, "state", "held") || json_has_string(health, "state", "paused");
     if (is_waiting || is_stopped) /* Other reasons can quote the job. */
         reason = sentence_reword(invocation, reason, sentence_zone_of(NULL), &room);
+
+    auto_json cJSON *pause = NULL;
+    if (json_get_string(health, "pause") != NULL)
+        pause = rest_peek(invocation, "pauses", json_get_text(health, "pause"), NULL);
+    if (cJSON_GetArraySize(json_get(pause, "jobs")) > 0 &&
+        json_has_string(json_get(health, "shown"), "state", "paused"))
+        reason = "somebody has paused it";
     if (*reason != '\0')
         card_add(invocation, is_waiting ? "waits" : "why", CELL_PLAIN, reason);
-    if (json_get_string(health, "pause") == NULL)
-        return;
-
-    auto_json cJSON *pause = rest_peek(invocation, "pauses", json_get_text(health, "pause"), NULL);
     if (pause == NULL)
         return;
     buffer_clear(&room);
@@ -250,6 +296,25 @@ void job_view_begin(struct invocation *invocation, struct card *card, const cJSO
     add_reason(invocation, health, reason);
 }
 
+static void add_next_attempt(struct invocation *invocation, const cJSON *job)
+{
+    if (!json_has_string(json_get(job, "open_runs"), "reason", "retry"))
+        return;
+
+    auto_json cJSON *page = rest_peek(invocation, "jobs", json_get_text(job, "id"), "/executions?status=pending");
+    int64_t first_ms = INT64_MAX, at_ms;
+    const cJSON *run;
+    cJSON_ArrayForEach(run, json_get(page, "executions"))
+        if (json_get_time(run, "next_attempt_at", &at_ms) && at_ms < first_ms)
+            first_ms = at_ms;
+    if (first_ms == INT64_MAX)
+        return;
+
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    say_time(invocation, first_ms, NULL, &text);
+    card_add(invocation, "retry_at", CELL_PLAIN, text.data);
+}
+
 void job_view_add_overview(struct invocation *invocation, const cJSON *job, const cJSON *overview)
 {
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
@@ -261,6 +326,7 @@ void job_view_add_overview(struct invocation *invocation, const cJSON *job, cons
     if (json_has_true(job, "enabled"))
         upcoming = rest_peek(invocation, "jobs", json_get_text(job, "id"), "/upcoming?count=5");
     add_last(invocation, overview != NULL ? overview : job);
+    add_next_attempt(invocation, job);
     add_next(invocation, job, upcoming);
     add_left_out(invocation, json_get(upcoming, "excluded"));
     add_summary(invocation, overview);

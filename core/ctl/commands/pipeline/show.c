@@ -101,6 +101,15 @@ static void cell_newest_time(struct cell *cell)
 
 static void cell_history(struct cell *cell)
 {
+    if (cell->invocation->for_people && cJSON_GetArraySize(cell_value(cell)) > 0) {
+        int successes = 0;
+        const cJSON *due_time;
+        cJSON_ArrayForEach(due_time, cell_value(cell))
+            successes += json_has_string(json_get(due_time, "round"), "status", "success");
+        buffer_appendf(cell->text, "%d of %d succeeded", successes, cJSON_GetArraySize(cell_value(cell)));
+        return;
+    }
+
     for (int i = cJSON_GetArraySize(cell_value(cell)); i-- > 0;)
         buffer_append_string(cell->text, step_symbol(json_get(cJSON_GetArrayItem(cell_value(cell), i), "round")));
 }
@@ -126,7 +135,7 @@ static int show_list(struct invocation *invocation, const cJSON *pipelines)
         {"STEPS", .member = "step_count", .write = cell_count},
         {"STATE", .write = cell_state},
         {"NEXT", .member = "next_run", .write = cell_time},
-        {"LAST", .header_for_people = "LAST DUE", .member = "recent", .write = cell_newest_time},
+        {"LAST", .header_for_people = "LAST RUN", .member = "recent", .write = cell_newest_time},
         {"RESULT", .member = "recent", .write = cell_newest_result},
         {"ROUNDS", .header_for_people = "HISTORY", .member = "recent", .write = cell_history},
         {"PROBLEM", .member = "problems", .write = cell_worst_problem, .usual = "-"},

@@ -140,7 +140,7 @@ static void begin_card(struct invocation *invocation, struct card *card, const c
 
 static bool is_redundant(const cJSON *problem, const cJSON *member)
 {
-    static const char *const names[] = {"subject", "kind", "job_id", "link", "can_retry"};
+    static const char *const names[] = {"subject", "kind", "job_id", "job_name", "link", "can_retry"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(member->string, names[i]) == 0)
             return true;

@@ -16,7 +16,7 @@
 #include "lib/base/json_get.h"
 #include "ctl/commands/problem/mute.h"
 
-enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8 };
+enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8, LOOKUPS_MAX = 25 };
 
 static void append_safe(const struct invocation *invocation, enum cell_style style, const char *text,
                         struct buffer *out)
@@ -31,9 +31,53 @@ static void append_safe(const struct invocation *invocation, enum cell_style sty
     buffer_deinit(&safe);
 }
 
+/* A long list must not send requests for each row. Each screen of --watch has its own time. */
+static bool take_lookup(const struct invocation *invocation)
+{
+    static int64_t screen_ms;
+    static int count;
+    if (screen_ms != invocation->now_ms)
+        count = 0;
+    screen_ms = invocation->now_ms;
+    return count++ < LOOKUPS_MAX;
+}
+
+/* A manual run was never due. False: the problem is about something else, or its subject has further facts. */
+static bool name_manual_run(const struct invocation *invocation, const cJSON *problem, struct buffer *room)
+{
+    static const char *const details[] = {"params", "hosts", "nodes"};
+    for (size_t i = 0; i < sizeof details / sizeof *details; i++)
+        if (cJSON_GetArraySize(json_get(problem, details[i])) > 0)
+            return false;
+
+    const char *id = json_get_string(problem, "execution");
+    const bool is_one_run = json_has_string(problem, "kind", "work") && json_get_int(problem, "count", 0) == 1;
+    if (!is_one_run || id == NULL || !take_lookup(invocation))
+        return false;
+
+    struct invocation reader = {.client = invocation->client};
+    auto_json cJSON *run = rest_peek(&reader, "executions", id, "?overview=true");
+    if (json_has_true(run, "has_overrides") || json_get(run, "only_hosts") != NULL ||
+        cJSON_GetArraySize(json_get(run, "params")) > 0)
+        return false;
+
+    int64_t at_ms;
+    if (!json_has_string(run, "trigger", "manual") || !json_get_time(run, "scheduled_time", &at_ms))
+        return false;
+
+    buffer_clear(room);
+    buffer_appendf(room, "%s (started by hand ", json_get_text(problem, "job_name"));
+    people_append_distance(room, at_ms, invocation->now_ms);
+    buffer_append_char(room, ')');
+    return room->failed == STATUS_OK;
+}
+
 const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
                           struct buffer *room)
 {
+    if (invocation->for_people && strcmp(field, "subject") == 0 && name_manual_run(invocation, problem, room))
+        return room->data;
+
     const char *text = json_get_text(problem, field);
     if (strcmp(field, "alert") == 0)
         text = json_get_text(json_get(problem, field), "summary");

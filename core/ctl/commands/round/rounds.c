@@ -88,7 +88,11 @@ static void cell_round_status(struct cell *cell)
 
 static void cell_step_counts(struct cell *cell)
 {
-    step_counts_append(cell_value(cell), cell->text);
+    const cJSON *counts = cell_value(cell);
+    if (cell->invocation->for_people && cJSON_GetArraySize(counts) == 1 && json_get(counts, "success") != NULL)
+        buffer_appendf(cell->text, "%d of %d succeeded", counts->child->valueint, counts->child->valueint);
+    else
+        step_counts_append(counts, cell->text);
 }
 
 static void cell_values(struct cell *cell)
