@@ -31,7 +31,7 @@ static const struct {
     {"health", NULL, NULL, "ok failing blocked held missed slow silent paused disabled"},
     {"report", "notifier", NULL, "daily weekly none"},
     {"on", "notifier", NULL,
-     "failed recovered missed running_too_long silent held blocked approval unusual early_warning success report deadline_at_risk deadline_missed"},
+     "recommended failed recovered missed running_too_long silent held blocked approval unusual early_warning success report deadline_at_risk deadline_missed"},
     {"status", "call", NULL, "waiting running failed"},
     {"status", "round", NULL, "pending running success failed cancelled skipped"},
     {"status", NULL, NULL, RUN_STATUS_TABLE(WORD)},

@@ -535,7 +535,7 @@ class Servers(CtlCase):
         self.assertGreater(len(listed), 20)
         for shell in ("bash", "zsh", "fish"):
             script = self.out("completion", shell)
-            self.assertIn("'fail skip replace'", script)
+            self.assertIn("'fail rename skip replace'", script)
             for group, command in listed:
                 with self.subTest(shell=shell, command=command):
                     self.assertIn(f"-a {command} " if shell == "fish" else f"'{group} {command}'", script)

@@ -101,7 +101,7 @@ class Lists(CtlCase):
         self.assertEqual(self.out("executor", "list", "-o", "name").split(), ["shell", "http", "systemd"])
         self.assertIn("webhook", self.out("executors", "list"))
         self.assertRegex(self.out("executor", "get", "shell"), r"(?m)^env +map of string ")
-        self.assertRegex(self.out("executor", "get", "shell"), r"(?m)^cwd .*Default: the user.s home")
+        self.assertRegex(self.out("executor", "get", "shell"), r"(?m)^cwd .*the user.s home. Default: that home")
         self.assertEqual(json.loads(self.out("executor", "get", "http", "-o", "json"))["name"], "http")
         self.assertIn("chronosctl executor list shows all", self.err("executor", "get", "none", code=NOT_FOUND))
 
