@@ -399,13 +399,23 @@ class JobCheck:
         elif successor.decided > run.ended() + error + 0.1:
             self.verdict.untrue.append(f"{run} ended as {run.reason} {successor.decided - run.ended():.1f} s before {successor} was decided")
 
+    def turn_in_backlog(self, run):
+        """Due times that have waited for a node start one after the other, also under `allow`. For any other run, this is its slot."""
+        at = run.first[0]
+        has_waited = at - run.slot > BACKLOG_LATE_S and disturbed(self.disturbances, run.slot - RECOVERY_S, run.slot + PROMPT_S)
+        if self.job["concurrency"] != "allow" or not has_waited:
+            return run.slot
+
+        older = (other for other in self.lane(run).begun if other.slot < run.slot)
+        return max([run.slot, *(other.end for other in older if other.end <= at + HEARD_S)])
+
     def check_success(self, run):
         if run.first is None:
             self.verdict.missing.append(f"{run} is said to have succeeded, and left no trace")
             return
         self.check_attempts(run)
         at, _, node = run.first
-        until = deadline(run.slot, self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
+        until = deadline(self.turn_in_backlog(run), self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
         turn = at if self.job["concurrency"] == "allow" else self.lane(run).busy_since(at)
         if turn == at:
             self.verdict.latest_s = max(self.verdict.latest_s, at - run.slot)

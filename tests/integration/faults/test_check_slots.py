@@ -79,6 +79,18 @@ class Judged(unittest.TestCase):
         self.assertEqual(self.judge().lines(), [])
 
 
+class Backlog(Judged):
+    lasts = 60
+
+    def test_due_times_that_waited_start_in_turn(self):
+        self.add(9, late=59.1)
+        self.only("late")
+        self.disturb(7, 12)
+        self.good()
+        self.add(9, late=60 + PROMPT_S)
+        self.only("late")
+
+
 class Restored(Judged):
     """A snapshot after slot 2; the old cluster runs 3 and 4; a restore after 6."""
 
