@@ -537,7 +537,7 @@ static const struct flag flags_after_forms[] = {
     {"email", 0, FLAG_LIST, "ADDRESS", "recipient of e-mail; repeatable"},
     {"smtp", 0, FLAG_TEXT, "URL", "mail server: smtp://[USER@]HOST[:PORT] with STARTTLS, or smtps://... with TLS"},
     {"sender", 0, FLAG_TEXT, "ADDRESS", "sender of e-mail"},
-    {"password", 0, FLAG_TEXT, "REFERENCE", "password of the mail server's user: '${var:NAME}' or '${file:/PATH}'"},
+    {"password", 0, FLAG_TEXT, "REFERENCE", "password of the mail server's user: '${var:NAME}' or '${file:/path}'"},
     {"tls", 0, FLAG_TEXT, "MODE", "none turns STARTTLS off, as for smtp://localhost"},
     {"webhook", 0, FLAG_TEXT, "URL", "URL that gets the events as JSON"},
     {"method", 0, FLAG_TEXT, "METHOD", "HTTP method of the webhook (default POST)"},

@@ -57,7 +57,7 @@ int mail_flags_put(const struct arguments *arguments, cJSON *config)
 {
     if (arguments_has(arguments, "password") && !is_reference(arguments_text(arguments, "password")))
         return complain_usage("--password takes a reference in single quotes, not the password: '${var:NAME}' for a "
-                              "secret variable, or '${file:/PATH}' for a file on each node");
+                              "secret variable, or '${file:/path}' for a file on each node");
 
     if (arguments_has(arguments, "smtp")) {
         const int code = put_server(arguments, config);
