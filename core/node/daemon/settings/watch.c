@@ -104,7 +104,7 @@ static enum status find_if_established(struct look *look, bool *ret)
     if (look->cluster.member_count < 2 || cluster_feature_level(look->node->cluster) < LEVEL_MACHINES)
         return STATUS_OK;
 
-    struct job_row oldest;
+    struct job_row oldest = {.created_ms = 0};
     struct rows rows = rows_of(&look->view, KEY(&jobs_table), look->err);
     TRY(rows_first(&rows, &oldest));
     *ret = oldest.created_ms < look->watch->began_ms || oldest.created_ms < clock_wall_ms() - FOUNDING_MS;
