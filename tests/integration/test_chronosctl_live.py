@@ -214,7 +214,7 @@ class Daily(CtlCase):
         self.create("other")
         terminal.shows("watched +succeeded")
         narrow = Session(self, "run", "list", "watched", "--watch", columns=80)
-        narrow.shows(r"^JOB .* RUN\nwatched .* \w{8}$")
+        narrow.shows(r"^JOB .* RUN ID\nwatched .* \w{8}$")
         narrow.quit()
         pipe.until(lambda: pipe.written == b"watched\n\nother\nwatched\n")
         self.node.delete("/api/v1/jobs/watched")

@@ -245,7 +245,8 @@ static void an_ended_run_gains_a_note(void **state)
     cJSON *run = text_of(w->f, &id);
     assert_string_equal(json_get_text(run, "late_result"),
                         "its node reported later that attempt 1 had succeeded (exit code 0)");
-    assert_null(json_get(run, "late_result")->next);
+    assert_true(cJSON_IsTrue(json_get(run, "late_success")));
+    assert_null(json_get(run, "late_success")->next); /* The repeated report has added nothing. */
     cJSON_Delete(run);
 
     assert_int_equal(delete_job(w->f, &w->jobs[1].id, false, NULL).status, STATUS_OK);
