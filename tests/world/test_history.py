@@ -113,6 +113,10 @@ class Retention(Later):
         self.node.ended(self.node.trigger("mail", params={"to": "old@example.org"})["id"])
         self.assertEqual(len(self.node.get("/api/v1/problems").json["problems"]), 1)
 
+    def test_a_list_from_before_1970_is_complete(self):
+        self.begin("storage: {executions_per_job: 2}\n")
+        self.assertEqual(self.listed("since=0436-02-09T15:09:41Z"), {"executions": [], "next_cursor": None})
+
     def test_failures_have_their_own_limit(self):
         self.begin("storage: {executions_per_job: 2}\n")
         self.node.create(name="poll", schedule="@manually", command=f"test ! -e {self.node.work}/broken", retry_policy={"max_attempts": 1})

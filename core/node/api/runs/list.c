@@ -502,7 +502,7 @@ static enum status write_completeness(struct run_list_query *query, struct error
         wants_only_open(query) || !id_is_zero(&query->round)
             ? STATUS_OK
             : history_complete_since(query->view, query->serial, is_indexed(query), &since_ms, err);
-    if (since_ms > query->since_ms)
+    if (since_ms != 0 && since_ms > query->since_ms) /* a time before 1970 is negative */
         json_member_time(&query->w, "complete_since", since_ms);
     return status;
 }
