@@ -15,7 +15,7 @@ ZONES = ("Europe/Berlin", "Europe/Berlin", "Europe/London", "UTC")
 JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
 KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532,
-                                                           25831356, 962293061, 425765262)  # each has failed once
+                                                           25831356, 962293061, 425765262, 736952990)  # each has failed once
 
 
 class Story:

@@ -238,6 +238,12 @@ static void collect(struct forecast_simulation *s, struct forecast_link *own, co
     begin_step(s, join, &alone, end);
 }
 
+static bool is_collecting(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round)
+{
+    const bool needs_all = job->parent_count > 1 && !job->is_any_join;
+    return needs_all && count_reached(s, job, round->source) != job->parent_count;
+}
+
 static void tell_child(struct forecast_simulation *s, struct forecast_link *link, const struct forecast_round *round,
                        enum forecast_end end)
 {
@@ -253,10 +259,10 @@ static void tell_child(struct forecast_simulation *s, struct forecast_link *link
 
     if (child->parent_count == 1)
         begin_step(s, child, &told, judged);
-    else if (child->is_any_join || count_reached(s, child, round->source) == child->parent_count)
-        arrive(s, child, &told, judged);
-    else
+    else if (is_collecting(s, child, round))
         collect(s, link, &told, judged);
+    else
+        arrive(s, child, &told, judged);
 }
 
 /* A paused job has no offer (state/scheduler/offers.c). Its run is created one entry later, and gets a lock last. */
@@ -267,6 +273,13 @@ void forecast_tell_children(struct forecast_simulation *s, const struct forecast
     bool has_paused = false;
     for (struct forecast_link *link = job->children; link != NULL; link = link->next_child) {
         s->model->work++;
+
+        /* Offers stop at a join that collects, because it needs the times of the source. The leader grants the free
+         * locks before it continues, so a waiting step starts before a newer step can supersede it. */
+        const bool is_told = link->child->is_ordered && link->child->is_enabled;
+        if (is_told && is_collecting(s, link->child, round))
+            forecast_grant_locks(s);
+
         if (forecast_job_is_paused(link->child, s->now_ms, &ignored))
             has_paused = true;
         else
