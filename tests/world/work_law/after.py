@@ -56,7 +56,14 @@ def end_of(story, run):
     if not run["completed_at"]:
         return math.inf
     hosts = story.api("GET", f"/executions/{run['id']}/hosts")["hosts"] if "hosts" in run else []
-    return max((instant(host["completed_at"]) for host in hosts if host["attempts"]), default=instant(run["completed_at"]))
+    end = max((instant(host["completed_at"]) for host in hosts if host["attempts"]), default=instant(run["completed_at"]))
+    return max(end, story.crashed_runs.get(run["id"], 0))
+
+
+def running_on_hosts(story):
+    """Nobody knows when a crash has ended these runs. The history has the start of the attempt, and the wait begins when the agent is back."""
+    runs = story.node.executions(story.first.id, status="running") if applies(story) else ()
+    return [run["id"] for run in runs if "host" in run or "hosts" in run]
 
 
 def listed_as_paused(story):
