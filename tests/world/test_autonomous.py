@@ -137,6 +137,40 @@ class NewSchedule(TestCase):
         self.check_runs_by_the_old_schedule("failed", "web-1")
 
 
+class LateResult(TestCase):
+    def check_retry_does_the_work(self, fails, counting):
+        """The result for 00:36 arrives after the window of `load`. The next round succeeds, which covers no work that counts."""
+        with Node(listens()) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            broken, done = fleet.folder / "broken", fleet.folder / "done"
+            fleet.job("export", autonomous=True, schedule="36,39 * * * *", command=f"test ! -e {broken}")
+            steps = {"load": {"depends_on": ["export"], "catchup_window": "10s"}, "report": {"depends_on": ["load"]}}
+            steps[counting] |= {"every_run_counts": True, "command": f"echo $CHRONOS_SCHEDULED_TIME >>{done}"}
+            for name, fields in steps.items():
+                node.create(**{"name": name, "command": "true", **fields})
+            if fails:
+                broken.touch()
+            node.clock.step(10)
+            node.stop()
+            node.clock.step(3 * MINUTE_S)
+            broken.unlink(missing_ok=True)
+            node.start()
+            node.clock.step(2 * MINUTE_S)
+
+            problems = node.get("/api/v1/problems").json["problems"]
+            self.assertEqual([(one["job_name"], minute(one["since"])) for one in problems], [(counting, 1)])
+            response = node.post(f"/api/v1/problems/{problems[0]['id']}/retry", {"force": True})  # the other step has newer work
+            self.assertLess(response.status, 300, response)
+            node.clock.step(MINUTE_S)
+            self.assertEqual([minute(time) for time in done.read_text().split()], [4, 1])
+            self.assertEqual(node.get("/api/v1/problems").json["problems"], [])
+
+    def test_a_catchup_window_hides_no_work_that_counts(self):
+        for fails, counting in (True, "load"), (True, "report"), (False, "report"):
+            with self.subTest(fails=fails, counting=counting):
+                self.check_retry_does_the_work(fails, counting)
+
+
 class Restore(TestCase):
     def test_a_report_corrects_a_run_that_the_restore_has_ended(self):
         for is_all in (False, True):

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/problems/classes.h"
+#include "state/problems/counting.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/pipelines.h"
@@ -283,6 +284,48 @@ static enum status pass_by(struct apply *a, const struct step *arrived, const st
                        false);
 }
 
+/* Below this level, a result that arrives after the `catchup_window` of a step blocks no step whose work counts. */
+static const enum rule RULE_LATE_BLOCKS = 7;
+
+enum lateness {
+    LATE_NO_MATTER, /* the result has its usual effect */
+    LATE_PASSES_BY, /* the round gets no such step */
+    LATE_SKIPS,     /* the step gets a skipped run, which blocks the steps below it */
+};
+
+/* `catchup_window` prevents a late start. But a job whose work counts must still learn that it lacks this due time. */
+static enum status judge_lateness(struct apply *a, const struct step *arrived, const struct job_spec *spec,
+                                  enum lateness *ret)
+{
+    const bool is_late = spec->catchup_window_ms > 0 && arrived->row.delay_ms > spec->catchup_window_ms;
+    *ret = is_late ? LATE_PASSES_BY : LATE_NO_MATTER;
+    if (!is_late || !has_rule(a, RULE_LATE_BLOCKS))
+        return STATUS_OK;
+
+    struct link_row link;
+    TRY(need_parent_link(a, spec->serial, arrived->serial, &link));
+    const enum step_verdict verdict = step_verdict((enum link_on)link.on, &arrived->row.end);
+
+    bool counts = false, counts_below = false, has_step = false;
+    TRY(job_work_counts(&a->view, spec->serial, false, &counts, a->err));
+    TRY(job_has_counting_below(&a->view, spec->serial, &counts_below, a->err));
+    TRY(apply_exists(a, KEY(&steps_table, &arrived->round, spec->serial), &has_step));
+
+    const bool is_blocked = verdict == VERDICT_BLOCKED && (counts || counts_below);
+    const bool would_start = verdict == VERDICT_RUNS && spec->enabled && spec->rules.depends_count == 1 && !has_step;
+    if (is_blocked)
+        *ret = LATE_NO_MATTER;
+    else if (would_start && counts_below)
+        *ret = LATE_SKIPS;
+    return STATUS_OK;
+}
+
+static enum status skip_late(struct apply *a, struct step *step)
+{
+    TRY(step_skip_for(a, step, REASON_CATCHUP_WINDOW, "the result of its parent arrived after its catchup_window"));
+    return save_step(a, step);
+}
+
 /* BUSY: nothing has changed, because the job needs the times of the source. */
 static enum status arrive(struct apply *a, const struct arrival *arrival, uint64_t serial)
 {
@@ -298,7 +341,9 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart)
         return status;
-    if (spec.catchup_window_ms > 0 && arrived->row.delay_ms > spec.catchup_window_ms)
+    enum lateness lateness;
+    TRY(judge_lateness(a, arrived, &spec, &lateness));
+    if (lateness == LATE_PASSES_BY)
         return pass_by(a, arrived, &spec);
     status = load_step(a, &arrived->round, serial, &step);
     bool is_new = status == STATUS_NOT_FOUND;
@@ -319,6 +364,8 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
         step.row.flags = arrived->row.flags & ROUND_INHERITED;
     }
     step.row.flags |= arrived->row.flags & ROUND_WAITS; /* only one branch may have had an approval */
+    if (lateness == LATE_SKIPS)
+        return skip_late(a, &step);
     return parent_count > 1 && spec.rules.depends_any ? arrive_at_any(a, arrived, &step, is_new)
                                                       : arrive_at_all(a, arrived, &step, is_new, parent_count);
 }
