@@ -11,6 +11,7 @@
 Add a field in laws/features.py, an operation in laws/operations.py. laws/search.py lists the laws.
 Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
 From 100 on, seeds 101, 105, 107, 111 and so on have a job with `@after`.
+From 300 on, jobs are created on the machines of nodes. That needs real nodes, and root for their host names.
 Seeds 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """
 import json
@@ -28,7 +29,7 @@ class Laws:
     """For a TestCase that sets new_world and seeds."""
     laws = set(search.LAWS)
     more_seeds = ()
-    kept_steps = ()  # files in this folder; each has failed once. A seed gives other steps with each new operation
+    kept_steps = ()  # files in this folder; most have failed once. A seed gives other steps with each new operation
 
     def play(self, steps, origin):
         laws = self.laws & {int(law) for law in setting("LAWS", ",".join(map(str, self.laws))).split(",")}

@@ -1,4 +1,4 @@
-"""Law 12: each node has its own files. So a command runs where its last success, or its parent, has left them.
+"""Law 12: each node has its own files. So a command runs where it was created, or where its last success or its parent has left them.
 
 No operation keeps a node away for five minutes, and no schedule is that frequent. So only a run without a wait may move, and it must say so."""
 from laws.commands import HOSTS
@@ -28,6 +28,16 @@ def check_job(world, attempts, job, run):
         yield f"{run['id']} ran on {nodes[-1]}, but the files of {job.name} are on {sorted(files)}"
 
 
+def check_first_home(attempts, job, run):
+    """Failures, edits and restarts change nothing. But a job may have settled elsewhere while it had a parent or another placement."""
+    versions = [job.fields, *(fields for _, _, fields in job.earlier)]
+    if not job.first_home or any(fields.keys() & {"placement", "each", "ping", "depends_on"} for fields in versions):
+        return
+    nodes = nodes_of(attempts, run)
+    if nodes and nodes[-1] != job.first_home:
+        yield f"{run['id']} ran on {nodes[-1]}, but {job.name} was created on the machine of {job.first_home}"
+
+
 def may_move(job, run):
     wait = job.fields.get("failover_after")
     return wait == "0s" or (wait is None and run["trigger"] == "manual")
@@ -43,4 +53,5 @@ def check_machines(world):
                 yield f"{run['id']} did not wait for its node: it {run['placement_note']}"
             if "placement_note" in run or "call" in run:
                 continue
+            yield from check_first_home(attempts, job, run)
             yield from check_step(world, attempts, run) if job.parents else check_job(world, attempts, job, run)

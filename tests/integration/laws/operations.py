@@ -100,14 +100,14 @@ def draw_job(random, key):
 
 
 @operation(1, draw=lambda random, keys: draw_job(random, random.choice(KEYS)))
-def create(world, key, fields):
-    """Leaves out the fields that the server refuses, as a user would."""
+def create(world, key, fields, on=None):
+    """Leaves out the fields that the server refuses, as a user would. The user works on the machine of the node `on`."""
     if key in world.jobs:
         raise NothingToDo
-    job = Job(key, key, fields, changed_step=world.step)
+    job = Job(key, key, fields, changed_step=world.step, first_home=on if on in world.machines else None)
     while not job.id:
         try:
-            job.shown = world.api("POST", "/jobs", world.document(job))
+            job.shown = world.api("POST", "/jobs", world.document(job), machine=world.machines.get(on))
             job.id, job.warnings = job.shown["id"], excuses(job.shown)
         except Refused as refused:
             named = {error["field"].split("/")[1] for error in refused.answer.json.get("errors", ()) if error["field"]}
@@ -225,6 +225,7 @@ def export_and_import(world):
     for job in world.jobs.values():
         job.id, job.is_paused, job.earlier, job.changed_step = world.get(f"/jobs/{job.name}")["id"], False, [], world.step
         job.is_disabled = not job.shown["enabled"]  # an export does not say why
+        job.first_home = None
 
 
 # --- runs ---

@@ -33,6 +33,7 @@ EVENTUAL = {1, 2, 10, 11}  # metrics, messages and the output of hosts follow a 
 STEPS = 24
 AFTER_FROM_SEED = 100
 AGREEMENTS_FROM_SEED = 200
+FIRST_HOMES_FROM_SEED = 300
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
 performed = collections.Counter()
@@ -59,6 +60,9 @@ def draw_sequence(seed):
         steps.insert(-STEPS // 2, {"do": "allow_sandbox", "job": KEYS[0]})
     numbers = random.Random(f"nodes {seed}")
     steps = [{**step, "fields": draw_node(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
+    if seed >= FIRST_HOMES_FROM_SEED:
+        numbers = random.Random(f"homes {seed}")
+        steps = [{**step, "on": numbers.choice((None, "chronos-1", "chronos-2", "chronos-3"))} if step["do"] == "create" else step for step in steps]
     numbers = random.Random(f"waits {seed}")
     return [{**step, "fields": draw_wait(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
 

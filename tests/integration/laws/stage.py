@@ -70,11 +70,12 @@ class Stage:
 
     # --- requests ---
 
-    def api(self, method, path, body=None, node=None):
+    def api(self, method, path, body=None, node=None, machine=None):
         """The JSON of the answer. Repeats the request as the manual tells clients to; raises Refused for other errors."""
         if method == "GET":
             path += ("&" if "?" in path else "?") + "consistent=true"
         headers = {"Idempotency-Key": str(uuid.uuid4())} if method == "POST" else {}
+        headers |= {"X-Chronos-Machine": machine} if machine else {}
 
         def decided():
             answer = (node or self.node).request(method, "/api/v1" + path, body, headers)

@@ -1,6 +1,7 @@
 """What the user of the cluster knows: the jobs as written, what was done to them, and the runs seen after each step."""
 import copy
 import json
+import subprocess
 from dataclasses import dataclass, field
 
 from agents import LISTENS, Agent, token
@@ -48,6 +49,7 @@ class Job:
     is_disabled: bool = False  # by a person
     is_paused: bool = False
     warnings: str = ""
+    first_home: str = None  # the node on whose machine it was created
     changed_step: int = 0  # of the newest edit or enable
     earlier: list = field(default_factory=list)  # (version, name, fields) before each edit
     shown: dict = None  # the server's document when all was last quiet
@@ -101,6 +103,7 @@ class World(Stage):
         super().__init__()
         self.jobs, self.before = {}, {}  # by key: now, and when this step began
         self.notifiers, self.down = {}, set()
+        self.machines = {}  # host names, by the name of the node
         self.pauses = {}  # id by key
         self.runs = {}  # by id, of the jobs that exist; each has the further members key, time, step and host_runs
         self.replays = {}  # id of a replay: (the run that it repeats, its job then)
@@ -138,8 +141,11 @@ class World(Stage):
     def start(self):
         self.spare.environment["CHRONOS_CLUSTER_NODE_ID"] = self.cluster.nodes[-1].name  # otherwise it would report pinned jobs as held
         self.spare.start()
+        self.name_machines()
         super().start()
         await_feature_level(self.spare)
+        if self.machines:
+            wait_for(lambda: {node["id"]: node["hostname"] for node in self.get("/cluster/nodes")["nodes"]} == self.machines, "the host names")
         for calendar in self.calendars():
             self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
         wait_for(lambda: self.get("/host-key")["digest"] and len(self.get("/host-key")["addresses"]) == len(self.cluster.nodes), "the nodes to listen")
@@ -149,6 +155,16 @@ class World(Stage):
         self.cleanup.enter_context(self.new_agent(HOSTS[0], self.spare).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
         self.begin_companion()
         return self
+
+    def name_machines(self):
+        """Only root can give each node a host name of its own."""
+        def on_machine(name, line):
+            return ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', name, *line]
+        if len(self.cluster.nodes) == 1 or subprocess.run(on_machine("box", ["true"]), capture_output=True).returncode != 0:
+            return
+        for node in self.cluster.nodes:
+            self.machines[node.name] = name = f"box-of-{node.name}"
+            node.command = lambda command=node.command, name=name: on_machine(name, command())
 
     def begin_companion(self):
         self.companion = detached.Companion(self)
