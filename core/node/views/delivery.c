@@ -241,6 +241,8 @@ static enum status write_alert(struct inquiry *q, const struct health_reader *re
     json_object_begin(w);
     json_member_string(w, "state", states[q->best.state]);
     json_member_string(w, "summary", summary.data);
+    if (q->notifier_count == 0 && !q->is_about_notifier)
+        json_member_bool(w, "no_notifier_exists", true);
     if (is_named)
         json_member_string(w, "notifier", q->name);
     if (has_end(&q->best))
@@ -332,7 +334,7 @@ static enum status find_listener(const struct inquiry *q, const struct id *id, u
 }
 
 enum status delivery_describe_of_job(struct state_view *view, uint64_t job, const struct scope *scope,
-                                     struct buffer *out, struct error *err)
+                                     struct buffer *out, bool *ret_is_covered, struct error *err)
 {
     enum { NAMED_MAX = 3 };
     const struct inquiry q = {.view = view, .serial = job, .err = err};
@@ -355,6 +357,7 @@ enum status delivery_describe_of_job(struct state_view *view, uint64_t job, cons
             others++;
     }
 
+    *ret_is_covered = named + others > 0;
     if (others > 0)
         buffer_append_string(out, named > 0 ? " and others" : "a notifier outside your scope");
     else if (named == 0)

@@ -13,8 +13,9 @@ must_use enum status delivery_write_of_warning(const struct health_reader *reade
                                                uint64_t job, const struct early_warning *warning, struct json_writer *w,
                                                struct error *err);
 
-/* Appends a sentence such as "a failure alerts ops, mail". It names only notifiers in the scope. */
+/* Appends a sentence such as "a failure alerts ops, mail". It names only notifiers in the scope. *ret_is_covered: some
+ * notifier sends the failures of the job. */
 must_use enum status delivery_describe_of_job(struct state_view *view, uint64_t job, const struct scope *scope,
-                                              struct buffer *out, struct error *err);
+                                              struct buffer *out, bool *ret_is_covered, struct error *err);
 
 #endif

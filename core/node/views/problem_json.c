@@ -100,6 +100,22 @@ static void write_subject(const struct writing *p)
     json_member_string(p->w, "cause", cause);
 }
 
+/* Only if the count and the reason are the whole cause. */
+static void write_missed_runs(const struct writing *p)
+{
+    const bool is_miss = p->problem->key.kind == PROBLEM_WORK && p->part == &p->problem->missed;
+    const bool names_machines = p->problem->nodes[0] != '\0' || p->problem->hosts[0] != '\0';
+    const bool has_only_reason = p->part->reason != REASON_NONE && p->part->error[0] == '\0' && !names_machines;
+    if (!is_miss || !has_only_reason)
+        return;
+
+    json_key(p->w, "missed_runs");
+    json_object_begin(p->w);
+    json_member_int(p->w, "count", p->part->count);
+    json_member_string(p->w, "reason", reason_name((enum reason)p->part->reason));
+    json_object_end(p->w);
+}
+
 static void write_hosts(const struct writing *p)
 {
     json_key(p->w, "hosts");
@@ -426,6 +442,7 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     json_member_string(w, "job_name", is_job ? owner->name : NULL);
     json_member_string(w, "job_state", switched != HEALTH_OK ? health_name(switched) : NULL);
     write_subject(&p);
+    write_missed_runs(&p);
     json_member_time(w, "since", problem->since_ms);
     json_member_time(w, "opened_at", id_time_ms(&problem->id));
     json_member_time(w, "scheduled_time", problem_newest_ms(problem));

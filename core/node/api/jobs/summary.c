@@ -49,8 +49,15 @@ static enum status describe_place(const struct api *api, struct state_view *view
     TRY(state_get_used_home(view, spec, &home, err));
 
     const bool is_ping = spec->rules.ping_grace_ms > 0;
-    buffer_append_string(out, is_ping ? "runs " : "runs on ");
-    placement_describe(spec, home.node, PLACEMENT_IN_BRIEF, out);
+    const bool follows_parent = home.node[0] != '\0' && job_follows_parent(spec);
+    if (spec_named_node(spec) != NULL && spec->node_tag_count == 1) {
+        buffer_appendf(out, "runs only on %s", spec_named_node(spec));
+    } else if (follows_parent && spec->node_tag_count == 0) {
+        buffer_appendf(out, "runs where the job before it ran (or else on %s)", home.node);
+    } else {
+        buffer_append_string(out, is_ping ? "runs " : "runs on ");
+        placement_describe(spec, home.node, PLACEMENT_IN_BRIEF, out);
+    }
 
     /* Anonymous readers see no option of a job. */
     const bool shows_user =
@@ -168,9 +175,12 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
         end_sentence(&w, &sentence);
     }
 
-    TRY(delivery_describe_of_job(view, serial, &api->caller.scope, &sentence, err));
+    bool is_covered = false;
+    TRY(delivery_describe_of_job(view, serial, &api->caller.scope, &sentence, &is_covered, err));
     end_sentence(&w, &sentence);
     json_array_end(&w);
+    if (!is_covered)
+        buffer_append_string(out, ",\"alerts_nobody\":true");
 
     if (job_is_command_on_nodes(&spec))
         TRY(describe_sandbox(api, view, &spec, &sentence, err));

@@ -1534,6 +1534,7 @@ types:
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
+    alerts_nobody?: boolean - with `summary`, if no notifier sends the failures of the job
     sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
     typical_ms?: integer or null - the usual duration of the job
@@ -2190,6 +2191,7 @@ types:
   ResumedRound:
     like: Round
     plan: list of text - what runs, for people
+    plan_details?: list of Warning - a code for each line of `plan`, such as `repeats_manual_run` or `uses_new_version`
     warnings: list of text
     warning_details?: list of Warning
   Retry:
@@ -2201,6 +2203,7 @@ types:
   RetryPlan:
     job_name: text or null
     plan: list of text - what runs, for people
+    plan_details?: list of Warning - a code for each line of `plan`, such as `repeats_manual_run` or `uses_new_version`
     warnings: list of text - includes the work that the retry leaves out
     warning_details?: list of Warning
     round: RunId or null - the round, if `rounds` has exactly one
@@ -2210,6 +2213,7 @@ types:
     call_keys: list of text - the first 1000
   ResumePreview:
     plan: list of text - what would run, for people
+    plan_details?: list of Warning - a code for each line of `plan`, such as `repeats_manual_run` or `uses_new_version`
     warnings: list of text
     warning_details?: list of Warning
     steps: list of ResumedStep
@@ -2976,6 +2980,7 @@ types:
     mute?: MuteId - the mute that withholds the messages about this problem
     muted_until?: time
     alert?: Alert
+    missed_runs?: MissedRuns - if the whole cause is that runs did not start
     retry_refusal?: text - why a retry would be refused now, or would repeat finished work
     opened_at: time or null
     edited_at?: time - the job was edited then, and has not succeeded since
@@ -2985,6 +2990,9 @@ types:
     from: time
     to: time
     count: integer - the due times in this span that are missing
+  MissedRuns:
+    count: integer
+    reason: text - the `reason` of the newest of these runs, such as `no_node`
   ProblemList:
     problems: list of OpenProblem
     total: integer
@@ -3057,6 +3065,7 @@ types:
   Alert:
     state: delivered|due|waiting|muted|paused|failing|no_notifier - the first of these that holds for any notifier
     summary: text
+    no_notifier_exists?: boolean - the cluster has no notifier at all
     notifier?: text - its name, if the token may see it
     until?: time - the end of the wait or the mute
     failures?: integer - so many failures in a row end the wait

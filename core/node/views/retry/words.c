@@ -11,6 +11,7 @@
 #include "state/problems/counting.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
+#include "state/runs/ended.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -38,6 +39,8 @@ void plan_words_append(const struct plan_words *words, struct buffer *object)
     buffer_append(object, words->lines.texts.data, words->lines.texts.size);
     if (words->line_count > PLAN_LINES_MAX)
         buffer_appendf(object, ",\"and %u more\"", words->line_count - PLAN_LINES_MAX);
+    buffer_append_string(object, "],\"plan_details\":[");
+    buffer_append(object, words->lines.details.data, words->lines.details.size);
     buffer_append_string(object, "]}");
     warnings_append(&words->warnings, object);
 }
@@ -200,8 +203,8 @@ static void append_places(const struct job_spec *spec, const struct repeated_wor
 
 static void add_change(struct plan_words *words, const struct job_spec *spec)
 {
-    warnings_add(&words->lines, "step", "", "%s has changed since its run; the present version %u runs", spec->name,
-                 spec->version);
+    warnings_add_about(&words->lines, "uses_new_version", "", SUBJECT("job", spec->name),
+                       "%s has changed since its run; the present version %u runs", spec->name, spec->version);
 }
 
 /* The advice of a list of problems shows no warnings, and could not afford to read all hosts for each problem. */
@@ -213,6 +216,22 @@ static enum status add_missing_host(struct plan_words *words, struct state_view 
         return STATUS_OK;
     words->placed = serial;
     return warn_of_no_host(&words->warnings, view, serial, err);
+}
+
+/* Whether the work is a manual run, and its line needs no word about values, machines or an approval. */
+static bool is_plain_manual_run(struct state_view *view, const struct job_spec *spec, const struct repeated_work *work)
+{
+    const bool has_values = work->params.size > 0 || work->has_overrides;
+    const bool has_machines = work->has_only_hosts || spec->rules.on_all_hosts || spec->placement == PLACEMENT_ALL;
+    const bool needs_approval = spec->rules.approval_role != 0 || work->needs_approval;
+    const bool needs_words = has_values || has_machines || needs_approval;
+    if (needs_words)
+        return false;
+
+    struct execution_row run;
+    struct error ignored; /* retention may have deleted the run */
+    const enum status status = state_get_execution(view, &work->execution, &run, &ignored);
+    return status == STATUS_OK && run.trigger == TRIGGER_MANUAL;
 }
 
 enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct scope *scope,
@@ -235,10 +254,11 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
         &rest, spec.rules.approval_role != 0 || work->needs_approval ? "waits for approval, then runs" : "runs");
     buffer_append_string(&rest, work->has_overrides ? " with the config of its trigger" : "");
     append_places(&spec, work, &rest);
+    const char *code = is_plain_manual_run(view, &spec, work) ? "repeats_manual_run" : "step";
     if (subject.failed || rest.failed)
         status = error_no_memory(err);
-    else
-        add_line(words, subject.data, rest.data);
+    else if (words->line_count++ < PLAN_LINES_MAX)
+        warnings_add_about(&words->lines, code, "", SUBJECT("job", spec.name), "%s %s", subject.data, rest.data);
     if (work->is_changed && words->line_count <= PLAN_LINES_MAX)
         add_change(words, &spec);
     warn_of_run(&words->warnings, spec.name, work);
