@@ -4,7 +4,7 @@ import re
 # Values that differ from run to run, and the word that replaces each of them.
 VARYING = [(re.compile(pattern), word) for pattern, word in (
     (r"\b([a-z]+)_(?=[0-9A-Za-z]*\d)[0-9A-Za-z]{8,}\b", r"\1_ID"),
-    (r"(?<=\b[Rr]un )[0-9a-hjkmnp-tv-z]{8}\b|(?<=\b[Pp]ause )[0-9a-hjkmnp-tv-z]{8}\b", "ID"),
+    (r"(?<=\b[Rr]un )[0-9a-hjkmnp-tv-z]{8}\b|((?<=\bid )|(?<=\bid: ))[0-9a-hjkmnp-tv-z]{8}\b", "ID"),
     (r"\b(today|Mon|Tue|Wed|Thu|Fri|Sat|Sun)(?= \d\d:)", "DATE"),
     (r"\b[0-9a-f]{12,}\b", "ID"),
     (r"\b((Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?\d{4}-\d\d-\d\d(?=\b|T)", "DATE"),

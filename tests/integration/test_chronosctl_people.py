@@ -38,16 +38,16 @@ class People(CtlCase):
 
     def test_a_day_with_one_job(self):
         created = self.seen("job", "create", "backup", "--schedule", "0 4 29 2 *", "--timezone", "Europe/Berlin", "--command", "echo done")
-        self.assertRegex(created, rf"^Created backup: at 04:00.*\(Europe/Berlin\)\n  Next +{DAY} 04:00, in \w+\n  Runs +on ")
-        self.assertRegex(created, r"\n  Alerts +none for this job")
-        self.assertIn("skips a run if the last run is still going", created)
+        self.assertRegex(created, rf"^Created backup: at 04:00.*\(Europe/Berlin\)\n  Next run +{DAY} 04:00, in \w+\n  Runs +on ")
+        self.assertRegex(created, r"\n  Alerts +none; to set them up")
+        self.assertIn("is skipped if the previous run is still going", created)
         self.assertIn("notifier set", self.out(*re.search("chronosctl (.*)", created)[1].split()))
         self.assertEqual((created.count("Berlin"), created.count("chronosctl:")), (1, 0))
-        self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has had no scheduled run.*\nFirst scheduled run: {DAY} 04:00 Europe/Berlin, in ")
+        self.assertRegex(self.seen("job", "explain", "backup"), rf"^backup has not run on its current schedule.*\nFirst scheduled run: {DAY} 04:00 Europe/Berlin, in ")
         self.assertRegex(self.seen("job", "trigger", "backup", "--wait"), r"^Started backup on node-1 \(run \w{8}\)\ndone\nSucceeded after \S+\n$")
         self.assertRegex(self.seen("job", "get", "backup"), r"(?s)^backup: ok\n  Command +echo done\n.*Last run +succeeded")
         self.assertRegex(self.seen("job", "list"), r"\nbackup +ok +0 4 29 2 \* \(Europe/Berlin\) +succeeded ")
-        self.assertRegex(self.seen("run", "list", "backup"), rf"DUE \(Europe/Berlin\).*\nbackup +succeeded +{DAY} \d\d:\d\d")
+        self.assertRegex(self.seen("run", "list", "backup"), rf"TIME \(Europe/Berlin\).*\nbackup +succeeded +{DAY} \d\d:\d\d")
         self.assertEqual(self.seen("status"), "No problems (1 job, none running, 1 node)\n")
 
         self.seen("job", "pause", "backup")
@@ -55,6 +55,7 @@ class People(CtlCase):
         self.follow(self.seen("status"))
         self.assertIn(" Europe/Berlin, in 2h", self.seen("job", "pause", "backup", "--for", "2h"))
         self.assertRegex(self.seen("job", "get", "backup"), r"\n  Pause ends +.* Europe/Berlin, in ")
+        self.assertRegex(" ".join(self.seen("audit", "list", "--action", "pause").split()), rf"until: {DAY} ")
         self.assertIn("Resumed backup\n", self.seen("job", "resume", "backup"))
 
     def test_long_names_wide_characters_and_control_characters(self):
@@ -101,22 +102,24 @@ class People(CtlCase):
             terminal.until("begun")
             gate.touch()
             self.assertEqual(terminal.end().returncode, RUN_FAILED)
-        self.assertRegex(terminal.text, r"^Started .*\nbegun\nAttempt 1 failed.*3\n(.*waits.*\n)*Started .*attempt 2\)\nbegun\nFailed after .*3\n$")
+        self.assertRegex(terminal.text, r"^Started .*\nbegun\nAttempt 1 failed.*3\n(.*will be retried.*\n)*Started .*attempt 2\)\nbegun\nFailed after .*3\n$")
 
         self.seen("job", "update", "sync", "--command", "echo mended")
-        self.assertRegex(self.seen("retry", "sync", "--wait"), r" gets a new run\n.*new settings \(version 2\)\nStarted sync .*\nmended\nSucceeded after \S+\n$")
+        self.assertRegex(self.seen("retry", "sync", "--wait"), r" runs again, .*by hand\n.*new settings\nStarted sync .*\nmended\nSucceeded after \S+\n$")
 
     def test_the_sentences_of_the_node_have_the_same_times(self):
         own, time = "due 2027-01-02 03:00:00 UTC", rf"{DAY} [\d:]+ Asia/Tokyo, (just now|\w+ ago)"
         self.node.create(name="a", schedule="@yearly", timezone="Asia/Tokyo", command=f"echo {own}; exit 1")
         self.assertIn(own, self.seen("job", "trigger", "a", "--wait", code=RUN_FAILED))
-        self.assertRegex(self.seen("job", "get", "a"), rf"(?s)echo {own}.*problem id: prob_.*output\| {own}")
+        self.assertRegex(self.seen("job", "get", "a"), rf"(?s)echo {own}.*problem id: prob_.*output: {own}")
         self.assertRegex(self.out("status"), r"a \(due [\d-]+ [\d:]+ UTC\): failed")
         self.assertRegex(self.seen("job", "explain", "a", "2020-01-01 00:00"), f"created {time}")
         for command in "status", "problem list", "problem get a", "job get a":
             with self.subTest(command):
                 self.assertRegex(" ".join(self.seen(*command.split()).split()), r"a \(started by hand (just now|\w+ ago)\)")
-        self.assertRegex(self.seen("retry", "a", "--dry-run"), rf"a \(due {time}\)")
+        self.assertRegex(self.seen("retry", "a", "--dry-run"), "a runs again, .* by hand")
+        self.assertNotRegex(self.seen("problem", "get", "a"), "Due|Scheduled")
+        self.assertRegex(self.out("retry", "a", "--dry-run"), r"a \(due .* UTC\) runs\n")
 
     def answered(self, body, *words):
         """The layout for people of a prepared response, in one line."""
@@ -137,6 +140,17 @@ class People(CtlCase):
         runs = [{"id": "exec_" + "0" * 25 + "1", "job_name": name, "status": "failed", "exit_code": 127, "trigger": "dependency",
                  "scheduled_time": "2020-01-01T00:00:00.000Z", "duration_ms": 930} for name in (LONG, "a")]
         self.assertIn("a failed: exit code 127 2020", self.answered({"executions": runs}, "run", "list"))
+
+    def test_codes_choose_the_words(self):
+        problem = {"subject": "a", "cause": "any words", "missed_runs": {"count": 2, "reason": "paused"}}
+        self.assertEqual(self.answered({"problems": [problem]}, "problem", "list"), "a: 2 runs did not start: the job was paused")
+        self.assertNotIn("missed_runs", self.answered(problem, "problem", "get", "prob_" + "0" * 25 + "1", "-o", "table"))
+        self.assertIn("1 due time had no run", self.answered({"problems": [{"cause": "1 due time had no run"}]}, "problem", "list"))
+
+    def test_runs_in_one_minute_differ_and_a_long_result_stays_whole(self):
+        runs = [{"id": "exec_" + "0" * 25 + "1", "job_name": "a", "status": "skipped", "reason": "overlap",
+                 "scheduled_time": f"2020-01-01T04:00:{second}.500Z"} for second in ("03", "00")]
+        self.assertRegex(self.answered({"executions": runs}, "run", "list"), "04:00:03 .* the previous run was still running a .*04:00:00 ")
 
     def test_distances_waits_and_missed_times(self):
         def after(minutes):
@@ -171,7 +185,7 @@ class People(CtlCase):
 
         self.node.create(name="often", schedule="@every 20s", command="true")
         self.assertNotIn("; then", self.seen("job", "get", "often"))
-        self.assertRegex(self.seen("forecast"), "FREQUENT JOB +RUNS +DURATION")
+        self.assertRegex(self.seen("forecast"), "too often.*\nJOB +RUNS +DURATION")
 
     def test_the_actual_cause_is_said_once(self):
         self.node.create(name="a", schedule="@every 1s", command="true", placement={"node": "db"})
@@ -181,6 +195,8 @@ class People(CtlCase):
             self.assertIn("job needs node db, which is not in the cluster", said)
             self.assertNotRegex(said, "executor|[Pp]lacement|had no run|pinned|held")
         self.assertEqual(re.findall("only (?:on )?db", said), ["only on db"])
+        self.assertIn("once db is available, run: chronosctl retry prob_", said)
+        self.assertNotIn("try: chronosctl retry", said)
 
         self.node.create(name="b", schedule="@manually", command="exit 3")
         self.seen("job", "trigger", "b", "--wait", code=RUN_FAILED)
@@ -200,7 +216,7 @@ class People(CtlCase):
         self.assertIn("outside Chronos", self.seen("job", "create", "a", "--schedule", "@hourly", "--ping", "5m"))
         self.assertRegex(self.seen("forecast", TZ="Asia/Tokyo"), rf"(?s)UTC\+09:00.*\n{DAY} \d\d:00 +a .*outside Chronos")
         created = self.seen("job", "create", "b", "--depends-on", "a", "--command", "true", "--max-attempts", "2", "--retry-interval", "30m")
-        self.assertRegex(created, "(?s)Starts +after a.*delays a run if the last run is still going.*by hand is skipped")
+        self.assertRegex(created, "(?s)Starts +after a.*waits if the previous run is still going.*skipped if you started it by hand")
         self.assertIn("up to 2 attempts in all, 30m apart", self.seen("job", "get", "b"))
         self.assertNotIn("dst_gap", self.seen("audit", "list", "--action", "job.create", "--limit", "2"))
         self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*REPLICATION\n.*up to date\n$")
@@ -216,23 +232,23 @@ class People(CtlCase):
         self.node.create(name="a", schedule="@yearly", command="exit 1", retry_policy={"max_attempts": 2, "initial_interval": "30m"})
         self.seen("job", "trigger", "a")
         wait_for(lambda: "waits to retry" in self.seen("job", "list"), "the first attempt")
-        self.assertRegex(self.seen("job", "explain", "a"), r"^now: .*\n.*code 1\n.*next attempt is due .*, in \d+m.\n  run id ")
+        self.assertRegex(self.seen("job", "explain", "a"), r"^Right now, .*\n.*code 1\n.*next attempt is due .*, in \d+m.\n  Run id: ")
         self.assertRegex(self.seen("job", "get", "a"), r"Retry at .*, in \d+m")
         self.assertRegex(self.seen("run", "get", "a"), "(?s)Requested .*RESULT +DETAILS")
-        self.assertRegex(self.seen("forecast"), "no data .*unfinished run")
+        self.assertRegex(self.seen("forecast"), "unknown .*a retry")
         self.assertRegex(self.seen("job", "delete", "a"), r"cancels its unfinished run \w{8}\n")
 
     def test_due_times_in_one_minute_differ(self):
         self.assertIn("warning: no node is named", self.seen("job", "create", "a", "--schedule", "@every 1s", "--node", "db", "--command", "true"))
-        wait_for(lambda: "previous " in self.seen("job", "explain", "a"), "two due times")
+        wait_for(lambda: "Previous " in self.seen("job", "explain", "a"), "two due times")
         self.assertGreaterEqual(len(set(re.findall(r"[\d:]+ UTC", self.seen("job", "explain", "a")))), 3)
 
     def test_a_pipeline_in_words(self):
         self.node.create(name="a", schedule="@manually", command="true")
         self.seen("job", "create", "b", "--depends-on", "a", "--command", "true")
         self.seen("job", "trigger", "a")
-        wait_for(lambda: "1 of 1 succeeded" in self.seen("pipeline", "list"), "the round")
-        self.assertIn("2 of 2 succeeded", self.seen("round", "list", "a"))
+        wait_for(lambda: "success" in self.seen("pipeline", "list"), "the round")
+        self.assertIn("2 jobs succeeded", self.seen("round", "list", "a"))
         self.assertNotRegex(self.seen("audit", "list", "--action", "job.create", "--limit", "2"), "CHANGE:|DETAILS:")
         self.assertIn("their depends_on", self.err("job", "delete", "a", code=REFUSED))
         self.follow(self.seen("job", "delete", "a", code=REFUSED))
@@ -246,7 +262,7 @@ class People(CtlCase):
         for whole in ids:
             self.assertIn(whole[-8:], listed)
             self.assertEqual(self.out("run", "get", whole[-8:], "-o", "name").strip(), whole)
-        self.seen("pause", "delete", self.seen("job", "pause", "sets").split()[1])
+        self.seen("pause", "delete", self.seen("job", "pause", "sets").split()[-1])
 
         self.err("run", "get", "zzzzzzzz", code=NOT_FOUND)
         self.node.create(name=whole[-8:], schedule="@manually", command="true")

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "ctl/client/listing.h"
+#include "ctl/terminal/card.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -142,11 +144,36 @@ static void append_new_job(const cJSON *job, struct buffer *out)
     buffer_append_string(out, out->size > 0 ? "; add --wide to see all settings" : "--wide shows the settings");
 }
 
+/* Only the times of the resource itself: a value within a config or a variable is the user's text. */
+static void reword_times(const struct invocation *invocation, cJSON *resource)
+{
+    if (!cJSON_IsObject(resource))
+        return;
+
+    cJSON *member;
+    cJSON_ArrayForEach(member, resource) {
+        int64_t at_ms;
+        if (!member_is_time(member->string) || !json_get_time(resource, member->string, &at_ms))
+            continue;
+
+        auto_buffer struct buffer text = {.limit = FIELD_SIZE};
+        say_time(invocation, at_ms, NULL, &text);
+        if (text.failed == STATUS_OK)
+            (void)cJSON_SetValuestring(member, text.data); /* without memory it stays */
+    }
+}
+
 /* Nothing for a deletion. */
 static void cell_change(struct cell *cell)
 {
-    const cJSON *before = json_get(cell->object, "before");
+    cJSON *before = json_get(cell->object, "before");
     cJSON *after = json_get(cell->object, "after");
+    if (cell->invocation->for_people) {
+        reword_times(cell->invocation, before);
+        reword_times(cell->invocation, after);
+        if (json_has_string(cell->object, "action", "job.check") && cJSON_GetArraySize(after) == 0)
+            buffer_append_string(cell->text, "checked whether the job can start");
+    }
     if (!cJSON_IsObject(after))
         return;
     put_first(after, "schedule");
@@ -166,7 +193,7 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
     static const struct column columns[] = {
         {"TIME", .member = "at", .write = cell_time},
         {"WHO", .member = "principal"},
-        {"FROM", .member = "address"},
+        {"FROM", .header_for_people = "CLIENT", .member = "address"},
         {"ACTION", .member = "action"},
         {"TARGET", .write = cell_target},
         {"CHANGE", .header_for_people = "DETAILS", .write = cell_change},

@@ -98,7 +98,7 @@ static void say_leader(struct invocation *invocation, const cJSON *status)
         say_line(invocation, "Leader: none, as %s sees it; nothing can be changed until a leader is elected", node);
     if (leader != NULL && !json_has_true(status, "is_leader"))
         say_line(invocation, "This is the view of %s; only the leader knows the REPLICATION column.", node);
-    say_line(invocation, "Feature level: %" PRId64 " (the set of features that all nodes have agreed to use)",
+    say_line(invocation, "Feature level: %" PRId64 " (the cluster's compatibility version; it matters for upgrades)",
              json_get_int(status, "feature_level", 1));
 }
 

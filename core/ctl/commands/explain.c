@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/client/resolve.h"
+#include "ctl/client/details.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -208,7 +209,9 @@ static int add_held_calls(struct invocation *invocation, const char *reference, 
 static void append_line(struct invocation *invocation, const char *label, const struct buffer *text)
 {
     const size_t begin = invocation->out.size;
-    if (*label != '\0')
+    if (*label != '\0' && invocation->for_people)
+        buffer_appendf(&invocation->out, "  %s: ", label);
+    else if (*label != '\0')
         buffer_appendf(&invocation->out, "  %-10s ", label);
     text_append_safe(&invocation->out, text->data != NULL ? text->data : "", text->size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
@@ -229,7 +232,7 @@ static void append_due_time(struct invocation *invocation, const cJSON *answer, 
 static const char *label_of_runs(const struct invocation *invocation, int count)
 {
     if (invocation->for_people)
-        return count > 1 ? "run ids" : "run id";
+        return count > 1 ? "Run ids" : "Run id";
     return count > 1 ? "runs" : "run";
 }
 
@@ -253,11 +256,9 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     if (json_get_string(answer, member) == NULL)
         return;
     buffer_init(&text, TEXT_MAX);
-    if (invocation->for_people)
-        buffer_append_string(&text, "due ");
     append_due_time(invocation, answer, member, timezone, &text);
     mark_left_out(invocation, job, json_get_string(answer, member), &text);
-    const char *label = strcmp(member, "before") == 0 ? "previous" : "next";
+    const char *label = strcmp(member, "before") == 0 ? "Previous scheduled time" : "Next scheduled time";
     append_line(invocation, invocation->for_people ? label : member, &text);
     buffer_deinit(&text);
 }
@@ -286,6 +287,8 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
         result = "not due";
     if (invocation->for_people && json_has_string(answer, "reason", "not_created"))
         result = "the job did not exist yet";
+    if (invocation->for_people && json_has_string(answer, "result", "skipped"))
+        result = "the run was skipped";
     (void)snprintf(words, sizeof words, "%s", result != NULL ? result : "?");
     for (char *at = words; (at = strchr(at, '_')) != NULL;)
         *at = ' ';
@@ -298,7 +301,9 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
         buffer_appendf(&text, " (%s)", reason);
     append_line(invocation, "", &text);
     /* The present cause need not be that of an earlier time. */
-    if (invocation->for_people && json_has_string(answer, "detail", reason_sentence(REASON_NO_NODE)))
+    const bool lacked_node =
+        json_has_string(answer, "result", "skipped") && json_has_string(answer, "reason", "no_node");
+    if (invocation->for_people && lacked_node)
         detail = "No node could run the job at that time.";
     const bool has_detail = detail != NULL && *detail != '\0';
     const bool may_quote_job = execution != NULL && !json_has_string(answer, "result", "waiting");
@@ -336,12 +341,17 @@ static bool describe_retry(struct invocation *invocation, const cJSON *runs, con
 
 static bool describe_needed_node(struct invocation *invocation, const char *reference)
 {
-    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, NULL);
-    const char *node = json_get_string(json_get(job, "placement"), "node");
-    const char *obstacle = node != NULL ? no_node_obstacle(invocation, node) : NULL;
-    if (obstacle != NULL)
-        say_line(invocation, "  The job needs node %s, which %s.", node, obstacle);
-    return obstacle != NULL;
+    const struct needed_node node = no_node_find(invocation, reference);
+    if (node.name != NULL) {
+        say_line(invocation, "  The job needs node %s, which %s.", node.name, node.obstacle);
+        return true;
+    }
+
+    const cJSON *health = json_get(details_get(invocation, "jobs", reference, NULL), "health");
+    if (!json_has_string(health, "state", "held"))
+        return false;
+    say_line(invocation, "  The job cannot run: %s", json_get_text(health, "reason"));
+    return true;
 }
 
 static void describe_cause(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
@@ -354,8 +364,7 @@ static void describe_cause(struct invocation *invocation, const char *job, const
             return;
     }
 
-    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-    say_detail(invocation, no_node_reword(invocation, job, json_get_text(group, "detail"), &room), timezone);
+    say_detail(invocation, json_get_text(group, "detail"), timezone);
 }
 
 static void describe_waiting(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
@@ -365,7 +374,8 @@ static void describe_waiting(struct invocation *invocation, const char *job, con
     const int count = cJSON_GetArraySize(runs);
     struct buffer text;
     buffer_init(&text, TEXT_MAX);
-    buffer_appendf(&text, "now: %d %s", count, count == 1 ? "run waits" : "runs wait");
+    buffer_appendf(&text, "%s %d %s", invocation->for_people ? "Right now," : "now:", count,
+                   count == 1 ? "run waits" : "runs wait");
     if (invocation->for_people && reason != NULL)
         result_append_wait(reason, &text);
     else
@@ -432,7 +442,7 @@ static bool describe_never_due(struct invocation *invocation, const cJSON *answe
     auto_buffer struct buffer time = {.limit = TEXT_MAX};
     append_job_time(invocation, first, "after", json_get_string(answer, "timezone"), &time);
     mark_left_out(invocation, json_get_string(answer, "job_id"), json_get_string(first, "after"), &time);
-    say_line(invocation, "%s has had no scheduled run since its schedule was set.", json_get_text(answer, "job_name"));
+    say_line(invocation, "%s has not run on its current schedule yet.", json_get_text(answer, "job_name"));
     say_line(invocation, "First scheduled run: %s", time.size > 0 ? time.data : "");
     return true;
 }

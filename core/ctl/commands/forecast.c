@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/arguments/when.h"
+#include "ctl/client/details.h"
 #include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -120,7 +121,10 @@ static void append_hours(struct invocation *invocation, const struct day *day, i
                                         : " ");
         append_styled(invocation, style, mark);
     }
-    buffer_appendf(&invocation->out, " %9s\n", grouped(day->runs, number));
+    buffer_appendf(&invocation->out, " %9s", grouped(day->runs, number));
+    if (invocation->for_people)
+        buffer_append_string(&invocation->out, day->runs == 1 ? " run" : " runs");
+    buffer_append_char(&invocation->out, '\n');
 }
 
 static void append_calendar(struct invocation *invocation, const struct zone *zone, const cJSON *answer)
@@ -133,9 +137,11 @@ static void append_calendar(struct invocation *invocation, const struct zone *zo
     cJSON_ArrayForEach(step, steps)
         most_ms = work_of(step) > most_ms ? work_of(step) : most_ms;
     if (invocation->for_people)
-        buffer_append_string(&invocation->out, "\nLoad by hour, one row for each day (▁ light, █ the busiest hour):");
-    buffer_appendf(&invocation->out, "\n%-12s00    03    06    09    12    15    18    21          RUNS\n",
-                   invocation->for_people ? "HOUR" : "");
+        buffer_append_string(&invocation->out,
+                             "\nHow busy each hour of the day will be (a taller bar means more work):\n"
+                             "DAY         00:00       06:00       12:00       18:00       24:00     TOTAL\n");
+    else
+        buffer_appendf(&invocation->out, "\n%12s00    03    06    09    12    15    18    21          RUNS\n", "");
     cJSON_ArrayForEach(step, steps) {
         const int64_t local_s = local_member(zone, step, "start");
         if (local_s / DAY_S > day.local_s / DAY_S) {
@@ -166,7 +172,7 @@ static void cell_moment(struct cell *cell)
 static void cell_typical(struct cell *cell)
 {
     if (cell->invocation->for_people && !cJSON_IsNumber(json_get(cell->object, cell->member)))
-        cell_put(cell, CELL_FAINT, "no data");
+        cell_put(cell, CELL_FAINT, "unknown");
     else
         cell_duration(cell);
 }
@@ -177,7 +183,7 @@ static void cell_takes(struct cell *cell)
     int64_t start_ms, end_ms;
     if (!json_get_time(cell->object, "start", &start_ms) || !json_get_time(cell->object, "end", &end_ms)) {
         if (cell->invocation->for_people)
-            cell_put(cell, CELL_FAINT, "no data");
+            cell_put(cell, CELL_FAINT, "unknown");
         return;
     }
     show_elapsed(end_ms - start_ms, text);
@@ -191,10 +197,18 @@ static void cell_runs(struct cell *cell)
                    grouped(json_get_int(cell->object, cell->member, 0), number));
 }
 
+static bool is_of_ping_job(const struct cell *cell)
+{
+    if (!cell->invocation->for_people || !json_has_string(cell->object, "kind", "job"))
+        return false;
+    const cJSON *job = details_get(cell->invocation, "jobs", json_get_string(cell->object, "name"), NULL);
+    return json_get_given(job, "ping") != NULL;
+}
+
 static void cell_place(struct cell *cell)
 {
-    if (cell->invocation->for_people && json_has_string(cell->object, cell->member, "elsewhere"))
-        cell_put(cell, CELL_PLAIN, "outside Chronos");
+    if (is_of_ping_job(cell))
+        cell_put(cell, CELL_PLAIN, "outside Chronos (sends a ping)");
     else
         cell_string(cell);
 }
@@ -211,6 +225,15 @@ static void add_note(struct cell *cell, const char *words, const char *name)
         buffer_appendf(cell->text, "%s%s%s", cell->text->size > 0 ? ", " : "", words, name);
 }
 
+/* For a run that was due in the past. */
+static const char *describe_open_run(const struct cell *cell)
+{
+    const cJSON *job = details_get(cell->invocation, "jobs", json_get_string(cell->object, "name"), NULL);
+    const cJSON *runs = json_get(job, "open_runs");
+    const bool is_only_run = json_get_int(runs, "running", 0) + json_get_int(runs, "waiting", 0) == 1;
+    return is_only_run && json_has_string(runs, "reason", "retry") ? "a retry" : "unfinished run";
+}
+
 static void cell_notes(struct cell *cell)
 {
     const cJSON *run = cell->object;
@@ -219,7 +242,7 @@ static void cell_notes(struct cell *cell)
     add_note(cell, "", json_has_string(run, "kind", "job") ? NULL : json_get_string(run, "kind"));
     int64_t due_ms;
     if (cell->invocation->for_people && json_get_time(run, "due", &due_ms) && due_ms < cell->invocation->now_ms)
-        add_note(cell, "", "unfinished run");
+        add_note(cell, "", describe_open_run(cell));
     add_note(cell, "after ", json_get_string(run, "after"));
     add_note(cell, "sets: ", sets > 1 ? grouped(sets, number) : NULL);
     add_note(cell, "waits for the lock ", json_get_string(run, "waits_for_lock"));
@@ -236,7 +259,7 @@ static const struct column conflict_columns[] = {
     END_OF_COLUMNS,
 };
 static const struct column frequent_columns[] = {
-    {"FREQUENT", .header_for_people = "FREQUENT JOB", .member = "name"},
+    {"FREQUENT", .header_for_people = "JOB", .member = "name"},
     {"RUNS", .member = "runs", .write = cell_runs},
     {"USUALLY", .header_for_people = "DURATION", .member = "typical_ms", .write = cell_typical},
     {"WHERE", .member = "place", .write = cell_place},
@@ -244,23 +267,27 @@ static const struct column frequent_columns[] = {
 };
 static const struct column run_columns[] = {
     {"START", .member = "start", .write = cell_moment},
-    {"NAME", .member = "name"},
+    {"NAME", .header_for_people = "JOB", .member = "name"},
     {"USUALLY", .header_for_people = "DURATION", .write = cell_takes},
     {"WHERE", .member = "place", .write = cell_place},
-    {"NOTES", .write = cell_notes},
+    {"NOTES", .write = cell_notes, .usual = "-"},
     END_OF_COLUMNS,
 };
 
-static int show_list(struct invocation *invocation, struct layout layout, const cJSON *rows, int64_t total)
+static int show_list(struct invocation *invocation, const char *title, struct layout layout, const cJSON *rows,
+                     int64_t total)
 {
     char number[WORDS_SIZE];
     const int count = cJSON_GetArraySize(rows);
     if (count == 0)
         return EXIT_CODE_OK;
     buffer_append_char(&invocation->out, '\n');
+    if (invocation->for_people)
+        say_line(invocation, "%s:", title);
     const int code = listing_show(invocation, layout, rows);
     if (total > count)
-        buffer_appendf(&invocation->out, "and %s more; --limit shows them\n", grouped(total - count, number));
+        buffer_appendf(&invocation->out, "and %s more; %s--limit shows them\n", grouped(total - count, number),
+                       invocation->for_people ? "a higher " : "");
     return code;
 }
 
@@ -273,12 +300,12 @@ static void append_summary(struct invocation *invocation, const struct zone *zon
     int64_t from_ms = 0;
     (void)json_get_time(answer, "from", &from_ms);
     append_count(out, json_get_int(totals, "runs", 0), "run");
-    buffer_append_string(out, " from ");
+    buffer_append_string(out, invocation->for_people ? " expected from " : " from ");
     append_moment(invocation, zone, out, local_of(zone, from_ms > invocation->now_ms ? from_ms : invocation->now_ms));
     buffer_append_string(out, " to ");
     append_moment(invocation, zone, out, local_member(zone, answer, "until"));
     if (invocation->for_people) {
-        buffer_append_string(out, ", in this machine's time zone,");
+        buffer_append_string(out, ". All times are in");
         say_zone(zone, false, from_ms, out);
     }
     buffer_append_string(out, invocation->for_people ? ".\n" : ", local time.\n");
@@ -303,8 +330,9 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
                      ? "\nThis forecast assumes that each run succeeds and takes its usual time.\n"
                      : "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
     if (unknown > 0 && invocation->for_people)
-        buffer_appendf(out, "%" PRId64 " of %" PRId64 " jobs have no measured duration yet; it assumes 0s for them.\n",
-                       unknown, json_get_int(totals, "jobs", 0));
+        buffer_appendf(
+            out, "%" PRId64 " of %" PRId64 " jobs have an unknown duration, so the forecast assumes 0s for them.\n",
+            unknown, json_get_int(totals, "jobs", 0));
     else if (unknown > 0)
         buffer_appendf(out,
                        "Jobs and lines without a usual duration count as taking no time: %" PRId64 " of %" PRId64 ".\n",
@@ -326,13 +354,15 @@ static int show_forecast(struct invocation *invocation, const struct zone *zone,
     say_wrap(invocation, &invocation->out, top);
     if (json_get_int(totals, "runs", 0) > 0)
         append_calendar(invocation, zone, answer);
-    int code = show_list(invocation, (struct layout){conflict_columns, .arg = zone}, json_get(answer, "conflicts"),
-                         json_get_int(totals, "conflicts", 0));
+    int code = show_list(invocation, "Expected conflicts", (struct layout){conflict_columns, .arg = zone},
+                         json_get(answer, "conflicts"), json_get_int(totals, "conflicts", 0));
     if (code == EXIT_CODE_OK)
-        code = show_list(invocation, (struct layout){frequent_columns, NAME_WIDTH, .arg = zone},
-                         json_get(answer, "frequent"), json_get_int(totals, "frequent", 0));
+        code = show_list(invocation, "Jobs that run too often to list each run",
+                         (struct layout){frequent_columns, NAME_WIDTH, .arg = zone}, json_get(answer, "frequent"),
+                         json_get_int(totals, "frequent", 0));
     if (code == EXIT_CODE_OK)
-        code = show_list(invocation, (struct layout){run_columns, NAME_WIDTH, .arg = zone}, json_get(answer, "runs"),
+        code = show_list(invocation, "Upcoming runs, and how long each usually takes",
+                         (struct layout){run_columns, NAME_WIDTH, .arg = zone}, json_get(answer, "runs"),
                          json_get_int(totals, "listable_runs", 0));
     const size_t begin = invocation->out.size;
     append_doubts(invocation, zone, answer);

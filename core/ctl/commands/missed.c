@@ -118,7 +118,9 @@ static int say_all_missed(struct invocation *invocation, const char *reference, 
     const cJSON *row = cJSON_GetArrayItem(json_get(answer, "missed"), 0);
     const cJSON *run = cJSON_GetArrayItem(json_get(answer, "skipped"), 0);
     if (row == NULL && run == NULL)
-        say_line(invocation, "No missed runs. To see skipped runs: chronosctl job history %s", reference);
+        say_line(invocation,
+                 "No missed runs. To list all runs, even those that were skipped on purpose: chronosctl job history %s",
+                 reference);
 
     while (row != NULL || run != NULL) {
         const bool is_run = row == NULL || (run != NULL && is_newer(run, row));

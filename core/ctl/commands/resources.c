@@ -156,13 +156,13 @@ static const struct column notifier_columns[] = {
     END_OF_COLUMNS,
 };
 static const struct column pause_columns[] = {
-    {"ID", .member = "id"},
+    {"ID", .header_for_people = "PAUSE ID", .member = "id"},
     {"STATE", .member = "state", .write = cell_pause_state},
     {"JOBS", .write = cell_pause_scope},
-    {"FROM", .member = "from", .write = cell_time},
-    {"UNTIL", .member = "until", .write = cell_time},
-    {"COMMENT", .member = "reason"},
-    {"BY", .member = "updated_by"},
+    {"FROM", .header_for_people = "START", .member = "from", .write = cell_time},
+    {"UNTIL", .header_for_people = "END", .member = "until", .write = cell_time},
+    {"COMMENT", .member = "reason", .usual = "-"},
+    {"BY", .member = "updated_by", .usual = "-"},
     END_OF_COLUMNS,
 };
 
@@ -370,9 +370,10 @@ static int delete_one(struct invocation *invocation, enum kind kind, const char 
     response_deinit(&response);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", name);
+    else if (invocation->for_people && kind == KIND_PAUSE)
+        say_line(invocation, "Ended the pause (id %s)", people_short_id(name));
     else if (invocation->for_people)
-        say_line(invocation, "%s %s %s", kind == KIND_PAUSE ? "Ended" : "Deleted", kinds[kind].noun,
-                 people_short_id(name));
+        say_line(invocation, "Deleted %s %s", kinds[kind].noun, name);
     else if (invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "%s \"%s\" %s\n", kinds[kind].noun, name, what);
     return EXIT_CODE_OK;
@@ -559,11 +560,13 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
         return show_one(invocation, pause);
     buffer_init(&line, CELL_TEXT_MAX);
     buffer_init(&scope, CELL_TEXT_MAX);
+    id = id != NULL ? id : "?";
     if (invocation->for_people)
-        id = people_short_id(id);
+        buffer_appendf(&line, "Pause %s for ", what);
+    else
+        buffer_appendf(&line, "pause %s %s: ", id, what);
     pause_append_scope(&scope, pause);
-    buffer_appendf(&line, "%s %s %s: %s%s", invocation->for_people ? "Pause" : "pause", id != NULL ? id : "?", what,
-                   scope.data, strcmp(scope.data, "all") == 0 ? " jobs" : "");
+    buffer_appendf(&line, "%s%s", scope.data, strcmp(scope.data, "all") == 0 ? " jobs" : "");
     if (state != NULL && strcmp(state, "planned") == 0) {
         buffer_append_string(&line, ", from ");
         append_pause_time(invocation, pause, "from", &line);
@@ -576,6 +579,8 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
     else
         buffer_append_string(&line, "`chronosctl pause delete` ends it");
     say_line(invocation, "%s", line.size > 0 ? line.data : "");
+    if (invocation->for_people)
+        say_line(invocation, "  Pause id: %s", people_short_id(id));
     buffer_deinit(&scope);
     buffer_deinit(&line);
     return EXIT_CODE_OK;

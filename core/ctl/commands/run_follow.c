@@ -59,11 +59,18 @@ static void say_wait(struct progress *p, const cJSON *run)
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     int64_t at_ms;
     if (json_get_time(run, "next_attempt_at", &at_ms)) {
-        buffer_append_string(&text, ", which is due ");
-        people_append_distance(&text, at_ms, p->invocation->now_ms);
+        if (json_has_string(run, "reason", "retry")) {
+            buffer_clear(&text);
+            buffer_append_string(&text, "will be retried ");
+        } else {
+            buffer_append_string(&text, "; its next attempt is due ");
+        }
+        if (at_ms > p->invocation->now_ms)
+            people_append_distance(&text, at_ms, p->invocation->now_ms);
+        else
+            buffer_append_string(&text, "now");
     }
-    say_line(p->invocation, "Run %s of %s %s", people_short_id(p->id), json_get_text(run, "job_name"),
-             run_view_reword(p->invocation, run, text.data, &room));
+    say_line(p->invocation, "Run %s %s", people_short_id(p->id), run_view_reword(p->invocation, run, text.data, &room));
     if (step_awaits_approval(run))
         say_line(p->invocation, "  To approve it: chronosctl run approve %s", p->id);
 }

@@ -12,7 +12,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
-enum { HEADER_SIZE = 96, MUCH_LATER_MS = 600000 };
+enum { HEADER_SIZE = 96, MINUTE_MS = 60000, MUCH_LATER_MS = 600000, SHORT_RESULT_MAX = 24 };
 
 /* --- results --- */
 
@@ -104,8 +104,8 @@ void run_view_result(struct invocation *invocation, const char *before, const cJ
 
 void run_view_change(struct invocation *invocation, const cJSON *run, const char *what)
 {
-    say_line(invocation, "Run %s of %s %s", people_short_id(json_get_text(run, "id")), json_get_text(run, "job_name"),
-             what);
+    say_line(invocation, "Run of %s %s (run id %s)", json_get_text(run, "job_name"), what,
+             people_short_id(json_get_text(run, "id")));
 
     const bool has_news = is_terminal(run) || json_get_string(run, "reason") != NULL ||
                           json_get(run, "placement_note") != NULL || json_get(run, "waiting_for") != NULL;
@@ -118,7 +118,7 @@ void run_view_change(struct invocation *invocation, const cJSON *run, const char
 struct list_context {
     cJSON *zone_names; /* by the id of the job */
     struct when_zone zones;
-    bool has_one_zone, shows_values;
+    bool has_one_zone, shows_values, shows_seconds;
 };
 
 static bool are_of_one_job(const cJSON *runs)
@@ -128,6 +128,21 @@ static bool are_of_one_job(const cJSON *runs)
         if (!json_has_string(run, "job_id", json_get_text(runs->child, "job_id")))
             return false;
     return cJSON_GetArraySize(runs) > 0;
+}
+
+/* Whether two neighbouring rows have different times within one minute. */
+static bool need_seconds(const cJSON *runs)
+{
+    int64_t previous_ms = 0, at_ms;
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs) {
+        if (!json_get_time(run, "scheduled_time", &at_ms))
+            continue;
+        if (at_ms != previous_ms && at_ms / MINUTE_MS == previous_ms / MINUTE_MS)
+            return true;
+        previous_ms = at_ms;
+    }
+    return false;
 }
 
 /* It sends one request. The runs of deleted jobs, and of jobs beyond the first page, are shown in UTC. */
@@ -173,7 +188,10 @@ static void cell_due(struct cell *cell)
     if (!json_get_time(cell->object, "scheduled_time", &due_ms))
         return;
 
-    people_append_clock(cell->text, due_ms, cell->invocation->now_ms, zone);
+    if (context->shows_seconds)
+        people_append_seconds(cell->text, due_ms, cell->invocation->now_ms, zone);
+    else
+        people_append_clock(cell->text, due_ms, cell->invocation->now_ms, zone);
     const char *slash = strrchr(name_of(zone), '/');
     if (!context->has_one_zone)
         buffer_appendf(cell->text, " %s", slash != NULL ? slash + 1 : name_of(zone));
@@ -213,9 +231,30 @@ static void cell_words(struct cell *cell)
     append_remarks(cell->object, cell->text);
 }
 
+/* A long result would wrap into fragments, so cell_long_result shows it. */
+static void cell_short_result(struct cell *cell)
+{
+    cell_words(cell);
+    if (cell->text->size <= SHORT_RESULT_MAX)
+        return;
+
+    const bool is_waiting = json_has_string(cell->object, "status", "pending");
+    buffer_clear(cell->text);
+    buffer_append_string(cell->text, is_waiting ? "waiting" : result_label(cell->object));
+}
+
+static void cell_long_result(struct cell *cell)
+{
+    cell_words(cell);
+    cell->style = CELL_PLAIN;
+    if (cell->text->size <= SHORT_RESULT_MAX)
+        buffer_clear(cell->text);
+}
+
 int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_values)
 {
-    struct list_context context = {.has_one_zone = true, .shows_values = shows_values};
+    struct list_context context = {
+        .has_one_zone = true, .shows_values = shows_values, .shows_seconds = need_seconds(runs)};
     context.zone_names = read_zone_names(invocation, runs);
     when_zone_open("UTC", &context.zones);
 
@@ -223,17 +262,18 @@ int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_v
     const cJSON *run;
     cJSON_ArrayForEach(run, runs)
         context.has_one_zone &= strcmp(name_of(zone_of(&context, run)), first) == 0;
-    char due[HEADER_SIZE] = "DUE";
+    char due[HEADER_SIZE] = "TIME (job's zone)";
     if (context.has_one_zone)
-        (void)snprintf(due, sizeof due, "DUE (%s)", first);
+        (void)snprintf(due, sizeof due, "TIME (%s)", first);
 
     const struct column columns[] = {
         {"JOB", .member = "job_name", .write = cell_job},
-        {"RESULT", .write = cell_words},
+        {"RESULT", .write = cell_short_result},
         {due, .write = cell_due},
         {"TRIGGER", .member = "trigger", .write = cell_trigger, .usual = "schedule"},
         {"TOOK", .write = cell_elapsed},
         {"RUN ID", .member = "id"},
+        {"DETAILS", .write = cell_long_result, .usual = "-"},
         END_OF_COLUMNS,
     };
     const int code = listing_show(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
@@ -253,7 +293,7 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
 
     auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=timezone");
     card_begin(invocation, card, json_get_string(job, "timezone"));
-    card_add(invocation, "full id", CELL_PLAIN, json_get_string(run, "id"));
+    card_add(invocation, "full run id", CELL_PLAIN, json_get_string(run, "id"));
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
         int64_t at_ms;
         if (!json_get_time(run, times[i][0], &at_ms))
@@ -264,10 +304,15 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
         card_add(invocation, is_request ? "requested" : times[i][1], CELL_PLAIN, text.data);
     }
     card_add(invocation, "node", CELL_PLAIN, json_get_string(run, "node_id"));
+    if (json_get_int(run, "job_version", 0) > 0) {
+        buffer_clear(&text);
+        buffer_appendf(&text, "as in version %lld of the job", (long long)json_get_int(run, "job_version", 0));
+        card_add(invocation, "settings", CELL_PLAIN, text.data);
+    }
     if (rollout_counts(run) != NULL) /* The headline of other runs has it. */
         card_add(invocation, "waiting_for", CELL_PLAIN, json_get_string(run, "waiting_for"));
     if (!is_terminal(run))
-        card_add(invocation, "error", CELL_PLAIN, json_get_string(run, "error"));
+        card_add(invocation, "last_error", CELL_PLAIN, json_get_string(run, "error"));
 }
 
 bool run_view_covers(const char *member)
@@ -276,7 +321,7 @@ bool run_view_covers(const char *member)
         "id",           "job_name",     "scheduled_time", "started_at",   "status",
         "reason",       "node_id",      "error",          "unusual",      "warning",
         "completed_at", "duration_ms",  "placement_note", "output_bytes", "late_result",
-        "late_success", "awaited_node", "waits_until",    "waiting_for"};
+        "late_success", "awaited_node", "waits_until",    "waiting_for",  "job_version"};
     for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
         if (strcmp(member, covered[i]) == 0)
             return true;

@@ -62,7 +62,7 @@ static int run_job_versions(struct invocation *invocation)
     static const struct column columns[] = {
         {"VERSION", .member = "version", .write = cell_count},
         {"CHANGED", .member = "updated_at", .write = cell_time},
-        {"BY", .member = "updated_by"},
+        {"BY", .member = "updated_by", .usual = "-"},
         {"REVISION", .member = "revision", .shown = SHOWN_IF_WANTED},
         {"CHANGES", .write = cell_changes},
         END_OF_COLUMNS,

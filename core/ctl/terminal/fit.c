@@ -1,7 +1,7 @@
 /* Prints a table within the width of a terminal. Each step is taken only if the table is still too wide:
  *
  * 1. Empty columns are dropped.
- * 2. A long text in the last column moves to a line below its row. Other texts wrap within their columns.
+ * 2. DETAILS or a long text in the last column moves to a line below its row. Other texts wrap within their columns.
  * 3. A long name pushes the rest of its row to the next line, as in df.
  * 4. Further columns move below the row, from the right.
  *
@@ -111,7 +111,9 @@ static void fit(struct fitting *f)
             f->widths[column - 1] = 0;
 
     const bool ends_in_long_text = f->count > 2 && f->widths[f->count - 1] > f->width / 2;
-    if (ends_in_long_text && is_too_wide(f))
+    const bool ends_in_details = f->count > 2 && strcmp(table->headers[f->count - 1], details_header) == 0;
+    const bool may_move_last = ends_in_long_text || ends_in_details;
+    if (may_move_last && is_too_wide(f))
         f->count--;
 
     struct fitting wrapped = *f;

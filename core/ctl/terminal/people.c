@@ -39,25 +39,33 @@ static int64_t local_seconds(int64_t unix_ms, const struct zone *zone)
     return unix_ms / 1000 + (zone != NULL ? zone_offset(zone, unix_ms / 1000) : 0);
 }
 
-void people_append_clock(struct buffer *out, int64_t at_ms, int64_t now_ms, const struct zone *zone)
+static void append_clock(struct buffer *out, int64_t local_s, int64_t now_s, const char *for_today, bool has_seconds)
 {
     static const char *const weekdays[WEEK_DAYS] = {"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"}; /* from 1970 */
-    const int64_t local_s = local_seconds(at_ms, zone);
-    const int64_t day = local_s / DAY_S, today = local_seconds(now_ms, zone) / DAY_S;
+    const int64_t day = local_s / DAY_S, today = now_s / DAY_S;
     char text[TIME_TEXT_SIZE];
     time_format(local_s * 1000, text);
 
     if (day == today)
-        buffer_append_string(out, "today");
+        buffer_append_string(out, for_today);
     else if (day >= 0 && llabs(day - today) < WEEK_DAYS)
-        buffer_append_string(out, weekdays[day % WEEK_DAYS]);
+        buffer_appendf(out, "%s ", weekdays[day % WEEK_DAYS]);
     else
-        buffer_append(out, text, strlen("2027-03-01"));
+        buffer_appendf(out, "%.*s ", (int)strlen("2027-03-01"), text);
+    buffer_append(out, text + strlen("2027-03-01T"), strlen(has_seconds ? "04:00:30" : "04:00"));
+}
 
+void people_append_clock(struct buffer *out, int64_t at_ms, int64_t now_ms, const struct zone *zone)
+{
     /* A schedule or a user has chosen a time without milliseconds, so its seconds matter. */
+    const int64_t local_s = local_seconds(at_ms, zone);
     const bool has_chosen_seconds = at_ms % 1000 == 0 && local_s % 60 != 0;
-    buffer_append_char(out, ' ');
-    buffer_append(out, text + strlen("2027-03-01T"), strlen(has_chosen_seconds ? "04:00:30" : "04:00"));
+    append_clock(out, local_s, local_seconds(now_ms, zone), "today ", has_chosen_seconds);
+}
+
+void people_append_seconds(struct buffer *out, int64_t at_ms, int64_t now_ms, const struct zone *zone)
+{
+    append_clock(out, local_seconds(at_ms, zone), local_seconds(now_ms, zone), "", true);
 }
 
 void people_append_distance(struct buffer *out, int64_t at_ms, int64_t now_ms)

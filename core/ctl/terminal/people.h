@@ -20,6 +20,8 @@ size_t people_width(void); /* the present columns of the terminal; 80 without on
 
 /* "today 04:00", "Sun 04:00" within six days, or "2027-03-01 04:00". `zone` NULL: UTC. */
 void people_append_clock(struct buffer *out, int64_t at_ms, int64_t now_ms, const struct zone *zone);
+/* For times within one minute: "04:00:07" for today, or else "Sun 04:00:07". */
+void people_append_seconds(struct buffer *out, int64_t at_ms, int64_t now_ms, const struct zone *zone);
 /* "in 15h", "2m ago", "just now" */
 void people_append_distance(struct buffer *out, int64_t at_ms, int64_t now_ms);
 

@@ -3,37 +3,24 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "ctl/client/rest.h"
+#include "ctl/client/details.h"
 #include "ctl/terminal/card.h"
-#include "ctl/terminal/phrases.h"
 #include "ctl/terminal/wrap.h"
-#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-
-enum { ZONE_REQUESTS_MAX = 50 };
 
 struct sentence_zone sentence_zone_of(const cJSON *object)
 {
     return (struct sentence_zone){.job = json_get_string(object, "job_name")};
 }
 
-/* A long list must not send a request for each row. NULL: unknown, which is harmless because a time names its zone. */
+/* NULL: unknown, which is harmless because a time names its zone. */
 static const char *find_zone(const struct invocation *invocation, struct sentence_zone zone)
 {
-    static cJSON *known; /* by job; it lives as long as the program */
     const bool needs_request = zone.name == NULL && zone.job != NULL && invocation->card == NULL;
     if (!needs_request)
         return zone.name;
 
-    if (known == NULL)
-        known = cJSON_CreateObject();
-    if (json_get(known, zone.job) == NULL && cJSON_GetArraySize(known) < ZONE_REQUESTS_MAX) {
-        struct invocation reader = {.client = invocation->client};
-        auto_json cJSON *job = rest_peek(&reader, "jobs", zone.job, "?fields=timezone");
-        (void)cJSON_AddStringToObject(known, zone.job, json_get_text(job, "timezone"));
-    }
-    const char *name = json_get_text(known, zone.job);
-    return *name != '\0' ? name : NULL;
+    return json_get_string(details_get(invocation, "jobs", zone.job, NULL), "timezone");
 }
 
 /* In `form`, 0 stands for any digit. */
@@ -113,7 +100,6 @@ const char *sentence_reword(const struct invocation *invocation, const char *tex
                 buffer_append_char(room, ','); /* "until today 04:05 UTC, in 5m, for db-1" */
         }
 
-        at += phrase_simplify(at, room);
         size_t size = strcspn(at, " ");
         if (ends_own_words(at, size, end))
             break;

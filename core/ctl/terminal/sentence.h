@@ -1,4 +1,4 @@
-/* Gives the times and phrases in a node's sentence the form for people. Nodes store some sentences, and scripts read
+/* Gives the times in a node's sentence the form for people. Nodes store some sentences, and scripts read
  * them, so only the client can do this.
  *
  * Pass only the node's own words, never a setting, the output or the error of a job. A sentence can quote these, or

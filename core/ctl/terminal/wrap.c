@@ -129,7 +129,8 @@ struct bytes wrap_take_line(struct bytes *text, size_t room)
             break;
 
         at = next;
-        if (width >= room / 2 && strchr(";?.", at[-1]) != NULL)
+        const bool ends_clause = strchr(";?.", at[-1]) != NULL || (at[-1] == ':' && clause_end == NULL);
+        if (width >= room / 2 && ends_clause)
             clause_end = at;
     }
 

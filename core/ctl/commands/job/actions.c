@@ -44,8 +44,9 @@ static bool tell_of_loss(const char *reference, const struct warning *warning, c
     if (id == NULL)
         return false;
     if (strcmp(warning->code, "closes_problem") == 0) {
-        complain(NULL, "warning: %s had failed or missed work, which you can no longer retry (problem %s)", reference,
-                 id);
+        complain(NULL,
+                 "warning: you can no longer retry failed or missed runs of %s; the deletion closes its problem %s",
+                 reference, id);
         return true;
     }
     if (strcmp(warning->code, "deletes_open_runs") != 0)

@@ -234,9 +234,12 @@ static void append_skips(struct invocation *invocation, const cJSON *skips)
     }
 
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
-    const char *why = reason == REASON_NO_NODE ? "No node could run the job." : reason_sentence(reason);
-    buffer_appendf(&text, "%d of the last %d runs. The main reason: %s", (int)json_get_int(skips, "skipped", 0),
-                   (int)json_get_int(skips, "runs", 0), why);
+    buffer_appendf(&text, "%d of the last %d runs", (int)json_get_int(skips, "skipped", 0),
+                   (int)json_get_int(skips, "runs", 0));
+    if (reason == REASON_NO_NODE)
+        buffer_append_string(&text, ", mainly because no node could run the job");
+    else
+        buffer_appendf(&text, ". The main reason: %s", reason_sentence(reason));
     card_add(invocation, "skipped", CELL_PLAIN, text.data);
 }
 

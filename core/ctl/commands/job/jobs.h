@@ -56,4 +56,6 @@ const cJSON *job_hosts(const cJSON *job);
 bool job_is_of_crontab(const cJSON *job); /* it was adopted from a line, or watches one */
 void cell_tags(struct cell *cell);        /* the column's member as "role=web,dc=2" */
 
+bool member_is_time(const char *name); /* by the name of a field of the API */
+
 #endif

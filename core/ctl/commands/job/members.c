@@ -15,7 +15,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
-static bool is_time(const char *name)
+bool member_is_time(const char *name)
 {
     size_t size = strlen(name);
     return strcmp(name, "next_run") == 0 || strcmp(name, "last_run") == 0 || strcmp(name, "from") == 0 ||
@@ -117,7 +117,7 @@ static void append_approval(struct invocation *invocation, const cJSON *approval
         if (value == NULL)
             continue;
         buffer_append_string(text, shown[i][1]);
-        if (strcmp(shown[i][0], "at") == 0 || is_time(shown[i][0]))
+        if (strcmp(shown[i][0], "at") == 0 || member_is_time(shown[i][0]))
             append_bare_time(invocation, value, text);
         else
             buffer_append_string(text, value);
@@ -175,7 +175,7 @@ void append_member(struct invocation *invocation, const cJSON *member)
     size_t name_size = strlen(member->string);
     bool is_status = strcmp(member->string, "last_status") == 0 || strcmp(member->string, "status") == 0;
     buffer_init(&text, OUT_BYTES_MAX);
-    if (is_time(member->string))
+    if (member_is_time(member->string))
         append_exact_time(invocation, string, &text);
     else if (strcmp(member->string, "schedule") == 0)
         append_schedule(member, &text);
@@ -211,7 +211,8 @@ void append_member(struct invocation *invocation, const cJSON *member)
     if (text.size == 0)
         buffer_append_char(&text, '-');
     if (invocation->card != NULL) {
-        card_add(invocation, strcmp(member->string, "open_runs") == 0 ? "now" : member->string, CELL_PLAIN, text.data);
+        card_add(invocation, strcmp(member->string, "open_runs") == 0 ? "right_now" : member->string, CELL_PLAIN,
+                 text.data);
         buffer_deinit(&text);
         return;
     }

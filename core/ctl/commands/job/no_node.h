@@ -4,11 +4,16 @@
 
 #include "ctl/client/invocation.h"
 
-/* `text` is about `job`, a name or an id; both may be NULL. Returns the text of `room`, which must be empty. Returns
- * `text` itself in the plain layout, if it has another reason, and if the cause is unknown. */
-const char *no_node_reword(const struct invocation *invocation, const char *job, const char *text, struct buffer *room);
+struct needed_node {
+    const char *name;     /* borrowed from details_get */
+    const char *obstacle; /* such as "is drained" */
+    bool is_unknown;      /* the cluster has no such node */
+};
 
-/* Why the node takes no runs, such as "is drained". NULL: the list of nodes shows no obstacle. */
-const char *no_node_obstacle(struct invocation *reader, const char *name);
+/* The node that `job` names in its placement, if that node takes no runs. Otherwise, and in the plain layout, all
+ * fields are zero. `job` is a name, an id or NULL. */
+struct needed_node no_node_find(const struct invocation *invocation, const char *job);
+/* Writes "the job needs node db1, which is drained" to `room`, and returns it. */
+const char *no_node_describe(struct needed_node node, struct buffer *room);
 
 #endif

@@ -12,7 +12,10 @@ static int read_deleted(struct invocation *invocation, const char *name, cJSON *
     /* After this consistent read, the node also knows a deletion that another node has just accepted. */
     auto_json cJSON *present = rest_peek(invocation, "jobs", name, "?consistent=true");
     if (present != NULL) {
-        complain(NULL, "job \"%s\" exists; to undo an edit: chronosctl job rollback %s", name, name);
+        complain(
+            NULL,
+            "job \"%s\" already exists, so there is nothing to restore; to undo its last edit: chronosctl job rollback %s",
+            name, name);
         return EXIT_CODE_REFUSED;
     }
 

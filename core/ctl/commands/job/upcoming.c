@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -94,6 +95,8 @@ static int run_job_upcoming(struct invocation *invocation)
             inform(json_has_true(answer, "at_boot")
                        ? "the job runs at each boot of its hosts, and when it is triggered"
                        : "the job has no further due times; it runs only when it is triggered");
+        if (invocation->for_people && cJSON_GetArraySize(instants) > 0)
+            say_line(invocation, "Next scheduled times:");
         append_instants(invocation, answer, "upcoming");
         append_after_run(invocation, answer);
         append_excluded(invocation, answer);

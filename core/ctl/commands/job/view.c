@@ -116,8 +116,8 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *
         {"NAME", .member = "name"},
         {"HEALTH", .write = cell_state},
         {"SCHEDULE", .write = cell_schedule},
-        {"LAST RUN", .write = cell_last},
-        {"NEXT", .member = "next_run", .write = cell_next},
+        {"LAST RUN", .write = cell_last, .if_empty = "none yet"},
+        {"NEXT RUN", .member = "next_run", .write = cell_next},
         END_OF_COLUMNS,
     };
 
@@ -158,17 +158,19 @@ static void add_limits(const struct invocation *invocation, const cJSON *job)
     const bool has_timeout = strpbrk(timeout, "123456789") != NULL;
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
     if (has_timeout)
-        buffer_appendf(&text, "times out after %s", timeout);
+        buffer_appendf(&text, "a run is stopped after %s", timeout);
     else
-        buffer_append_string(&text, "never times out");
+        buffer_append_string(&text, "none");
+    card_add(invocation, "timeout", CELL_PLAIN, text.data);
 
-    const bool is_step = cJSON_GetArraySize(json_get(job, "depends_on")) > 0;
-    buffer_appendf(&text, "; %s a run if the last run is still going", is_step ? "delays" : "skips");
-    card_add(invocation, "", CELL_PLAIN, text.data);
-    if (is_step)
-        card_add(invocation, "", CELL_PLAIN,
-                 has_clock(job) ? "(a manual or scheduled run is skipped, not delayed)"
-                                : "(a run that you start by hand is skipped, not delayed)");
+    if (cJSON_GetArraySize(json_get(job, "depends_on")) == 0) {
+        card_add(invocation, "overlap", CELL_PLAIN, "a new run is skipped if the previous run is still going");
+        return;
+    }
+    card_add(invocation, "overlap", CELL_PLAIN, "a new run waits if the previous run is still going,");
+    card_add(invocation, "", CELL_PLAIN,
+             has_clock(job) ? "but it is skipped if you or the schedule started it"
+                            : "but it is skipped if you started it by hand");
 }
 
 /* The first sentence is about the place, the second one about limits, and the last one about alerts. */
@@ -178,16 +180,17 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
     cJSON_ArrayForEach(sentence, summary) {
         if (!cJSON_IsString(sentence))
             continue;
-        auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-        const char *words = sentence_reword(invocation, sentence->valuestring, sentence_zone_of(NULL), &room);
+        const char *words = sentence->valuestring;
         const bool is_of_ping = json_get_given(overview, "ping") != NULL;
         const bool is_about_limits = !is_of_ping && sentence == summary->child->next && sentence->next != NULL;
         if (is_about_limits && json_has_string(overview, "concurrency", "forbid"))
             add_limits(invocation, overview);
         else if (sentence == summary->child && is_of_ping)
-            card_add(invocation, "runs", CELL_PLAIN, "outside Chronos, and reports to its ping URL");
+            card_add(invocation, "runs", CELL_PLAIN, "outside Chronos; your script must call the ping URL at each run");
         else if (sentence == summary->child)
             add_place(invocation, words, json_get_text(overview, "timezone"));
+        else if (sentence->next == NULL && json_has_true(overview, "alerts_nobody"))
+            card_add(invocation, "alerts", CELL_PLAIN, "none; to set them up, see chronosctl notifier set --help");
         else
             card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, words);
     }
@@ -232,7 +235,7 @@ static void add_next(const struct invocation *invocation, const cJSON *job, cons
     const char *delay = json_get_string(upcoming, "after_run");
     if (delay != NULL)
         buffer_appendf(&text, "%s%s after the end of each run", text.size > 0 ? "; then " : "", delay);
-    card_add(invocation, "next", CELL_PLAIN, text.data);
+    card_add(invocation, "next_run", CELL_PLAIN, text.data);
 }
 
 static void add_left_out(const struct invocation *invocation, const cJSON *excluded)
@@ -268,9 +271,9 @@ static void add_reason(struct invocation *invocation, const cJSON *health, const
         pause = rest_peek(invocation, "pauses", json_get_text(health, "pause"), NULL);
     if (cJSON_GetArraySize(json_get(pause, "jobs")) > 0 &&
         json_has_string(json_get(health, "shown"), "state", "paused"))
-        reason = "somebody has paused it";
+        reason = "a user has paused the job";
     if (*reason != '\0')
-        card_add(invocation, is_waiting ? "waits" : "why", CELL_PLAIN, reason);
+        card_add(invocation, is_waiting ? "waits" : "reason", CELL_PLAIN, reason);
     if (pause == NULL)
         return;
     buffer_clear(&room);
@@ -291,8 +294,11 @@ void job_view_begin(struct invocation *invocation, struct card *card, const cJSO
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     const cJSON *health = json_get(job, "health");
     const char *reason = shown.reason;
-    if (!json_has_string(health, "state", "failing"))
-        reason = no_node_reword(invocation, json_get_string(job, "id"), reason, &room);
+    if (json_has_string(health, "state", "held")) {
+        const struct needed_node node = no_node_find(invocation, json_get_string(job, "name"));
+        if (node.is_unknown)
+            reason = no_node_describe(node, &room);
+    }
     add_reason(invocation, health, reason);
 }
 

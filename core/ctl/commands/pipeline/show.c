@@ -10,6 +10,7 @@
 #include "ctl/commands/pipeline/pipelines.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
@@ -106,7 +107,9 @@ static void cell_history(struct cell *cell)
         const cJSON *due_time;
         cJSON_ArrayForEach(due_time, cell_value(cell))
             successes += json_has_string(json_get(due_time, "round"), "status", "success");
-        buffer_appendf(cell->text, "%d of %d succeeded", successes, cJSON_GetArraySize(cell_value(cell)));
+        if (cJSON_GetArraySize(cell_value(cell)) > 1) /* A single result has its own column. */
+            buffer_appendf(cell->text, "%d of the last %d runs succeeded", successes,
+                           cJSON_GetArraySize(cell_value(cell)));
         return;
     }
 
@@ -131,16 +134,18 @@ static void cell_values(struct cell *cell)
 static int show_list(struct invocation *invocation, const cJSON *pipelines)
 {
     static const struct column columns[] = {
-        {"NAME", .member = "name"},
-        {"STEPS", .member = "step_count", .write = cell_count},
+        {"NAME", .header_for_people = "PIPELINE", .member = "name"},
+        {"STEPS", .header_for_people = "JOBS", .member = "step_count", .write = cell_count},
         {"STATE", .write = cell_state},
-        {"NEXT", .member = "next_run", .write = cell_time},
+        {"NEXT", .header_for_people = "NEXT RUN", .member = "next_run", .write = cell_time},
         {"LAST", .header_for_people = "LAST RUN", .member = "recent", .write = cell_newest_time},
-        {"RESULT", .member = "recent", .write = cell_newest_result},
-        {"ROUNDS", .header_for_people = "HISTORY", .member = "recent", .write = cell_history},
+        {"RESULT", .header_for_people = "LAST RESULT", .member = "recent", .write = cell_newest_result},
+        {"ROUNDS", .header_for_people = "HISTORY", .member = "recent", .write = cell_history, .usual = "-"},
         {"PROBLEM", .member = "problems", .write = cell_worst_problem, .usual = "-"},
         END_OF_COLUMNS,
     };
+    if (invocation->for_people)
+        say_line(invocation, "A pipeline is a job together with the jobs that depend on it.");
     return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, pipelines);
 }
 

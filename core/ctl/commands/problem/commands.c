@@ -154,18 +154,40 @@ static bool is_redundant(const cJSON *problem, const cJSON *member)
     return member != run && cJSON_Compare(member, run, true);
 }
 
+static void add_advice(struct invocation *invocation, const cJSON *problem)
+{
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    const char *node = problem_awaited_node(invocation, problem);
+    if (node != NULL)
+        buffer_appendf(&room, "once %s is available: ", node);
+    buffer_append_string(&room, json_get_text(problem, "command"));
+    card_add(invocation, "try", CELL_PLAIN, room.data);
+}
+
+/* NULL: the name of the field is its label. */
+static const char *find_label(const char *field)
+{
+    static const char *const labels[][2] = {{"id", "problem id"},
+                                            {"health", "job health"},
+                                            {"execution", "run id"},
+                                            {"opened_at", "first seen"},
+                                            {"scheduled_time", "scheduled for"}};
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
+        if (strcmp(field, labels[i][0]) == 0)
+            return labels[i][1];
+    return NULL;
+}
+
 /* False: the field needs no other form for people. */
 static bool add_to_card(struct invocation *invocation, const cJSON *problem, const cJSON *member)
 {
     const char *name = member->string;
     if (says_nothing(member) || is_redundant(problem, member))
         return true;
-    if (strcmp(name, "execution") == 0) {
-        card_add(invocation, "run", CELL_PLAIN, people_short_id(cJSON_GetStringValue(member)));
+    if (strcmp(name, "scheduled_time") == 0 && problem_is_of_manual_run(invocation, problem))
         return true;
-    }
     if (strcmp(name, "command") == 0) {
-        card_add(invocation, "try", CELL_PLAIN, cJSON_GetStringValue(member));
+        add_advice(invocation, problem);
         return true;
     }
 
@@ -175,12 +197,16 @@ static bool add_to_card(struct invocation *invocation, const cJSON *problem, con
         card_add(invocation, name, CELL_PLAIN, problem_words(invocation, problem, name, &room));
         return true;
     }
-    if (strcmp(name, "output") == 0 || !show_read_time(cJSON_GetStringValue(member), &at_ms))
-        return false;
 
-    say_time(invocation, at_ms, NULL, &room);
-    card_add(invocation, strcmp(name, "scheduled_time") == 0 ? "due" : name, CELL_PLAIN, room.data);
-    return true;
+    const char *label = find_label(name), *text = cJSON_GetStringValue(member);
+    if (strcmp(name, "output") != 0 && show_read_time(text, &at_ms)) {
+        say_time(invocation, at_ms, NULL, &room);
+        card_add(invocation, label != NULL ? label : name, CELL_PLAIN, room.data);
+        return true;
+    }
+    if (label != NULL)
+        card_add(invocation, label, CELL_PLAIN, people_short_id(text));
+    return label != NULL;
 }
 
 static void describe(struct invocation *invocation, const cJSON *problem)
@@ -191,6 +217,8 @@ static void describe(struct invocation *invocation, const cJSON *problem)
 
     const cJSON *member;
     cJSON_ArrayForEach(member, problem) {
+        if (strcmp(member->string, "missed_runs") == 0)
+            continue; /* The cause says it. */
         if (invocation->for_people && add_to_card(invocation, problem, member))
             continue;
         cJSON shown = *member;

@@ -14,6 +14,10 @@ int problems_show_briefly(struct invocation *invocation, const cJSON *problems);
 /* The problem's "subject", "cause", "alert" or "retry_refusal" in the present layout. It may borrow from `room`. */
 const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
                           struct buffer *room);
+/* Whether the problem is about a single run that somebody has triggered. */
+bool problem_is_of_manual_run(const struct invocation *invocation, const cJSON *problem);
+/* The node that must return before the advised retry can start. NULL: none, or the layout is plain. */
+const char *problem_awaited_node(const struct invocation *invocation, const cJSON *problem);
 /* Appends the last `count` lines of the problem's output, each behind a mark. */
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
 /* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list.

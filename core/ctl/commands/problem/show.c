@@ -1,9 +1,11 @@
 /* A problem in a few lines. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "ctl/client/rest.h"
+#include "ctl/client/details.h"
 #include "ctl/commands/job/no_node.h"
 #include "ctl/commands/problem/causes.h"
 #include "ctl/commands/problem/problems.h"
@@ -15,8 +17,9 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "ctl/commands/problem/mute.h"
+#include "state/rows/record.h"
 
-enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8, LOOKUPS_MAX = 25 };
+enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8 };
 
 static void append_safe(const struct invocation *invocation, enum cell_style style, const char *text,
                         struct buffer *out)
@@ -31,15 +34,24 @@ static void append_safe(const struct invocation *invocation, enum cell_style sty
     buffer_deinit(&safe);
 }
 
-/* A long list must not send requests for each row. Each screen of --watch has its own time. */
-static bool take_lookup(const struct invocation *invocation)
+/* NULL: the problem is not about a single run. */
+static const cJSON *find_only_run(const struct invocation *invocation, const cJSON *problem)
 {
-    static int64_t screen_ms;
-    static int count;
-    if (screen_ms != invocation->now_ms)
-        count = 0;
-    screen_ms = invocation->now_ms;
-    return count++ < LOOKUPS_MAX;
+    if (!json_has_string(problem, "kind", "work") || json_get_int(problem, "count", 0) != 1)
+        return NULL;
+    return details_get(invocation, "executions", json_get_string(problem, "execution"), "?overview=true");
+}
+
+bool problem_is_of_manual_run(const struct invocation *invocation, const cJSON *problem)
+{
+    return json_has_string(find_only_run(invocation, problem), "trigger", "manual");
+}
+
+const char *problem_awaited_node(const struct invocation *invocation, const cJSON *problem)
+{
+    if (!json_has_true(problem, "can_retry") || json_get_string(problem, "retry_refusal") != NULL)
+        return NULL;
+    return no_node_find(invocation, json_get_string(problem, "job_name")).name;
 }
 
 /* A manual run was never due. False: the problem is about something else, or its subject has further facts. */
@@ -50,13 +62,7 @@ static bool name_manual_run(const struct invocation *invocation, const cJSON *pr
         if (cJSON_GetArraySize(json_get(problem, details[i])) > 0)
             return false;
 
-    const char *id = json_get_string(problem, "execution");
-    const bool is_one_run = json_has_string(problem, "kind", "work") && json_get_int(problem, "count", 0) == 1;
-    if (!is_one_run || id == NULL || !take_lookup(invocation))
-        return false;
-
-    struct invocation reader = {.client = invocation->client};
-    auto_json cJSON *run = rest_peek(&reader, "executions", id, "?overview=true");
+    const cJSON *run = find_only_run(invocation, problem);
     if (json_has_true(run, "has_overrides") || json_get(run, "only_hosts") != NULL ||
         cJSON_GetArraySize(json_get(run, "params")) > 0)
         return false;
@@ -72,11 +78,53 @@ static bool name_manual_run(const struct invocation *invocation, const cJSON *pr
     return room->failed == STATUS_OK;
 }
 
+/* NULL: the fields of the problem give no better words than its `cause`. */
+static const char *describe_cause(const struct invocation *invocation, const cJSON *problem, struct buffer *room)
+{
+    const char *job = json_get_string(problem, "job_name");
+    if (json_has_string(problem, "kind", "held")) {
+        const struct needed_node node = no_node_find(invocation, job);
+        return node.is_unknown ? no_node_describe(node, room) : NULL;
+    }
+
+    const cJSON *missed = json_get(problem, "missed_runs");
+    const enum reason reason = reason_parse(json_get_text(missed, "reason"));
+    if (reason == REASON_NONE)
+        return NULL;
+
+    const int64_t count = json_get_int(missed, "count", 0);
+    const struct needed_node node = no_node_find(invocation, job);
+    const char *sentence = reason_sentence(reason);
+    buffer_clear(room);
+    buffer_appendf(room, "%" PRId64 " run%s did not start: ", count, count == 1 ? "" : "s");
+    if (reason == REASON_NO_NODE && node.name != NULL)
+        buffer_appendf(room, "the job needs node %s, which %s", node.name, node.obstacle);
+    else if (reason == REASON_PAUSED)
+        buffer_append_string(room, "the job was paused");
+    else
+        buffer_appendf(room, "%c%.*s", tolower((unsigned char)sentence[0]), (int)strlen(sentence) - 2, sentence + 1);
+    return room->failed == STATUS_OK ? room->data : NULL;
+}
+
+/* NULL: people get the node's sentence. */
+static const char *describe_field(const struct invocation *invocation, const cJSON *problem, const char *field,
+                                  struct buffer *room)
+{
+    if (strcmp(field, "subject") == 0)
+        return name_manual_run(invocation, problem, room) ? room->data : NULL;
+    if (strcmp(field, "cause") == 0)
+        return describe_cause(invocation, problem, room);
+    if (json_has_true(json_get(problem, field), "no_notifier_exists"))
+        return "none will be sent, because no alerts are set up";
+    return NULL;
+}
+
 const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
                           struct buffer *room)
 {
-    if (invocation->for_people && strcmp(field, "subject") == 0 && name_manual_run(invocation, problem, room))
-        return room->data;
+    const char *own = invocation->for_people ? describe_field(invocation, problem, field, room) : NULL;
+    if (own != NULL)
+        return own;
 
     const char *text = json_get_text(problem, field);
     if (strcmp(field, "alert") == 0)
@@ -87,15 +135,12 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
     if (may_quote_job && strcmp(field, "cause") == 0)
         return text;
 
-    auto_buffer struct buffer cause = {.limit = CELL_TEXT_MAX};
-    const char *exact = no_node_reword(invocation, json_get_string(problem, "job_id"), text, &cause);
-    const char *words = sentence_reword(invocation, exact, sentence_zone_of(problem), room);
-    return words != exact ? words : text; /* `cause` ends here */
+    return sentence_reword(invocation, text, sentence_zone_of(problem), room);
 }
 
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
 {
-    static const char mark[] = "  output| ";
+    const char *mark = invocation->for_people ? "  output: " : "  output| ";
     const char *output = json_get_text(problem, "output");
     struct buffer text;
     size_t lines = 0;
@@ -109,7 +154,7 @@ void problem_append_output(const struct invocation *invocation, const cJSON *pro
         const char *end = memchr(text.data + at, '\n', text.size - at);
         const size_t size = end != NULL ? (size_t)(end - text.data) - at : text.size - at;
         if (lines - line < count) {
-            style_append(out, CELL_FAINT, invocation->colour, mark, sizeof mark - 1);
+            style_append(out, CELL_FAINT, invocation->colour, mark, strlen(mark));
             buffer_append(out, text.data + at, size);
             buffer_append_char(out, '\n');
         }
@@ -186,14 +231,13 @@ static void append_head(const struct invocation *invocation, const cJSON *proble
 {
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     const bool omits_cause = invocation->for_people && json_get(problem, "cause") == NULL;
-    if (omits_cause)
-        buffer_append_string(out, "Open problem of ");
     append_safe(invocation, CELL_BAD, problem_words(invocation, problem, "subject", &room), out);
-    if (omits_cause)
-        buffer_append_char(out, ':');
-    else
-        buffer_append_string(out, invocation->for_people ? ":\n  " : ": ");
-    append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "cause", &room), out);
+    const bool is_bare_name = invocation->for_people && json_has_string(problem, "kind", "held");
+    buffer_append_string(out, omits_cause || is_bare_name ? " needs attention:" : ":");
+    if (!omits_cause) {
+        buffer_append_string(out, invocation->for_people ? "\n  " : " ");
+        append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "cause", &room), out);
+    }
     buffer_append_char(out, '\n');
     append_facts(invocation, problem, out);
 }
@@ -231,7 +275,14 @@ static void append_problem(const struct invocation *invocation, const cJSON *pro
         append_safe(invocation, CELL_PLAIN, problem_words(invocation, problem, "retry_refusal", &room), out);
         buffer_append_char(out, '\n');
     }
-    buffer_append_string(out, "  try: ");
+    const char *node = problem_awaited_node(invocation, problem);
+    if (node != NULL) {
+        buffer_append_string(out, "  once ");
+        append_safe(invocation, CELL_PLAIN, node, out);
+        buffer_append_string(out, " is available, run: ");
+    } else {
+        buffer_append_string(out, "  try: ");
+    }
     append_safe(invocation, CELL_PLAIN, json_get_text(problem, "command"), out);
     buffer_append_char(out, '\n');
 }

@@ -17,18 +17,36 @@
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/messages/warnings.h"
 
 enum { PROBLEMS_SHOWN_MAX = 50 };
 
+/* False: people get the node's sentence. */
+static bool say_step(struct invocation *invocation, const struct warning *step)
+{
+    if (!invocation->for_people || step->subject.name == NULL)
+        return false;
+
+    if (strcmp(step->code, "repeats_manual_run") == 0)
+        say_line(invocation, "  %s runs again, to repeat a run that was started by hand", step->subject.name);
+    else if (strcmp(step->code, "uses_new_version") == 0)
+        say_line(invocation, "  %s was edited after that run; the retry uses the new settings", step->subject.name);
+    else
+        return false;
+    return true;
+}
+
 void round_show_plan(struct invocation *invocation, const cJSON *answer)
 {
-    const cJSON *line;
-    cJSON_ArrayForEach(line, json_get(answer, "plan")) {
-        if (invocation->format != FORMAT_TABLE || !cJSON_IsString(line))
-            continue;
-        auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-        say_line(invocation, "  %s", sentence_reword(invocation, line->valuestring, sentence_zone_of(answer), &room));
-    }
+    if (invocation->format != FORMAT_TABLE)
+        return;
+
+    struct warning_reader line = {.next_text = cJSON_GetArrayItem(json_get(answer, "plan"), 0),
+                                  .next_detail = cJSON_GetArrayItem(json_get(answer, "plan_details"), 0)};
+    auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
+    while (warnings_next(&line))
+        if (!say_step(invocation, &line.warning))
+            say_line(invocation, "  %s", sentence_reword(invocation, line.text, sentence_zone_of(answer), &room));
 }
 
 /* --- the request --- */
@@ -286,7 +304,9 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     const cJSON *round;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
-    if (invocation->format == FORMAT_TABLE)
+    if (invocation->for_people)
+        say_line(invocation, "%s", is_dry ? "A retry would do this:" : "Retrying:");
+    else if (invocation->format == FORMAT_TABLE)
         buffer_append_string(&invocation->out, is_dry ? "a retry would do this:\n" : "retrying:\n");
     round_show_plan(invocation, answer);
     if (invocation->format == FORMAT_NAME && !is_dry)

@@ -6,6 +6,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
+#include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
 #include "lib/base/json_get.h"
@@ -90,7 +91,8 @@ static void cell_step_counts(struct cell *cell)
 {
     const cJSON *counts = cell_value(cell);
     if (cell->invocation->for_people && cJSON_GetArraySize(counts) == 1 && json_get(counts, "success") != NULL)
-        buffer_appendf(cell->text, "%d of %d succeeded", counts->child->valueint, counts->child->valueint);
+        buffer_appendf(cell->text, "%d job%s succeeded", counts->child->valueint,
+                       counts->child->valueint == 1 ? "" : "s");
     else
         step_counts_append(counts, cell->text);
 }
@@ -103,16 +105,18 @@ static void cell_values(struct cell *cell)
 static int show_table(struct invocation *invocation, const cJSON *rounds)
 {
     static const struct column columns[] = {
-        {"ID", .member = "id"},
-        {"JOB", .write = cell_step_name},
-        {"SCHEDULED", .header_for_people = "DUE", .member = "scheduled_time", .write = cell_time},
+        {"ID", .header_for_people = "ROUND ID", .member = "id"},
+        {"JOB", .header_for_people = "FIRST JOB", .write = cell_step_name},
+        {"SCHEDULED", .header_for_people = "TIME", .member = "scheduled_time", .write = cell_time},
         {"TRIGGER", .member = "trigger"},
         {"STATUS", .write = cell_round_status},
-        {"DURATION", .write = cell_elapsed},
-        {"STEPS", .member = "counts", .write = cell_step_counts},
-        {"PARAMETERS", .member = "params", .write = cell_values},
+        {"DURATION", .header_for_people = "TOOK", .write = cell_elapsed},
+        {"STEPS", .header_for_people = "JOBS", .member = "counts", .write = cell_step_counts},
+        {"PARAMETERS", .member = "params", .write = cell_values, .usual = "-"},
         END_OF_COLUMNS,
     };
+    if (invocation->for_people)
+        say_line(invocation, "A round is one run of a job and of the jobs that depend on it.");
     return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, rounds);
 }
 
