@@ -55,7 +55,7 @@ class Starts(ManualCase):
         host.shell(page["chown"])
         self.starts(host)
         first_look = TROUBLESHOOTING["Troubleshooting"]
-        first_look.shows("cluster status", host.shell(first_look["cluster status"]))
+        first_look.shows("cluster status", host.shell("export CHRONOSCTL_LAYOUT=people\n" + first_look["cluster status"]))
         self.account(host, MISSED)
 
     def test_damaged_data(self):
