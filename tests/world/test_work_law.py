@@ -45,6 +45,18 @@ class WorkLaw(unittest.TestCase):
                 self.fail(failure)
         print(f"seeds {seeds.start} to {seeds.stop - 1}: {dict(operations.performed.most_common())}")
 
+    def test_a_paused_job_with_after_whose_run_ends_in_an_outage(self):
+        for seed in 1050002, 1050004:  # one host, and all hosts
+            simulation.SEED = seed
+            with self.subTest(seed=seed), Story(seed) as story:
+                story.start()
+                story.journal.plan("first", "none", True)
+                for function in operations.pause, operations.trigger, operations.outage:
+                    operations.perform(story, function)
+                story.wait(2 * after.WAIT_S)
+                story.check()
+                self.assertTrue(after.listed_as_paused(story))
+
 
 if __name__ == "__main__":
     unittest.main()

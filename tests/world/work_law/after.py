@@ -37,9 +37,9 @@ def due_after_absence(story):
     return next((time for time in times if time > story.asked_until and any(-0.01 < time - end < WAIT_S for end in ends)), None)
 
 
-def next_due(story, runs):
+def next_due(story, runs, listed):
     """As the manual says: WAIT_S after the last due time, the enabling, or the end of any run. Infinite while a run is open."""
-    delays = story.ledger.spans["disabled", story.first.key] + [Span(begin_of(run), end_of(story, run)) for run in runs]
+    delays = story.ledger.spans["disabled", story.first.key] + [Span(begin_of(run), counted_end(story, run, listed)) for run in runs]
     time = story.asked_until + WAIT_S
     for delay in sorted(delays, key=lambda span: span.begin):
         if delay.begin < time:
@@ -56,14 +56,24 @@ def end_of(story, run):
     if not run["completed_at"]:
         return math.inf
     hosts = story.api("GET", f"/executions/{run['id']}/hosts")["hosts"] if "hosts" in run else []
-    end = max((instant(host["completed_at"]) for host in hosts if host["attempts"]), default=instant(run["completed_at"]))
-    return max(end, story.crashed_runs.get(run["id"], 0))
+    return max((instant(host["completed_at"] or run["completed_at"]) for host in hosts if host["attempts"]), default=instant(run["completed_at"]))
 
 
-def running_on_hosts(story):
-    """Nobody knows when a crash has ended these runs. The history has the start of the attempt, and the wait begins when the agent is back."""
-    runs = story.node.executions(story.first.id, status="running") if applies(story) else ()
-    return [run["id"] for run in runs if "host" in run or "hosts" in run]
+def counted_end(story, run, listed):
+    """The wait begins when the leader learns of the end: a host's clock may be wrong, and nobody knows when a crash has ended a command.
+    After an outage or absence, the story knows only that this was before the link was back. The history may choose a moment until then."""
+    end = end_of(story, run)
+    if end == math.inf:
+        return end
+    seen = story.seen_ends.setdefault(run["id"], story.now)
+    attempts = [one for one in story.journal.attempts if one.execution == run["id"] and not one.machine.startswith("node")]
+    returns = [span.end for one in attempts for span in story.ledger.spans["outage", None] + story.ledger.spans.get(("absent", one.machine), [])
+               if span.meets(Span(one.started.begin, one.latest_end))]
+    latest = min(seen, max(returns, default=end))
+    if latest <= end:
+        return end
+    window = Span(end - quiet.MOMENT_S, latest + quiet.MOMENT_S)
+    return min((time - WAIT_S for time in listed if window.has(time - WAIT_S)), default=latest)
 
 
 def listed_as_paused(story):
@@ -78,7 +88,7 @@ def follow_pause(story):
         return
     runs, listed = story.node.executions(story.first.id), listed_as_paused(story)
     while True:
-        due = next_due(story, runs)
+        due = next_due(story, runs, listed)
         time = next((time for time in listed if abs(time - due) < quiet.MOMENT_S), None)
         is_surely_paused = all(story.ledger.holds("paused", story.first.key, due + by) for by in (-quiet.MOMENT_S, quiet.MOMENT_S))
         if not time and not (is_surely_paused and due + quiet.MOMENT_S <= story.now):

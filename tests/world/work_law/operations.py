@@ -239,7 +239,6 @@ def outage(story):
     """A crash ends the agents and all commands, too."""
     is_crash = story.numbers.random() < 0.3
     running = [name for name in story.agents if not story.is_now("absent", name)]
-    crashed_runs = after.running_on_hosts(story) if is_crash else ()
     story.note("the node crashes" if is_crash else "the node stops")
     toggle(story, "outage", None)
     story.node.kill9() if is_crash else story.node.stop()
@@ -251,7 +250,6 @@ def outage(story):
         story.agents[name].spawn().await_link()
         toggle(story, "absent", name)
     await_agents(story)
-    story.crashed_runs |= dict.fromkeys(crashed_runs, story.now)
     toggle(story, "outage", None)
     return "ends"
 

@@ -81,7 +81,7 @@ class Story(contextlib.ExitStack):
         self.keeps_names = False  # a step refers to its parent by name
         self.settings = ""  # of the node
         self.repeated_calls = {}  # their first times, by idempotency key
-        self.crashed_runs = {}  # by id: when their agents were back
+        self.seen_ends = {}  # by the id of a run of `@after`: when the story first saw that it had ended
         self.announced = None  # the next run of `@after`
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
