@@ -26,7 +26,7 @@ jobs:
       url: ${{ steps.addresses.outputs.url }}
       image: ${{ steps.addresses.outputs.image }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - id: addresses
@@ -43,12 +43,12 @@ jobs:
     steps:
       # Without Git, the checkout has no commit, from which the packages are built.
       - run: sh -c "$ENABLE_EPEL" && dnf install -y git-core
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: sh packaging/install-dependencies.sh package
       - run: sh packaging/build.sh rpm
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: rpms
           path: build-packages/*.rpm
@@ -68,21 +68,21 @@ jobs:
       RELEASE_IMAGE: ${{ needs.tag.outputs.image }}
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
           generate-run-shell: false
       - run: sh packaging/release.sh amd64 arm64 deb image chart site
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: rpms
           path: build-release
       - run: sh packaging/release.sh checksums
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: build-release
@@ -94,10 +94,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: build-release
@@ -125,11 +125,16 @@ jobs:
       RELEASE_URL: ${{ needs.tag.outputs.url }}
       RELEASE_IMAGE: ${{ needs.tag.outputs.image }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: sh packaging/install-dependencies.sh publish
-      - uses: actions/download-artifact@v4
+      # gh would attach the files to a moved tag, and would create a deleted tag again on the default branch.
+      - name: Check that the tag still names the built commit
+        run: test "$(gh api "repos/$GITHUB_REPOSITORY/commits/tags/$GITHUB_REF_NAME" --jq .sha)" = "$GITHUB_SHA"
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: build-release

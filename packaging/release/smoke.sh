@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs one job with a file of a release, and checks its effect: `smoke.sh archive|rpm|layer FOLDER`. It also runs with BusyBox.
+# Runs one job with a file of a release, and checks its effect and result: `smoke.sh archive|rpm|layer FOLDER`. It also runs with BusyBox.
 #
 # The forms rpm and layer install Chronos, so use them only as root in a container.
 set -eu
@@ -7,7 +7,7 @@ kind=${1:-} folder=${2:-}
 architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 work=$(mktemp -d)
 node=""
-trap '[ -z "$node" ] || kill -KILL "$node" 2>/dev/null; rm -rf "$work"' EXIT
+trap '[ -z "$node" ] || kill -KILL "$node" 2>/dev/null || true; rm -rf "$work"' EXIT
 
 fail() {
     cat "$work/log" >&2
@@ -39,9 +39,9 @@ chronos --config chronos.yaml --jobs jobs.yaml --data-dir "$work/data" --http-ad
 node=$!
 
 left_s=60
-until grep -qsx Linux effect; do
+until grep -qsx Linux effect && grep -q 'run ended job=smoke status=success' log; do
     kill -0 "$node" 2>/dev/null || fail "the node has exited"
-    [ "$left_s" -gt 0 ] || fail "the job has not run within a minute"
+    [ "$left_s" -gt 0 ] || fail "the job has not succeeded within a minute"
     left_s=$((left_s - 1))
     sleep 1
 done
