@@ -2,6 +2,12 @@
 set(Python3_ROOT_DIR /usr)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
+# Link-time optimisation would compile the libraries again for each of hundreds of programs, and would bypass their --wrap.
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION OFF)
+  add_link_options(-fno-lto)
+endif()
+
 # Stops a program at a broken invariant, and can scramble messages. The linker takes these objects, and so never pulls those of chronos_base.
 add_library(chronos_invariants OBJECT lib/invariant.c lib/scramble.c)
 target_link_libraries(chronos_invariants PRIVATE chronos_flags chronos_base)

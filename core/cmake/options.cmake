@@ -4,6 +4,7 @@ option(CHRONOS_FUZZ "Build the libFuzzer targets (clang)" OFF)
 option(CHRONOS_COVERAGE "Count the branches that programs take, for tests/coverage/run.sh (clang)" OFF)
 set(CHRONOS_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 option(CHRONOS_WERROR "Treat warnings as errors, as CI does" OFF)
+option(CHRONOS_LTO "Optimise at link time, as the packages do (gcc)" OFF)
 
 find_package(PkgConfig REQUIRED)
 if(CHRONOS_TESTS)
@@ -30,6 +31,13 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
 endif()
 
+if(CHRONOS_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
+  if(CHRONOS_TESTS) # The programs of tests link the same libraries without it; see tests/CMakeLists.txt.
+    list(APPEND CMAKE_C_COMPILE_OPTIONS_IPO -ffat-lto-objects)
+  endif()
+endif()
+
 include(CheckPIESupported)
 check_pie_supported()
 
@@ -41,8 +49,8 @@ target_compile_options(chronos_flags INTERFACE
 target_link_options(chronos_flags INTERFACE -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
 if(CHRONOS_TESTS) # hundreds of programs, and gold links one in half of ld's time
   find_program(CHRONOS_GOLD ld.gold)
-  if(CHRONOS_GOLD)
-    target_link_options(chronos_flags INTERFACE -fuse-ld=gold)
+  if(CHRONOS_GOLD) # With link-time optimisation, gold does not find __cpu_model of libgcc.
+    target_link_options(chronos_flags INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:INTERPROCEDURAL_OPTIMIZATION>>>:-fuse-ld=gold>)
   endif()
 else()
   # Packed relocations make the daemon 60 KB smaller. The loader of an older glibc refuses them; a linker without them only warns.

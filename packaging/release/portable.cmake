@@ -1,6 +1,7 @@
 # What the build of the archives adds to the usual one; compile.sh passes this file to CMake.
 set(portable_folder ${CMAKE_CURRENT_LIST_DIR})
 set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+set(CHRONOS_LTO ON)
 
 function(make_portable)
   target_include_directories(chronos_flags SYSTEM INTERFACE ${portable_folder}/old_glibc ${KERNEL_HEADERS})

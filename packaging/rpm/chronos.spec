@@ -126,7 +126,7 @@ a plugin keeps its contract.
 %build
 flags="%{?build_cflags}%{!?build_cflags:%{optflags}} -ffile-prefix-map=$PWD=."
 cmake -G Ninja -S . -B build-rpm -C packaging/unpacked.cmake -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS="$flags" -DCMAKE_INSTALL_PREFIX=/usr \
-  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir}
+  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_LTO=ON -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir}
 cmake --build build-rpm %{?_smp_mflags}
 
 %install
