@@ -184,6 +184,8 @@ enum rule {
     RULE_HOSTS_END_REPLACED = 7, /* only a success on all hosts at once closes the problem of replaced runs */
     /* No run waits for a node that is down or drained. Due times that wait for a node pile up, and start together. */
     RULE_FAILOVER = 7,
+    /* A result that arrives after the `catchup_window` of a step blocks no step whose work counts. */
+    RULE_LATE_BLOCKS = 7,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -284,9 +284,6 @@ static enum status pass_by(struct apply *a, const struct step *arrived, const st
                        false);
 }
 
-/* Below this level, a result that arrives after the `catchup_window` of a step blocks no step whose work counts. */
-static const enum rule RULE_LATE_BLOCKS = 7;
-
 enum lateness {
     LATE_NO_MATTER, /* the result has its usual effect */
     LATE_PASSES_BY, /* the round gets no such step */
