@@ -65,7 +65,7 @@ class Forecast(ForecastCase):
         self.assertRegex(shown, r"^6 runs from Mon 1 Jan 01:47 to Wed 3 Jan 01:47")
         self.assertRegex(shown, r"\nMon  1 Jan    · · · █!· ")
         self.assertRegex(shown, r"\nbackup +Mon 1 Jan 04:46 +2 +would miss its deadline")
-        self.assertRegex(shown, r"\nTue 2 Jan 04:45 +upload +2m0s +the previous job's node or node-1 +after backup, ends after a deadline\n")
+        self.assertRegex(shown, r"\nTue 2 Jan 04:45 +upload +2m0s +its parent job's node, else node-1 +after backup, ends after a deadline\n")
 
     def test_a_scope_feels_other_jobs_but_never_sees_them(self):
         self.collide()

@@ -331,7 +331,7 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
                      : "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
     if (unknown > 0 && invocation->for_people)
         buffer_appendf(
-            out, "%" PRId64 " of %" PRId64 " jobs have an unknown duration, so the forecast assumes 0s for them.\n",
+            out, "%" PRId64 " of the %" PRId64 " jobs in this forecast have no known duration, and count as 0s.\n",
             unknown, json_get_int(totals, "jobs", 0));
     else if (unknown > 0)
         buffer_appendf(out,

@@ -89,7 +89,7 @@ static void append_further_conditions(const struct job_rules *rules, struct buff
 static void append_home(const struct job_spec *spec, const char *home, enum placement_extent extent, struct buffer *out)
 {
     if (job_follows_parent(spec))
-        buffer_append_string(out, "the previous job's node or ");
+        buffer_append_string(out, "its parent job's node, else ");
     buffer_append_string(out, home);
 
     /* A pipeline ends on its node, even in a drain. */
