@@ -37,7 +37,7 @@ int32_t job_patience(const struct job_spec *spec)
 
 bool run_is_in_hurry(const struct open_run *run)
 {
-    return run->trigger == TRIGGER_MANUAL || run->extras.wait.is_below_frequent != 0;
+    return run->trigger == TRIGGER_MANUAL || run->extras.wait.frequency == FREQUENCY_HIGH;
 }
 
 int64_t patience_wait_ms(int32_t patience, struct failover_after setting, int64_t lease_ms)

@@ -45,6 +45,7 @@ static const struct member_field step_fields[] = {
     INT(25, step_row, counted),     ID(26, step_row, repeats),       INT(35, step_row, is_awaited),
     ID(40, step_row, group),        ID(41, step_row, superseded_by), INT(42, step_row, superseded),
     INT(80, step_row, correction),  INT(81, step_row, first_values), STRING(90, step_row, owing_nodes),
+    INT(112, step_row, frequency),
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),

@@ -124,6 +124,8 @@ struct step_row {
     struct id group;         /* its oldest round; zero: the step is in none, or the group has its result */
     struct id superseded_by; /* a round; zero: none. While `group` is set too, `open` counts the wait for the result */
     int64_t superseded;      /* of the newest step of a group: how many older ones have joined it */
+
+    int64_t frequency; /* level 7: the enum step_frequency of its newest run, so that the steps below need no search */
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
 int step_status(const struct step_row *step);

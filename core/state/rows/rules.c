@@ -144,7 +144,7 @@ static const struct member_field extra_fields[] = {
     INT(108, run_extras, lease.restart_wait_ms),
     TEXTS(110, run_extras, wait.node),
     INT(111, run_extras, wait.until_ms),
-    INT(112, run_extras, wait.is_below_frequent),
+    INT(112, run_extras, wait.frequency),
     INT(113, run_extras, wait.takes_turns),
 };
 static const struct member_field tally_fields[] = {

@@ -146,12 +146,15 @@ struct run_attachment {
     struct bytes waiting_for; /* one text; empty: none */
 };
 
+/* Level 7: whether the parents of a step start it at least every five minutes. */
+enum step_frequency { FREQUENCY_UNKNOWN, FREQUENCY_HIGH, FREQUENCY_LOW };
+
 /* Level 7: a run that waits for a machine (state/homes/failover.h). */
 struct run_wait {
-    struct bytes node;         /* two texts: the node and why it is absent; empty: the run waits for none */
-    int64_t until_ms;          /* wall clock: when the run moves or is left out; 0: it waits until the node returns */
-    int64_t is_below_frequent; /* 1: a step that its parents start at least every five minutes */
-    int64_t takes_turns;       /* 1: its due time has waited, so it does not start beside another such run */
+    struct bytes node;   /* two texts: the node and why it is absent; empty: the run waits for none */
+    int64_t until_ms;    /* wall clock: when the run moves or is left out; 0: it waits until the node returns */
+    int64_t frequency;   /* enum step_frequency; unknown unless the run is a step with a command */
+    int64_t takes_turns; /* 1: its due time has waited, so it does not start beside another such run */
 };
 
 /* Level 7: what holds for the newest attempt of a command while its node is silent (state/runs/leases.h). */

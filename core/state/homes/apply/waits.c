@@ -4,6 +4,7 @@
 
 #include "state/homes/apply/homes_internal.h"
 #include "state/homes/failover.h"
+#include "state/rounds/rows.h"
 
 enum status apply_node_absence(struct apply *a)
 {
@@ -77,29 +78,47 @@ enum status apply_await_node(struct apply *a)
 
 /* --- steps below frequent jobs --- */
 
-/* A join is as rare as its rarest parent, unless any parent starts it. A job beyond the `budget` counts as rare. */
-static enum status starts_frequently(struct apply *a, uint64_t job, int *budget,
-                                     bool *ret) /* NOLINT(misc-no-recursion) */
+struct ancestry {
+    const struct id *round;
+    int budget; /* A job beyond it counts as rare. */
+};
+
+static enum status starts_frequently(struct apply *a, struct ancestry *search, const struct job_spec *spec, bool *ret);
+
+/* The parent's step in this round usually has the answer, so the cost of a step does not grow with its depth. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static enum status parent_is_frequent(struct apply *a, struct ancestry *search, uint64_t parent, bool *ret)
 {
-    *ret = false;
-    if (--*budget < 0)
+    struct step_row step;
+    TRY(apply_get_or_zeros(a, KEY(&steps_table, search->round, parent), &step));
+    *ret = step.frequency == FREQUENCY_HIGH;
+    if (step.frequency != FREQUENCY_UNKNOWN)
         return STATUS_OK;
 
     struct job_spec spec;
-    TRY(glance_spec(a, job, &spec));
-    *ret = job_is_frequent(&spec);
-    if (*ret || spec.rules.depends_count == 0)
+    TRY(glance_spec(a, parent, &spec));
+    return starts_frequently(a, search, &spec, ret);
+}
+
+/* A join is as rare as its rarest parent, unless any parent starts it. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static enum status starts_frequently(struct apply *a, struct ancestry *search, const struct job_spec *spec, bool *ret)
+{
+    *ret = job_is_frequent(spec);
+    if (*ret || spec->rules.depends_count == 0)
         return STATUS_OK;
 
-    const bool needs_one = spec.rules.depends_any != 0;
-    struct rows parents = apply_rows(a, KEY(&parents_table, job));
+    const bool needs_one = spec->rules.depends_any != 0;
+    struct rows parents = apply_rows(a, KEY(&parents_table, spec->serial));
     enum status status = STATUS_OK;
-    while (!status && *budget > 0 && rows_next_key(&parents)) {
-        status = starts_frequently(a, key_number(&parents.key, 1), budget, ret);
+    while (!status && rows_next_key(&parents)) {
+        *ret = false;
+        if (--search->budget < 0)
+            break;
+        status = parent_is_frequent(a, search, key_number(&parents.key, 1), ret);
         if (*ret == needs_one)
             break;
     }
-    *ret &= *budget > 0;
     return rows_end(&parents, status);
 }
 
@@ -110,9 +129,9 @@ enum status step_note_frequency(struct apply *a, const struct job_spec *spec, st
     if (!is_command_step || !has_rule(a, RULE_FAILOVER))
         return STATUS_OK;
 
-    int budget = JOBS_READ_MAX;
+    struct ancestry search = {.round = run_round(run), .budget = JOBS_READ_MAX};
     bool is_frequent = false;
-    TRY(or_absent(starts_frequently(a, spec->serial, &budget, &is_frequent)));
-    run->extras.wait.is_below_frequent = is_frequent;
+    TRY(or_absent(starts_frequently(a, &search, spec, &is_frequent)));
+    run->extras.wait.frequency = is_frequent ? FREQUENCY_HIGH : FREQUENCY_LOW;
     return STATUS_OK;
 }

@@ -311,6 +311,7 @@ enum status round_begin_joined(struct apply *a, uint64_t serial, const struct jo
 static enum status note_run(struct apply *a, struct step *step, const struct open_run *run)
 {
     step->row.newest_run = run->execution;
+    step->row.frequency = run->extras.wait.frequency;
     step->row.flags |= run->extras.round_flags & (ROUND_WAITS | ROUND_OF_SET);
     step->row.job_version = run_has_own_work(run) ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
