@@ -134,7 +134,8 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
         return error_set(err, STATUS_CORRUPT, "the job's document names no executor");
     memcpy(job->executor, executor->valuestring, strlen(executor->valuestring) + 1);
     job->timeout_ms = read_timeout(job->document, spec);
-    job->max_attempts = read_max_attempts(text, spec);
+    const bool is_current = spec->serial != 0 && spec->version == job->key.version;
+    job->max_attempts = is_current ? spec->retry.max_attempts : read_max_attempts(text, spec);
     job->outlives_lease = read_outlives_lease(job->document);
     memcpy(job->timezone, spec->timezone, sizeof job->timezone);
     job->is_of_jobs_file = jobs_file_has_placed(text);

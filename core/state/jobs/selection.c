@@ -45,9 +45,16 @@ enum status document_parse_members(struct bytes document, const char *const *key
     const char *end = (const char *)document.data + document.size;
     buffer_init(&kept, document.size + sizeof "{}");
     buffer_append(&kept, "{", 1);
+
+    bool begins_a_key[UINT8_MAX + 1] = {false};
+    for (const char *const *key = keys; *key != NULL; key++)
+        begins_a_key[(uint8_t)(*key)[0]] = true;
+
     for (const char *at = document.data, *next; at < end && (*at == '{' || *at == ','); at = next) {
         const char *const *key = keys, *value = NULL;
         next = json_scan_item(++at, end);
+        if (next - at < 2 || !begins_a_key[(uint8_t)at[1]])
+            continue;
         while (value == NULL && *key != NULL)
             value = value_of_key(at, next, *key++);
         if (value == NULL || *value == 'n')
