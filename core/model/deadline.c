@@ -139,7 +139,8 @@ void deadline_warn(const struct fields *document, const struct job_defaults *def
     const struct job_rules *rules = &job->spec.rules;
     if (rules->deadline == 0)
         return;
-    const struct fields expect = {field_get(document, "expect"), "/expect", document->errors};
+    const struct fields expect = {
+        .object = field_get(document, "expect"), .prefix = "/expect", .errors = document->errors};
     const struct judging j = {.deadline = rules->deadline,
                               .now_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms,
                               .work_ms = rules->spread_ms + field_duration(&expect, "min_duration", 0),

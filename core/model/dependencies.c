@@ -533,7 +533,7 @@ bool depends_peek(const cJSON *document, const struct job_defaults *defaults, st
     struct job_document job = {.executor = NULL};
     struct json_writer ignored = json_writer_on(&job.text); /* its buffer takes nothing */
     json_object_begin(&ignored);
-    depends_read(&(struct fields){document, "", &errors}, defaults, &job, &ignored);
+    depends_read(&(struct fields){.object = document, .prefix = "", .errors = &errors}, defaults, &job, &ignored);
     if (errors.count == 0)
         *ret = job.depends;
     else

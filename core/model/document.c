@@ -489,9 +489,8 @@ static void make_params(struct parsing *p)
 static void read_policies(struct parsing *p)
 {
     struct job_spec *spec = &p->job->spec;
-    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
-        if (field->is_simple && field->level == 0 && field->parent == NULL)
-            job_value_write(field, job_value_read(&p->fields, field, p->defaults->feature_level, spec), &p->out);
+    for (const struct job_field *const *row = job_field_rows(JOB_ROWS_POLICIES); *row != NULL; row++)
+        job_value_write(*row, job_value_read(&p->fields, *row, p->defaults->feature_level, spec), &p->out);
     if (p->config != NULL)
         config_warn_timeouts(p->config, spec->timeout_ms, &p->job->warnings);
 }
@@ -500,9 +499,8 @@ static void write_retry(const struct job_spec *spec, struct json_writer *out)
 {
     json_key(out, "retry_policy");
     json_object_begin(out);
-    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
-        if (field->parent != NULL && job_field_is_in(field, "/retry_policy"))
-            job_value_write(field, job_value_get(field, spec), out);
+    for (const struct job_field *const *row = job_field_rows(JOB_ROWS_RETRY); *row != NULL; row++)
+        job_value_write(*row, job_value_get(*row, spec), out);
     json_object_end(out);
 }
 
@@ -528,9 +526,8 @@ static void read_retry(struct parsing *p)
         write_retry(spec, &p->out);
         return;
     }
-    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
-        if (job_field_is_in(field, fields.prefix))
-            (void)job_value_read(&fields, field, p->defaults->feature_level, spec);
+    for (const struct job_field *const *row = job_field_rows(JOB_ROWS_RETRY); *row != NULL; row++)
+        (void)job_value_read(&fields, *row, p->defaults->feature_level, spec);
     align_intervals(&fields, p->fields.errors->count == before, &spec->retry);
     write_retry(spec, &p->out);
 }
@@ -694,6 +691,7 @@ static void parse(struct parsing *p)
         p->no_memory = true;
         return;
     }
+    fields_index(&p->fields);
     guess_executor(p);
     check_known(p);
     json_object_begin(&p->out);

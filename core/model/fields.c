@@ -554,3 +554,27 @@ const char *const *job_field_names(enum job_name_list which)
     (void)pthread_once(&once, collect_names);
     return names[which];
 }
+
+/* --- lists of rows --- */
+
+static const struct job_field *rows[JOB_ROWS_COUNT][JOB_FIELDS_MAX + 1];
+
+static void collect_rows(void)
+{
+    size_t counts[JOB_ROWS_COUNT] = {0};
+    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++) {
+        enum job_row_list which = JOB_ROWS_RETRY;
+        if (field->is_simple && field->parent == NULL)
+            which = field->level == 0 ? JOB_ROWS_POLICIES : JOB_ROWS_RULES;
+        else if (!job_field_is_in(field, "/retry_policy"))
+            continue;
+        rows[which][counts[which]++] = field;
+    }
+}
+
+const struct job_field *const *job_field_rows(enum job_row_list which)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, collect_rows);
+    return rows[which];
+}

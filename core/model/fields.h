@@ -105,6 +105,16 @@ enum job_name_list {
 /* A static NULL-terminated list. */
 const char *const *job_field_names(enum job_name_list which);
 
+/* The rows that the parser visits for each job. A walk through the whole table would fill the CPU's first cache. */
+enum job_row_list {
+    JOB_ROWS_POLICIES, /* simple fields of the job itself that need no feature level */
+    JOB_ROWS_RULES,    /* its other simple fields */
+    JOB_ROWS_RETRY,
+    JOB_ROWS_COUNT
+};
+/* A static NULL-terminated list, in the order of the table. */
+const struct job_field *const *job_field_rows(enum job_row_list which);
+
 /* Parsing a job compares some hundred names. Without the first test, the benchmark `create` loses more than 3 %. */
 static inline bool field_name_equals(const char *a, const char *b)
 {

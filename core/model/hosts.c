@@ -72,7 +72,7 @@ static void write_placement(const struct job_spec *spec, struct bytes tags, stru
 /* The scheduler sends no messages about a job with this tag, so it must not be copied to an ordinary one. */
 static void check_silencing_tag(const struct fields *document, const struct job_spec *spec)
 {
-    const struct fields tags = {field_get(document, "tags"), "/tags", document->errors};
+    const struct fields tags = {.object = field_get(document, "tags"), .prefix = "/tags", .errors = document->errors};
     const char *value = cJSON_GetStringValue(field_get(&tags, "chronosctl"));
     const bool is_temporary = strstr(spec->name, "host-run-") != NULL && spec->schedule_count == 1 &&
                               strcmp(spec->schedules[0], "@manually") == 0;
@@ -86,7 +86,8 @@ void hosts_read_placement(const struct fields *document, const struct job_defaul
                           struct json_writer *out)
 {
     static const char *const known[] = {"hosts", "tags", "all", "for", NULL};
-    const struct fields placement = {field_get(document, "placement"), "/placement", document->errors};
+    const struct fields placement = {
+        .object = field_get(document, "placement"), .prefix = "/placement", .errors = document->errors};
     struct buffer *patterns = &job->hosts[0], *tags = &job->hosts[1], *scope = &job->hosts[2];
     struct job_spec *spec = &job->spec;
     for (int i = 0; i < JOB_HOST_LISTS; i++)
@@ -178,7 +179,7 @@ void hosts_read_rollout(const struct fields *document, uint32_t feature_level, s
 
 void hosts_check_unit(const struct fields *document, const cJSON *config, uint32_t feature_level)
 {
-    const struct fields options = {config, "/config", document->errors};
+    const struct fields options = {.object = config, .prefix = "/config", .errors = document->errors};
     const char *unit = json_get_string(config, "unit");
     if (feature_level < LEVEL_POLICY)
         field_refuse(document, "executor", JOB_NEEDS_LEVEL_4);

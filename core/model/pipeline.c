@@ -49,7 +49,7 @@ static bool read_params(const struct fields *document, const struct schedule *sc
         texts_add(&job->values.param_names, name);
     name = params_missing(params, (struct bytes){NULL, 0});
     if (name != NULL && has_schedule && field_get(document, "each") == NULL)
-        field_refuse(&(struct fields){declarations, "/params", document->errors}, name,
+        field_refuse(&(struct fields){.object = declarations, .prefix = "/params", .errors = document->errors}, name,
                      "needs a default, because the job has a schedule");
     const bool has_memory = sets_read(document, params, has_schedule, job, out);
     params_free(params);

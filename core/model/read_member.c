@@ -11,8 +11,25 @@
 
 enum { QUOTED_MAX = 60, CHOICES_TEXT = 200, ADVICE_SIZE = 120 };
 
+static uint64_t filter_bit(const char *name)
+{
+    const unsigned hash = name[0] != '\0' ? 5U * (uint8_t)name[0] + (uint8_t)name[1] : 0;
+    return UINT64_C(1) << hash % 64;
+}
+
+void fields_index(struct fields *fields)
+{
+    fields->absent = UINT64_MAX;
+    const cJSON *member;
+    cJSON_ArrayForEach(member, fields->object)
+        fields->absent &= ~filter_bit(member->string);
+}
+
 const cJSON *field_get(const struct fields *fields, const char *key)
 {
+    if ((fields->absent & filter_bit(key)) != 0)
+        return NULL;
+
     const cJSON *value;
     cJSON_ArrayForEach(value, fields->object)
         if (value->string != NULL && field_name_equals(value->string, key))

@@ -11,7 +11,11 @@ struct fields {
     const cJSON *object;
     const char *prefix; /* pointer of the object: "" or "/retry_policy" */
     struct field_errors *errors;
+    uint64_t absent; /* an inverted Bloom filter of the names in the object; 0 until fields_index */
 };
+
+/* Makes field_get quick for absent members. The object must not gain a member afterwards. */
+void fields_index(struct fields *fields);
 
 /* NULL if the member is absent. */
 const cJSON *field_get(const struct fields *fields, const char *key);

@@ -190,9 +190,8 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
     const struct job_target target = {defaults->feature_level, &job->spec, out};
     size_t list_count = 0;
     job_values_check_level(document, defaults->feature_level);
-    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++) {
-        if (!field->is_simple || field->level == 0 || field->parent != NULL)
-            continue;
+    for (const struct job_field *const *row = job_field_rows(JOB_ROWS_RULES); *row != NULL; row++) {
+        const struct job_field *field = *row;
         if (field->value == JOB_VALUE_NAMES) {
             assert(list_count < JOB_LISTS_MAX);
             const struct bytes names = read_names(&reading, field, &job->lists[list_count++]);

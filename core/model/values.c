@@ -7,6 +7,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/scalar.h"
+#include "state/level.h"
 
 #define NEEDS_LEVEL "needs feature level %u; upgrade all nodes"
 
@@ -275,6 +276,9 @@ void job_group_end(const struct job_group_start *start, bool is_kept, struct jso
 
 void job_values_check_level(const struct fields *document, uint32_t feature_level)
 {
+    if (feature_level >= FEATURE_LEVEL)
+        return;
+
     for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
         if (field->level > feature_level && field->parent == NULL && field_get(document, field->name) != NULL)
             field_refuse(document, field->name, NEEDS_LEVEL, field->level);

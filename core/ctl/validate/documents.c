@@ -265,7 +265,7 @@ static void check_resource(struct checking *c, cJSON *json)
     else
         team_document(json, c->name, &(struct teams){.count = 0}, FEATURE_LEVEL, &unused, &c->errors);
     if (kind != KIND_TEAM)
-        resource_check_tags(&(struct fields){json, "", &c->errors}, false, FEATURE_LEVEL);
+        resource_check_tags(&(struct fields){.object = json, .prefix = "", .errors = &c->errors}, false, FEATURE_LEVEL);
     if (strlen(c->name) > JOB_NAME_MAX && kind != KIND_VARIABLE) /* the node finds that in the path */
         field_errors_add(&c->errors, "/name", "has at most %d bytes", JOB_NAME_MAX);
     buffer_deinit(&unused);

@@ -164,7 +164,7 @@ static bool are_filter_values(const cJSON *values)
 static struct fields entries_of(const struct fields *hook, const char *key, const char *prefix)
 {
     const cJSON *given = field_get(hook, key);
-    return (struct fields){cJSON_IsObject(given) ? given : NULL, prefix, hook->errors};
+    return (struct fields){.object = cJSON_IsObject(given) ? given : NULL, .prefix = prefix, .errors = hook->errors};
 }
 
 static void check_filter(const struct fields *hook, uint32_t level)

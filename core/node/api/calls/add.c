@@ -136,7 +136,7 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
 static enum status add_item(struct adding *adding, const cJSON *item, struct error *err)
 {
     char prefix[32], field[sizeof prefix + ERROR_FIELD_SIZE];
-    const struct fields fields = {item, prefix, adding->change.body.errors};
+    const struct fields fields = {.object = item, .prefix = prefix, .errors = adding->change.body.errors};
     (void)snprintf(prefix, sizeof prefix, "/calls/%u", adding->count); /* fits */
     if (!cJSON_IsObject(item))
         return error_set_field(err, STATUS_INVALID, prefix, "must be an object");
@@ -154,7 +154,7 @@ static enum status add_item(struct adding *adding, const cJSON *item, struct err
 
 static enum status add_calls(struct adding *adding, struct error *err)
 {
-    const struct fields body = {adding->body, "", adding->change.body.errors};
+    const struct fields body = {.object = adding->body, .prefix = "", .errors = adding->change.body.errors};
     const cJSON *list = json_get_given(adding->body, "calls");
     if (list == NULL)
         return add_call(adding, adding->body, err);

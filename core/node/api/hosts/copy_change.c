@@ -333,7 +333,7 @@ static void go_on(struct operation *operation)
     static const char *const known[] = {"job", "host", "name", NULL};
     struct import *import = operation->data;
     struct field_errors errors = {.count = 0};
-    const struct fields body = {import->body, "", &errors};
+    const struct fields body = {.object = import->body, .prefix = "", .errors = &errors};
     struct state_view view = {.state = NULL};
     enum http_method method = METHOD_POST;
     struct copy_row copy = {.host = 0};

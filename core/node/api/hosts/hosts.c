@@ -243,7 +243,8 @@ static void merge_tags(struct change *change, const struct buffer *before, struc
     cJSON *stored = cJSON_ParseWithLength(before->data, before->size);
     cJSON *merged = stored != NULL ? config_merge(stored, change->body.object) : NULL;
     if (merged != NULL)
-        tag_texts_read(&(struct fields){merged, "", change->body.errors}, "tags", HOST_TAGS_MAX, out);
+        tag_texts_read(&(struct fields){.object = merged, .prefix = "", .errors = change->body.errors}, "tags",
+                       HOST_TAGS_MAX, out);
     else
         out->failed = STATUS_NO_MEMORY;
     cJSON_Delete(stored);

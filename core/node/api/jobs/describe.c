@@ -164,7 +164,7 @@ static enum status read_file_body(const cJSON *body, struct file_text *file, str
         return error_set(err, STATUS_MALFORMED, "send an object: {\"name\": \"jobs.yaml\", \"text\": \"...\"}");
 
     struct field_errors errors = {.count = 0};
-    const struct fields fields = {body, "", &errors};
+    const struct fields fields = {.object = body, .prefix = "", .errors = &errors};
     fields_check_known(&fields, known, nothing);
     file->label = field_string(&fields, "name", "text");
     file->text = field_string(&fields, "text", "");

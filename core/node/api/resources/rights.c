@@ -113,7 +113,7 @@ static enum status check_body(struct resource_edit *edit, const cJSON *stored, s
 {
     if (!choose_tags(edit, stored))
         return error_no_memory(err);
-    resource_check_tags(&(struct fields){edit->change.json, "", edit->change.body.errors},
+    resource_check_tags(&(struct fields){.object = edit->change.json, .prefix = "", .errors = edit->change.body.errors},
                         edit->type->scoped_as == RESOURCE_NOTIFIER,
                         cluster_feature_level_agreed(edit->change.api->config.cluster));
     if (edit->change.body.errors->count > 0)

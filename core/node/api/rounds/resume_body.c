@@ -50,7 +50,7 @@ static void read_mark(struct resume_body *body, const cJSON *json, struct round_
     const uint32_t index = body->request.mark_count++;
     char prefix[32];
     (void)snprintf(prefix, sizeof prefix, "/mark_done/%u", index);
-    const struct fields mark = {json, prefix, errors};
+    const struct fields mark = {.object = json, .prefix = prefix, .errors = errors};
     if (!cJSON_IsObject(json)) {
         field_errors_add(errors, prefix, "must be an object with \"job\"");
         return;
@@ -105,7 +105,7 @@ static enum status read_given(struct resume_body *body, const cJSON *output, str
 
 void resume_body_read(struct resume_body *body, const cJSON *json, struct round_reader *r, struct field_errors *errors)
 {
-    const struct fields fields = {json, "", errors};
+    const struct fields fields = {.object = json, .prefix = "", .errors = errors};
     body->request = (struct resume_request){.from = body->from, .marks = body->marks};
     for (const cJSON *job = first_of_list(&fields, "from", RESUME_FROM_MAX); job != NULL; job = job->next)
         body->from[body->request.from_count++] = read_job(&fields, "from", job, r);
