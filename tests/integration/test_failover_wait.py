@@ -68,6 +68,22 @@ class WaitTest(TestCase):
             self.assertEqual([self.end_of(one) for one in waiting], [("success", True)] * 3)
             self.assertEqual(self.problems(), set())
 
+    def test_a_deep_step_waits_only_below_a_rare_job(self):
+        depth = 34  # more than the jobs that a step reads above itself
+        for chain in "often", "rare":
+            create(self.first, f"{chain}-0", placement={"node": "chronos-1"})
+            for number in range(1, depth + 1):
+                placement = "all" if number == depth else {"node": "chronos-1"}
+                self.first.create(name=f"{chain}-{number}", command="true", placement=placement, depends_on=[f"{chain}-{number - 1}"])
+        self.home.crash()
+        self.pass_time(self.cluster.clock.now() + 40)
+        self.first.patch("/api/v1/jobs/often-0", {"schedule": "@every 10s", "max_runs": 1})
+        self.make_due("rare-0")
+
+        self.waiting(f"rare-{depth}")
+        wait_for(lambda: [one["status"] for one in self.runs(f"often-{depth}")].count("success") == 2, "the runs on the other nodes")
+        self.assertFalse([one for one in self.runs(f"often-{depth}") if one["status"] == "pending"])
+
     def test_a_machine_stays_off_through_an_election(self):
         create_at(self.first, "nightly", HOME)
         create_at(self.first, "frequent", HOME)
