@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
 #include "replication/cluster/node.h"
 
 struct error failure;
@@ -242,6 +243,11 @@ struct id node_job(struct node *node, const char *name, const char *members)
     (void)snprintf(put.spec.name, sizeof put.spec.name, "%s", name);
     (void)snprintf(put.spec.executor, sizeof put.spec.executor, "probe");
     (void)snprintf(put.spec.timezone, sizeof put.spec.timezone, "UTC");
+
+    cJSON *parsed = cJSON_ParseWithLength(document.data, document.size);
+    put.spec.retry.max_attempts = (uint32_t)json_get_int(json_get(parsed, "retry_policy"), "max_attempts", 1);
+    cJSON_Delete(parsed);
+
     put.document = buffer_bytes(&document);
     job_put_encode(&put, &command);
     struct apply_result result = node_propose(node, &command);
