@@ -98,7 +98,8 @@ class Requests(Tools):
         for schema in self.document["components"]["schemas"].values():
             schema.pop("if", None), schema.pop("then", None)  # it cannot follow the rules between fields
         for operation in (operation for path in self.document["paths"].values() for operation in path.values()):
-            del operation["responses"]["default"]  # it would allow every status
+            # The default would allow every status. Of the errors of a connection, a made-up request can only cause that of a long URL.
+            operation["responses"]["414"] = operation["responses"].pop("default")
             # `follow` and `wait` can last as long as a run, `fields` leaves required members out, and the answer is 503 if the log has no such entry.
             operation["parameters"] = [one for one in operation["parameters"]
                                        if one.get("name") != "follow" and not one.get("$ref", "").endswith(("/wait", "/fields", "/X-Chronos-Min-Index"))]
