@@ -425,14 +425,15 @@ class NoSpaceTest(DiskCase):
         least = self.Least(self, node)
         self.addCleanup(least.stop)
         least.start()
-        kept = []
+        runs = []
         for name in names:
             run = node.ended(node.trigger(name)["id"])
             self.assertEqual((run["status"], run["output_bytes"], run["output_truncated"]), ("success", size, True))
-            answer = node.get(f"{RUNS}/{run['id']}/output?limit=1")
-            kept.append(int(answer.headers.get("X-Chronos-Output-Total", 0)))
-        self.assertEqual(kept[0], size, "an empty disk has room for it")
-        self.assertNotEqual(kept[-1], size, "it never came near the limit: the test is too small")
+            runs.append(run["id"])
+        kept = [int(node.get(f"{RUNS}/{run}/output?limit=1").headers.get("X-Chronos-Output-Total", 0)) for run in runs]
+        self.assertEqual(kept[0], size, "an empty disk has room for it, and it stays")
+        # Any of the later runs can get the last place, because the supervisor's file of a run is freed while the node decides.
+        self.assertLessEqual(kept.count(size), 4, "an output takes at most a quarter of the free space")
         self.assertRegex(node.log(), "cannot store the full output|is not kept until space returns")
         # While the disk is low, no run may leave its output there.
         node.create(name="often", schedule="* * * * * *", **{**loud, "command": loud["command"].replace(str(size), "900000")})
