@@ -27,7 +27,7 @@ from harness import BUILD, DEADLINE_S, Node, wait_for  # noqa: E402
 from processes import anonymous_kib, cpu_s  # noqa: E402
 from servers import BenchError, Nginx  # noqa: E402
 
-TARGETS = {"create": 0.75, "webhook": 0.8, "step": 0.8}  # against version 0.5.0
+TARGETS = {"create": 0.9, "command": 0.9, "webhook": 0.9, "step": 0.9}  # against version 0.6.0
 NOISE = 1.03
 WARM_UP = 10  # the first requests and runs initialise libraries
 STEPS = 100
