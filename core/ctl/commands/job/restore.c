@@ -2,12 +2,13 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/create.h"
+#include "ctl/commands/resources.h"
 #include "ctl/manifest/job_match.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
-/* The caller frees *ret. */
-static int read_deleted(struct invocation *invocation, const char *name, cJSON **ret)
+/* Reads the entry of the audit log. The caller frees *ret. */
+static int read_deletion(struct invocation *invocation, const char *name, cJSON **ret)
 {
     /* After this consistent read, the node also knows a deletion that another node has just accepted. */
     auto_json cJSON *present = rest_peek(invocation, "jobs", name, "?consistent=true");
@@ -29,8 +30,8 @@ static int read_deleted(struct invocation *invocation, const char *name, cJSON *
     if (code != EXIT_CODE_OK)
         return code;
 
-    *ret = cJSON_DetachItemFromObjectCaseSensitive(cJSON_GetArrayItem(json_get(log, "entries"), 0), "before");
-    if (*ret != NULL)
+    *ret = cJSON_DetachItemFromArray(json_get(log, "entries"), 0);
+    if (json_get(*ret, "before") != NULL)
         return EXIT_CODE_OK;
     complain(NULL, "the audit log has no deleted job \"%s\"; see chronosctl audit list --action job.delete", name);
     return EXIT_CODE_NOT_FOUND;
@@ -66,15 +67,52 @@ static int check_deleted(const char *name, const cJSON *job)
     return EXIT_CODE_REFUSED;
 }
 
+/* A pause ends at the moment when its last job is deleted, and keeps the name of that job. */
+static bool was_ended_by(const cJSON *pause, const cJSON *deletion)
+{
+    const cJSON *name = json_get(json_get(deletion, "before"), "name");
+    if (!cJSON_Compare(cJSON_GetArrayItem(json_get(pause, "jobs"), 0), name, true))
+        return false;
+
+    int64_t ended_ms, deleted_ms;
+    if (!json_get_time(pause, "until", &ended_ms) || !json_get_time(deletion, "at", &deleted_ms))
+        return false;
+    return ended_ms >= deleted_ms;
+}
+
+/* The reason for the pause may still hold, so the job must not start unasked. */
+static int disable_if_paused(struct invocation *invocation, cJSON *deletion, bool *ret_was_paused)
+{
+    auto_json cJSON *list = NULL;
+    const int code = resource_get_list(invocation, KIND_PAUSE, &list);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *pause;
+    *ret_was_paused = false;
+    cJSON_ArrayForEach(pause, json_get(list, "pauses"))
+        *ret_was_paused |= was_ended_by(pause, deletion);
+    if (!*ret_was_paused)
+        return EXIT_CODE_OK;
+
+    cJSON *job = json_get(deletion, "before");
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "enabled");
+    return cJSON_AddFalseToObject(job, "enabled") != NULL ? EXIT_CODE_OK : complain_no_memory();
+}
+
 static int run_job_restore(struct invocation *invocation)
 {
     const char *name = invocation->arguments.operands[0];
-    auto_json cJSON *job = NULL;
-    int code = read_deleted(invocation, name, &job);
+    auto_json cJSON *deletion = NULL;
+    int code = read_deletion(invocation, name, &deletion);
+    cJSON *job = json_get(deletion, "before");
+    bool was_paused = false;
     if (code == EXIT_CODE_OK)
         code = check_deleted(name, job);
     if (code == EXIT_CODE_OK)
         code = job_fill_secrets(&invocation->arguments, job);
+    if (code == EXIT_CODE_OK)
+        code = disable_if_paused(invocation, deletion, &was_paused);
     if (code != EXIT_CODE_OK)
         return code;
 
@@ -88,9 +126,10 @@ static int run_job_restore(struct invocation *invocation)
     if (has_hook || json_get_given(job, "ping") != NULL)
         complain(NULL, "warning: a restored job has a new %s URL; give it to each sender, because the old URL fails",
                  has_hook ? "hook" : "ping");
+    inform("a restored job has none of its earlier runs, versions or pauses");
     if (cJSON_IsFalse(json_get(job, "enabled")))
-        inform("the job is disabled, as it was before; to start it: chronosctl job enable %s",
-               json_get_text(job, "name"));
+        inform("the job is disabled, %s; to start it: chronosctl job enable %s",
+               was_paused ? "because it had a pause" : "as it was before", json_get_text(job, "name"));
     return code;
 }
 
