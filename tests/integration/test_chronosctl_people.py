@@ -316,6 +316,33 @@ class People(CtlCase):
         self.assertIn("lacks the config", self.err("job", "restore", "large", code=REFUSED))
         self.assertIn("new ping URL", self.ctl("job", "restore", "pinged")[1])
 
+    def test_a_paused_job_does_not_start_when_it_is_restored(self):
+        self.node.create(name="tick", schedule="@yearly", command="true")
+        self.out("job", "pause", "tick")
+        restored = self.follow(self.seen("job", "delete", "tick"))
+        self.assertIn("because it had a pause", restored)
+        self.assertFalse(self.node.get("/api/v1/jobs/tick").json["enabled"])
+
+        self.follow(restored)
+        self.follow(self.seen("job", "delete", "tick"))
+        self.assertTrue(self.node.get("/api/v1/jobs/tick").json["enabled"], "the earlier pause does not count")
+
+    def test_a_pause_repeats_the_typed_time(self):
+        self.node.create(name="backup", schedule="@yearly", timezone="Asia/Tokyo", command="true")
+        said = " ".join(self.seen("job", "pause", "backup", "--until", "03:30").split())
+        self.assertRegex(said, r"12:30 Asia/Tokyo, .* 03:30 on this machine")
+        self.assertNotIn("machine", self.seen("job", "pause", "backup", "--for", "2h", TZ="Asia/Tokyo"))
+
+    def test_the_first_job_does_not_speak_for_its_pipeline(self):
+        self.node.create(name=LONG, schedule="@yearly", command="true")
+        self.out("job", "create", "load", "--depends-on", LONG, "--command", "false")
+        drawn = self.follow(self.seen("job", "trigger", LONG, "--wait"), code=RUN_FAILED)
+        self.assertRegex(drawn, r"load failed: chronosctl run output \w{8}\n")
+        for advice in re.findall(r"chronosctl (.*)", drawn):
+            self.out(*advice.split())
+        self.assertNotIn("Other jobs", self.seen("job", "trigger", LONG, "--wait", "--no-dependents"))
+        self.assertIn("load", self.seen("pipeline", "get", LONG))
+
     def test_a_node_outside_the_team(self):
         self.out("team", "set", "east", "--tag", "team=east", "--node-tag", "zone=east")
         said = self.ctl("job", "create", "a", "--schedule", "@manually", "--command", "true", "--tag", "team=east", "--node", "node-1")[1]

@@ -536,6 +536,23 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
     return code;
 }
 
+/* A time in a flag refers to the clock of this machine, so the user must find it again beside that of the job. */
+static void append_local_clock(const struct invocation *invocation, int64_t at_ms, const char *timezone,
+                               struct buffer *out)
+{
+    struct when_zone local, of_job;
+    when_zone_open(NULL, &local);
+    when_zone_open(timezone, &of_job);
+    const bool has_both = local.zone != NULL && of_job.zone != NULL;
+    if (has_both && zone_offset(local.zone, at_ms / 1000) != zone_offset(of_job.zone, at_ms / 1000)) {
+        buffer_append_string(out, " (");
+        people_append_clock(out, at_ms, invocation->now_ms, local.zone);
+        buffer_append_string(out, " on this machine)");
+    }
+    when_zone_close(&of_job);
+    when_zone_close(&local);
+}
+
 /* People get the times of a pause of one job in the zone of that job. */
 static void append_pause_time(struct invocation *invocation, const cJSON *pause, const char *field, struct buffer *out)
 {
@@ -545,10 +562,14 @@ static void append_pause_time(struct invocation *invocation, const cJSON *pause,
         job = rest_peek(invocation, "jobs", jobs->child->valuestring, "?fields=timezone");
 
     int64_t at_ms;
-    if (job != NULL && json_get_time(pause, field, &at_ms))
-        say_time(invocation, at_ms, json_get_string(job, "timezone"), out);
-    else
+    if (job == NULL || !json_get_time(pause, field, &at_ms)) {
         append_exact_time(invocation, json_get_string(pause, field), out);
+        return;
+    }
+
+    const char *timezone = json_get_string(job, "timezone");
+    say_time(invocation, at_ms, timezone, out);
+    append_local_clock(invocation, at_ms, timezone, out);
 }
 
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what)

@@ -7,6 +7,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/commands/pipeline/pipelines.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
@@ -179,20 +180,19 @@ static int run_pipeline_list(struct invocation *invocation)
 
 static void show_heading(struct invocation *invocation, const cJSON *pipeline)
 {
-    char relative[RELATIVE_TEXT_SIZE];
     struct buffer state, line;
-    int64_t next_ms;
     buffer_init(&state, CELL_TEXT_MAX);
     buffer_init(&line, CELL_TEXT_MAX);
     append_state(pipeline, &state);
     buffer_appendf(&line, "pipeline \"%s\": %" PRId64 " steps, %s", json_get_text(pipeline, "name"),
                    json_get_int(pipeline, "step_count", 0), state.size > 0 ? state.data : "");
-    if (json_get_time(pipeline, "next_run", &next_ms)) {
-        show_relative(next_ms, invocation->now_ms, relative);
-        buffer_appendf(&line, "; next due %s (%s)", json_get_text(pipeline, "next_run"), relative);
+    const char *next_run = json_get_string(pipeline, "next_run");
+    if (next_run != NULL) {
+        buffer_append_string(&line, "; next due ");
+        append_exact_time(invocation, next_run, &line);
     }
-    text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
-    buffer_append_string(&invocation->out, "\n\n");
+    say_line(invocation, "%s", line.size > 0 ? line.data : "");
+    buffer_append_char(&invocation->out, '\n');
     buffer_deinit(&state);
     buffer_deinit(&line);
 }
@@ -228,10 +228,19 @@ static int show_steps(struct invocation *invocation, const cJSON *pipeline)
     return code;
 }
 
+/* Scripts read the exact time. */
+static void cell_due_time(struct cell *cell)
+{
+    if (cell->invocation->for_people)
+        cell_time(cell);
+    else
+        cell_string(cell);
+}
+
 static int show_recent(struct invocation *invocation, const cJSON *recent)
 {
     static const struct column columns[] = {
-        {"DUE", .within = "round", .member = "scheduled_time"},
+        {"DUE", .header_for_people = "TIME", .within = "round", .member = "scheduled_time", .write = cell_due_time},
         {"RESULT", .write = cell_due_result},
         {"ROUND", .within = "round", .member = "id"},
         {"DURATION", .within = "round", .write = cell_elapsed},

@@ -4,6 +4,7 @@
 
 #include "ctl/commands/round/tracks.h"
 #include "ctl/terminal/name_ranges.h"
+#include "ctl/terminal/people.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
@@ -81,6 +82,11 @@ static const char *text_of(const cJSON *object, const char *name)
     return text != NULL ? text : "?";
 }
 
+static const char *shown_id(const struct canvas *c, const char *id)
+{
+    return c->how->for_people ? people_short_id(id) : id;
+}
+
 /* --- the heading --- */
 
 static void append_times(struct canvas *c, const cJSON *round)
@@ -141,8 +147,10 @@ static void draw_heading(struct canvas *c, const cJSON *round)
 {
     const cJSON *params = json_get(round, "params");
     const char *status = text_of(round, "status"), *by = json_get_string(round, "triggered_by");
-    buffer_appendf(&c->text, "round %s of job \"%s\": ", text_of(round, "id"), step_name(round));
+    buffer_appendf(&c->text, "round %s of job \"", shown_id(c, text_of(round, "id")));
     (void)put(c, CELL_PLAIN, c->text.size > 0 ? c->text.data : "", SIZE_MAX);
+    (void)put(c, CELL_PLAIN, step_name(round), c->how->for_people ? NAME_WIDTH_MAX : SIZE_MAX);
+    (void)put(c, CELL_PLAIN, "\": ", SIZE_MAX);
     (void)put(c, show_status_style(status), status, SIZE_MAX);
     buffer_clear(&c->text);
     buffer_append_string(&c->text, json_has_string(round, "reason", "approval") ? ", waits for approval" : "");
@@ -332,7 +340,7 @@ static void advise_on(struct canvas *c, bool (*is_meant)(const cJSON *step), con
         const char *run = json_get_string(step->json, "execution_id");
         if (run == NULL || !is_meant(step->json))
             continue;
-        buffer_appendf(&c->text, "%s %s: chronosctl run %s %s", step->name, words, verb, run);
+        buffer_appendf(&c->text, "%s %s: chronosctl run %s %s", step->name, words, verb, shown_id(c, run));
         put_rest(c, CELL_PLAIN, SIZE_MAX);
         shown++;
     }
@@ -345,7 +353,7 @@ static void draw_advice(struct canvas *c, const cJSON *round)
     if (json_has_true(round, "lost_parts"))
         buffer_append_string(&c->text, "retention has deleted parts of this round, so it cannot be resumed");
     else if (json_has_true(round, "can_resume"))
-        buffer_appendf(&c->text, "to go on: chronosctl retry %s", text_of(round, "id"));
+        buffer_appendf(&c->text, "to go on: chronosctl retry %s", shown_id(c, text_of(round, "id")));
     if (c->text.size > 0)
         put_rest(c, CELL_PLAIN, SIZE_MAX);
 }

@@ -10,7 +10,7 @@ struct round_drawing {
     int64_t now_ms;
     size_t columns;  /* of the terminal; 0: there is none */
     const char *due; /* the due time in the layout for people; NULL: the plain form */
-    bool colour;
+    bool colour, for_people;
     bool is_whole; /* folds no steps */
 };
 

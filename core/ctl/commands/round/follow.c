@@ -3,6 +3,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/round/draw.h"
@@ -31,7 +32,10 @@ int round_get(struct invocation *invocation, const char *id, cJSON **ret)
 
 static void draw(const struct invocation *invocation, const cJSON *round, bool is_whole, struct buffer *out)
 {
-    struct round_drawing how = {.now_ms = invocation->now_ms, .colour = invocation->colour, .is_whole = is_whole};
+    struct round_drawing how = {.now_ms = invocation->now_ms,
+                                .colour = invocation->colour,
+                                .for_people = invocation->for_people,
+                                .is_whole = is_whole};
     struct winsize size;
     if (invocation->out_is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
         how.columns = size.ws_col;
@@ -203,11 +207,27 @@ static int follow_sets(struct invocation *invocation, const cJSON *answer, int s
     return worst;
 }
 
+/* The success of the first job must not read as that of the whole pipeline. Frees `answer`. */
+static int follow_first_job(struct invocation *invocation, cJSON *answer, const char *what)
+{
+    char id[REFERENCE_SIZE];
+    (void)snprintf(id, sizeof id, "%s", json_get_text(answer, "id"));
+    const int code = follow_runs(invocation, answer, what);
+    if (code != EXIT_CODE_OK || !invocation->for_people || !arguments_switch(&invocation->arguments, "wait", false))
+        return code;
+
+    auto_json cJSON *round = rest_peek(invocation, "rounds", id, NULL);
+    if (cJSON_GetArraySize(json_get(round, "steps")) > 1)
+        say_line(invocation, "  Other jobs run after it; for their results: chronosctl round get %s --wait",
+                 people_short_id(id));
+    return EXIT_CODE_OK;
+}
+
 int round_follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
 {
     const char *id = json_get_string(answer, "id");
     if (!arguments_switch(&invocation->arguments, "wait-dependents", false) || id == NULL)
-        return follow_runs(invocation, answer, what);
+        return follow_first_job(invocation, answer, what);
     const int sets = (int)json_get_int(answer, "sets", 1);
     int code = invocation->format == FORMAT_TABLE ? show_execution_done(invocation, answer, what) : EXIT_CODE_OK;
     if (code == EXIT_CODE_OK)
