@@ -381,7 +381,8 @@ role=${1:-} from=${CHRONOS_INSTALL_FROM:-} prefix="" token="" all_executors="" p
 case $role in
 node | agent | uninstall) shift ;;
 -h | --help) usage && exit ;;
-*) usage >&2 && exit 2 ;;
+"") usage >&2 && exit 2 ;;
+*) fail "the first argument must be node, agent or uninstall, not \"$role\"; see --help" 2 ;;
 esac
 # The flags of `chronos agent join` stay in "$@".
 left=$#

@@ -61,6 +61,9 @@ class FromBuild(RunsAnywhere, unittest.TestCase):
         sums = (second / "SHA256SUMS").read_text()
         self.assertEqual(sums, (self.work / "first/SHA256SUMS").read_text())
         subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=second, check=True)
+        advice = re.search(r"`(sha256sum .*?)`", (ROOT / "docs/operation/installation.md").read_text())[1]
+        next(second.glob("*.tar.gz")).unlink()
+        self.assertIn("install.sh: OK", subprocess.check_output(advice.split(), cwd=second, text=True))
         *archives, installer = sums.splitlines()
         self.assertEqual((len(archives), installer.split()[1]), (2, "install.sh"))
         self.assertIn("\n".join(archives), (second / "install.sh").read_text())

@@ -104,6 +104,7 @@ class Installer(ReleaseCase):
     @full
     def test_refusals(self):
         self.refused(f"runuser -u nobody -- {INSTALL} node", "run this as root")
+        self.refused(f"{INSTALL} nod", 'not "nod"', 2)
         self.refused(f"{INSTALL} node --form /srv", "unknown argument --form", 2)
         self.refused(f"{INSTALL} node --prefix opt", "absolute path", 2)
         self.refused(f"{INSTALL} node --prefix /home/chronos", "cannot see")
