@@ -29,8 +29,9 @@ check_folder() {
 publish_image() {
     export REGISTRY_AUTH_FILE="$work/login.json"
     printf %s "$GH_TOKEN" | skopeo login --username "$GITHUB_ACTOR" --password-stdin "${RELEASE_IMAGE%%/*}" >&2
-    skopeo copy --digestfile "$work/digest" "docker-archive:chronos-image-$RELEASE_VERSION-amd64.tar.gz" \
-        "docker://$RELEASE_IMAGE:$RELEASE_VERSION" >&2
+    # The skopeo of Debian 12 cannot read the compressed archive.
+    gzip -dc "chronos-image-$RELEASE_VERSION-amd64.tar.gz" >"$work/image.tar"
+    skopeo copy --digestfile "$work/digest" "docker-archive:$work/image.tar" "docker://$RELEASE_IMAGE:$RELEASE_VERSION" >&2
     echo "digest=$(cat "$work/digest")"
 }
 
