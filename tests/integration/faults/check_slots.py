@@ -115,9 +115,11 @@ def expected_slots(job):
     if job["schedule"] == "@manually":
         return set(), set()
     step, last = interval(job), instant(job["updated_at"])
-    first = (math.floor(instant(job["created_at"])) // step + 1) * step
+    created = instant(job["created_at"])
+    # The schedule counts from the arrival of the request, which is earlier than its entry in the log.
+    first = (math.floor(job.get("requested", created)) // step + 1) * step
     every = set(range(first, math.floor(last) + 1, step))
-    return {s for s in every if s <= last - EDGE_S}, every
+    return {s for s in every if created < s <= last - EDGE_S}, every
 
 
 class Verdict:

@@ -2,6 +2,8 @@
 
 Each run writes a trace to a file, which shows its effect independently of the history.
 """
+import time
+
 from nodes import FAILOVER_S, JOBS, WITH_SECRET, certain
 from operators import EDITED, TRIGGERED
 
@@ -55,16 +57,17 @@ class Jobs:
             if is_old_release and name in FAILOVER_S:
                 continue
             document = self.document(name, seconds, more)
+            requested = time.time()
             answer = certain(lambda: self.cluster.nodes[0].request("POST", JOBS, document))
             assert answer.status == 201, answer
-            self.jobs[name] = answer.json
+            self.jobs[name] = {**answer.json, "requested": requested}
 
     def disable(self):
         """After this every slot up to `updated_at` is decided."""
         for name in self.jobs:
             answer = certain(lambda: self.cluster.nodes[0].request("POST", f"{JOBS}/{name}/disable"))
             assert answer.status == 200, answer
-            self.jobs[name] = {**answer.json, "created_at": self.jobs[name]["created_at"]}
+            self.jobs[name] = {**answer.json, **{key: self.jobs[name][key] for key in ("created_at", "requested")}}
 
     def effects(self):
         lines = []
