@@ -139,36 +139,62 @@ class Supervised(Outage):
         command.end()
         self.assertEqual((self.outcomes(run), len(command.starts())), (["lost", "success"], 2))
 
-    def test_the_advice_after_a_late_success(self):
-        def problems():
-            return {one["job_name"]: one for one in self.leader.get("/api/v1/problems").json["problems"] if one["job_name"]}
+    def problems(self):
+        return {one["job_name"]: one for one in self.leader.get("/api/v1/problems").json["problems"] if one["job_name"]}
 
-        commands = {name: Counting(self) for name in ("plain", "counts")}
+    def succeed_late(self, commands):
         for name, command in commands.items():
-            self.create_at_home(name, config=command.config, locks=[name], on_node_loss="fail", every_run_counts=name == "counts")
-        write(self.leader, name="step", command="true", depends_on=["plain"])
-        self.begin("plain")
-        self.leader.patch("/api/v1/jobs/counts", {"schedule": "@every 1s", "max_runs": 1})
-        wait_for(lambda: self.leader.executions("counts")[0]["status"] == "running", "the due time")
-        for command in commands.values():
+            wait_for(lambda name=name: self.leader.executions(name)[0]["status"] == "running", "the start")
             command.goes_on()
         self.home.kill9()
         for command in commands.values():
             command.end()
         wait_for(lambda: not self.home.supervisors(), "the supervisor to save the results")
         self.lose_session()
-        wait_for(lambda: problems().keys() >= commands.keys(), "the problems")
-        wait_for(lambda: "--include-lost" in problems()["plain"]["command"], "the end of the round")
+        wait_for(lambda: self.problems().keys() >= commands.keys(), "the problems")
+        wait_for(lambda: all("--include-lost" in self.problems()[name]["command"] for name in commands), "the end of the round")
 
         self.home.start()
-        wait_for(lambda: not any(problems()[name]["can_retry"] for name in commands), "the late results")
-        self.assertIn("trigger the steps", problems()["plain"]["retry_refusal"])
-        self.assertIn(" --due ", problems()["counts"]["command"])
+        wait_for(lambda: not any(self.problems()[name]["can_retry"] for name in commands), "the late results")
+
+    def follow_advice(self, name):
+        program, *words = self.problems()[name]["command"].split()
+        subprocess.run([BUILD / "bin" / program, "--server", f"http://{self.leader.address()}", *words], check=True, stdout=subprocess.DEVNULL)
+
+    def test_the_advice_after_a_late_success(self):
+        commands = {name: Counting(self) for name in ("plain", "counts", "parent")}
+        for name, command in commands.items():
+            self.create_at_home(name, config=command.config, locks=[name], on_node_loss="fail", every_run_counts=name != "plain")
+        write(self.leader, name="step", command="true", depends_on=["parent"], every_run_counts=True)
+        self.begin("plain")
+        for name in "counts", "parent":
+            self.leader.patch(f"/api/v1/jobs/{name}", {"schedule": "@every 1s", "max_runs": 1})
+        self.succeed_late(commands)
+
+        self.assertIn(" --due ", self.problems()["counts"]["command"])
         for name in commands:
-            program, *words = problems()[name]["command"].split()
-            subprocess.run([BUILD / "bin" / program, "--server", f"http://{self.leader.address()}", *words], check=True, capture_output=True)
-        self.assertEqual(self.outcomes(self.leader.trigger("step")["id"]), ["success"])
-        self.assertEqual((problems(), [len(command.starts()) for command in commands.values()]), ({}, [1, 1]))
+            self.follow_advice(name)
+        step, = wait_for(lambda: self.leader.executions("step", status="success"), "the step")
+        self.assertEqual(step["scheduled_time"], self.leader.executions("parent", status="lost")[0]["scheduled_time"])
+        self.assertEqual((self.problems(), [len(command.starts()) for command in commands.values()]), ({}, [1, 1, 1]))
+
+    def test_a_round_goes_on_with_the_outputs_of_late_successes(self):
+        write(self.leader, name="first", schedule="@manually", command="true")
+        commands = {name: Counting(self) for name in ("left", "right")}
+        for name, command in commands.items():
+            config = {**command.config, "command": f"""echo 'file="{name}"' >>$CHRONOS_OUTPUTS; {command.config["command"]}"""}
+            write(self.leader, name=name, executor="shell", config=config, depends_on=["first"], outputs=["file"], locks=[name],
+                  on_node_loss="fail", placement={"node": self.home.name}, timeout="24h")
+        write(self.leader, name="last", executor="shell", depends_on=["left", "right"],
+              config={"command": "echo $FILES", "env": {"FILES": "${output:left.file} ${output:right.file}"}})
+        self.leader.trigger("first")
+        wait_for(lambda: all(map(self.leader.executions, commands)), "the steps")
+        self.succeed_late(commands)
+
+        self.follow_advice("left")
+        last, = wait_for(lambda: self.leader.executions("last", status="success"), "the last step")
+        self.assertEqual(self.leader.execution(last["id"])["output"], '"left" "right"\n')
+        self.assertEqual((self.problems(), [len(command.starts()) for command in commands.values()]), ({}, [1, 1]))
 
     def test_the_first_move_of_each_job_in_an_outage(self):
         def run_all():

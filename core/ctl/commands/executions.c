@@ -515,7 +515,7 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
         if (invocation->for_people && run_view_covers(member->string))
             continue;
         if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0 ||
-            strcmp(member->string, "config") == 0)
+            strcmp(member->string, "late_outputs") == 0 || strcmp(member->string, "config") == 0)
             append_values(invocation, member, NULL);
         else if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0 &&
                  !says_nothing(execution, member) && strcmp(member->string, "absent_nodes") != 0 &&

@@ -1953,6 +1953,7 @@ types:
     warning?: text - a warning about a successful run, for example about a line in $CHRONOS_OUTPUTS
     late_result?: text - says how a lost attempt ended, if its node reported that after the end of the run
     late_success?: boolean - whether the attempt in late_result succeeded
+    late_outputs?: map of any - the outputs of that success, which a resume of the round passes on
     unusual?: text - says how a successful run differs from the job's history, such as "succeeded in 2 s, usually 50 min"
     round?: RunId - the id of the run that began its round; very old runs may lack it
     only_hosts?: list of text - the `hosts` of its trigger

@@ -126,6 +126,7 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     enum status status = read_request(change, r);
     if (status || change->errors.count > 0)
         return status; /* build_change reports them */
+    TRY(resume_body_mark_late_successes(&change->body, r));
     status = retry_plan_resume(r, request, change->change.is_dry_run, graph, &plan);
     if (status == STATUS_OK)
         status = check_marks(change, r);

@@ -2,8 +2,11 @@
 
 #include <stdio.h>
 
+#include "lib/base/cleanup.h"
 #include "node/api/rounds/rounds.h"
 #include "model/read_member.h"
+#include "node/views/retry/late_success.h"
+#include "state/jobs/selection.h"
 #include "state/values/outputs.h"
 
 static const char *const nothing[] = {NULL};
@@ -120,6 +123,58 @@ void resume_body_read(struct resume_body *body, const cJSON *json, struct round_
             field_refuse(&fields, "outputs", "%s", r->err->message);
     if (strlen(field_string(&fields, "comment", "")) > RESUME_COMMENT_MAX)
         field_refuse(&fields, "comment", "has more than %d bytes", RESUME_COMMENT_MAX);
+}
+
+/* Outputs of the request replace those of the run. */
+static enum status mark_late_success(struct resume_body *body, uint64_t serial, const struct execution_row *run,
+                                     struct round_reader *r)
+{
+    auto_json cJSON *outputs = document_member_parse(run->json, "late_outputs");
+
+    uint32_t index = 0;
+    while (index < body->request.mark_count && body->marks[index].serial != serial)
+        index++;
+    if (index == RESUME_MARKS_MAX)
+        return error_set(
+            r->err, STATUS_TOO_MANY,
+            "more than %d steps have succeeded after their loss or are marked as done; name a step to resume from",
+            RESUME_MARKS_MAX);
+    struct buffer *list = &body->outputs[index];
+    if (index == body->request.mark_count) {
+        body->request.mark_count++;
+        buffer_init(list, RUN_OUTPUTS_BYTES_MAX);
+    }
+
+    struct job_spec spec;
+    struct value given;
+    const cJSON *output;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    cJSON_ArrayForEach(output, outputs) {
+        const char *name = output->string;
+        if (texts_have(spec.rules.outputs, name) && !values_find(buffer_bytes(list), name, &given))
+            TRY(outputs_add(spec.rules.outputs, name, name, output, list, r->err));
+    }
+    body->marks[index] = (struct resume_mark){.serial = serial, .outputs = buffer_bytes(list)};
+    return STATUS_OK;
+}
+
+enum status resume_body_mark_late_successes(struct resume_body *body, struct round_reader *r)
+{
+    if (body->request.from_count > 0)
+        return STATUS_OK;
+
+    for (uint64_t serial = 0;;) {
+        struct step_row step;
+        enum status status = state_next_step(r->view, &r->round, serial, &serial, &step, r->err);
+        if (status != STATUS_OK)
+            return or_absent(status);
+
+        struct execution_row run;
+        status = late_success_of_step(r->view, serial, &step, &run, r->err);
+        if (status == STATUS_OK)
+            status = mark_late_success(body, serial, &run, r);
+        TRY(or_absent(status));
+    }
 }
 
 void resume_body_deinit(struct resume_body *body)

@@ -17,6 +17,9 @@ struct resume_body {
 
 /* `json`: an object, or NULL. Jobs must be in the reader's scope. Adds to `errors`. */
 void resume_body_read(struct resume_body *body, const cJSON *json, struct round_reader *r, struct field_errors *errors);
+/* Marks the lost steps whose node has reported a success later, so that they do not run twice. With `from`, it does
+ * nothing, because the caller has chosen the steps. */
+must_use enum status resume_body_mark_late_successes(struct resume_body *body, struct round_reader *r);
 void resume_body_deinit(struct resume_body *body);
 
 #endif

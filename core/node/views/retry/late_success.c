@@ -10,9 +10,33 @@
 
 enum { TIMES_READ_MAX = 100 };
 
-#define WORK_IS_DONE "a lost run has succeeded after all, so a retry would do its work twice; dismiss it"
+#define WORK_IS_DONE "a lost run has succeeded after all, so it must not run again; "
 
-/* NOT_FOUND: the work may be undone. */
+/* `nodes` lack the work, under `placement: all`. NOT_FOUND: the work may be undone. */
+static enum status find_run(struct state_view *view, uint64_t serial, const struct id *execution, const char *nodes,
+                            struct execution_row *ret, struct error *err)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(view, serial, &spec, err));
+    TRY(state_get_execution(view, execution, ret, err));
+    if (!texts_equal(document_member(ret->json, "late_success"), (struct bytes){"true", strlen("true")}))
+        return STATUS_NOT_FOUND;
+
+    char node[NODE_TEXT_SIZE], only_node[NODE_TEXT_SIZE + 1];
+    ended_node(ret, node);
+    (void)snprintf(only_node, sizeof only_node, "%s ", node);
+    const bool others_may_lack_work = spec.placement == PLACEMENT_ALL && strcmp(nodes, only_node) != 0;
+    return others_may_lack_work ? STATUS_NOT_FOUND : STATUS_OK;
+}
+
+enum status late_success_of_step(struct state_view *view, uint64_t serial, const struct step_row *step,
+                                 struct execution_row *ret, struct error *err)
+{
+    if (step->end.status != RUN_LOST || step->open > 0 || step->is_waiting)
+        return STATUS_NOT_FOUND;
+    return find_run(view, serial, &step->execution, step->nodes, ret, err);
+}
+
 static enum status find_in_part(struct state_view *view, const struct problem *problem, const struct problem_part *part,
                                 struct error *err)
 {
@@ -20,21 +44,10 @@ static enum status find_in_part(struct state_view *view, const struct problem *p
         return STATUS_NOT_FOUND;
 
     struct execution_row run;
-    TRY(state_get_execution(view, &part->execution, &run, err));
-    if (!texts_equal(document_member(run.json, "late_success"), (struct bytes){"true", strlen("true")}))
-        return STATUS_NOT_FOUND;
-
-    char node[NODE_TEXT_SIZE], only_node[NODE_TEXT_SIZE + 1];
-    ended_node(&run, node);
-    (void)snprintf(only_node, sizeof only_node, "%s ", node);
-
-    struct job_spec spec;
-    TRY(state_get_spec(view, problem->key.serial, &spec, err));
-    const bool others_may_lack_work = spec.placement == PLACEMENT_ALL && strcmp(problem->nodes, only_node) != 0;
-    return others_may_lack_work ? STATUS_NOT_FOUND : STATUS_OK;
+    return find_run(view, problem->key.serial, &part->execution, problem->nodes, &run, err);
 }
 
-static enum status find_due_time(struct state_view *view, const struct problem *problem, char ret[TIME_TEXT_SIZE],
+static enum status find_due_time(struct state_view *view, const struct problem *problem, struct problem_part *ret,
                                  struct error *err)
 {
     struct rows rows = rows_of(view, KEY(&problem_times_table, problem->key.serial, problem->key.values), err);
@@ -45,34 +58,65 @@ static enum status find_due_time(struct state_view *view, const struct problem *
 
         const enum status status = find_in_part(view, problem, &time.part, err);
         if (status != STATUS_NOT_FOUND) {
-            time_format(time.part.due_ms, ret);
+            *ret = time.part;
             return rows_end(&rows, status);
         }
     }
     return rows_end(&rows, STATUS_NOT_FOUND);
 }
 
+/* A dismissal would also drop the work of the steps below. NOT_FOUND: the round cannot go on from this result. */
+static enum status advise_resume(struct state_view *view, uint64_t serial, const struct problem_part *part,
+                                 struct late_success *ret, struct error *err)
+{
+    struct round round;
+    TRY(state_find_round(view, &part->execution, &round, err));
+    if (round.is_single || round.row.lost_parts)
+        return STATUS_NOT_FOUND;
+
+    struct step_row step;
+    struct execution_row run;
+    TRY(state_get_step(view, &round.id, serial, &step, err));
+    TRY(late_success_of_step(view, serial, &step, &run, err));
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &round.id, id);
+    (void)snprintf(ret->command, sizeof ret->command, "chronosctl round retry %s", id);
+    ret->why_no_retry = WORK_IS_DONE "retry its round, which keeps that result and runs the steps that were skipped";
+    return STATUS_OK;
+}
+
+static void advise_dismissal(const struct problem *problem, const struct problem_part *part, bool has_steps,
+                             struct late_success *ret)
+{
+    char id[ID_TEXT_SIZE], due[TIME_TEXT_SIZE] = "";
+    id_format(PROBLEM_ID_PREFIX, &problem->id, id);
+    if (problem->key.kind == PROBLEM_TIMES)
+        time_format(part->due_ms, due);
+    (void)snprintf(ret->command, sizeof ret->command, "chronosctl problem dismiss --comment succeeded %s%s%s", id,
+                   due[0] != '\0' ? " --due " : "", due);
+    ret->why_no_retry =
+        has_steps ? WORK_IS_DONE "dismiss it, and trigger the steps that were skipped" : WORK_IS_DONE "dismiss it";
+}
+
 enum status late_success_find(struct state_view *view, const struct problem *problem, struct late_success *ret,
                               struct error *err)
 {
     *ret = (struct late_success){.why_no_retry = NULL};
-    char due[TIME_TEXT_SIZE] = "";
-    const bool failure_is_newest = problem->failed.count > 0 && problem->failed.due_ms >= problem_newest_ms(problem);
+    struct problem_part part = problem->failed;
+    const bool failure_is_newest = part.count > 0 && part.due_ms >= problem_newest_ms(problem);
     enum status status = STATUS_NOT_FOUND;
     if (problem->key.kind == PROBLEM_TIMES)
-        status = find_due_time(view, problem, due, err);
+        status = find_due_time(view, problem, &part, err);
     else if (problem->key.kind == PROBLEM_WORK && failure_is_newest)
-        status = find_in_part(view, problem, &problem->failed, err);
+        status = find_in_part(view, problem, &part, err);
     if (status != STATUS_OK)
         return or_absent(status);
 
     bool has_steps = false;
     TRY(rows_exist(view, KEY(&children_table, problem->key.serial), &has_steps, err));
-    ret->why_no_retry = has_steps ? WORK_IS_DONE ", and trigger the steps that were skipped" : WORK_IS_DONE;
-
-    char id[ID_TEXT_SIZE];
-    id_format(PROBLEM_ID_PREFIX, &problem->id, id);
-    (void)snprintf(ret->command, sizeof ret->command, "chronosctl problem dismiss --comment succeeded %s%s%s", id,
-                   due[0] != '\0' ? " --due " : "", due);
-    return STATUS_OK;
+    status = has_steps ? advise_resume(view, problem->key.serial, &part, ret, err) : STATUS_NOT_FOUND;
+    if (status == STATUS_NOT_FOUND)
+        advise_dismissal(problem, &part, has_steps, ret);
+    return or_absent(status);
 }

@@ -8,9 +8,12 @@
 #include "state/jobs/selection.h"
 #include "state/notices/notices.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/values.h"
 #include "state/runs/leases.h"
 
 #define LATE_RESULT "late_result"
+
+enum { ESCAPED_BYTE_SIZE = 6 }; /* at most, in JSON */
 
 /* --- an open run --- */
 
@@ -100,6 +103,23 @@ static enum status find_if_lost(struct apply *a, const struct execution_row *run
     return STATUS_OK;
 }
 
+/* Adds members to the JSON object that `json` has. The steps below the run need the outputs of a success. */
+static void append_result(const struct run_report *report, const char *note, struct buffer *json)
+{
+    if (json->failed)
+        return;
+
+    const size_t closing_brace = --json->size;
+    struct json_writer w = json_writer_on(json);
+    json_object_begin(&w);
+    json_member_string(&w, LATE_RESULT, note);
+    json_member_bool(&w, "late_success", report->outcome == RUN_SUCCESS);
+    if (report->outcome == RUN_SUCCESS)
+        values_write(&w, "late_outputs", report->outputs);
+    json_object_end(&w);
+    json->data[closing_brace] = ',';
+}
+
 enum status ended_note_late_result(struct apply *a, const struct run_report *report)
 {
     if (!is_worth_a_note(a, report))
@@ -120,10 +140,10 @@ enum status ended_note_late_result(struct apply *a, const struct run_report *rep
 
     char note[ERROR_TEXT_SIZE];
     describe(report, note);
-    auto_buffer struct buffer json = {.limit = run.json.size + 2 * sizeof note};
-    buffer_append(&json, run.json.data, run.json.size - 1); /* without the closing brace */
-    buffer_appendf(&json, ",\"" LATE_RESULT "\":\"%s\",\"late_success\":%s}", note,
-                   report->outcome == RUN_SUCCESS ? "true" : "false");
+    auto_buffer struct buffer json = {.limit =
+                                          run.json.size + ESCAPED_BYTE_SIZE * (sizeof note + report->outputs.size)};
+    buffer_append(&json, run.json.data, run.json.size);
+    append_result(report, note, &json);
     if (json.failed)
         return apply_buffer_failed(a, &json, "an execution's text");
 
