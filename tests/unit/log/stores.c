@@ -8,6 +8,7 @@
 #include <string.h>
 #include <errno.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -49,10 +50,16 @@ void crash_at(int32_t role, uint32_t writes)
     writes_left = writes;
 }
 
+/* In _exit, ThreadSanitizer reports the threads that a crash leaves unjoined, and changes the exit code. */
+static void crash(void)
+{
+    (void)syscall(SYS_exit_group, CRASHED);
+}
+
 static void crash_if_due(void)
 {
     if (writing != NULL && writing_role == crashing_role && writes_left-- == 0)
-        _exit(CRASHED);
+        crash();
 }
 
 static int32_t meet(struct chronos_error *err)
@@ -124,7 +131,7 @@ ssize_t __wrap_pwritev(int fd, const struct iovec *parts, int count, off_t at)
 {
     int fault = atomic_load(&faults[CHRONOS_STORAGE_LOG]);
     if (crashing_role == CHRONOS_STORAGE_LOG && writes_left-- == 0)
-        _exit(CRASHED);
+        crash();
     if (fault == FAULT_NONE)
         return __real_pwritev(fd, parts, count, at);
     atomic_fetch_add(&faults_met, 1);
