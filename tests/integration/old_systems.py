@@ -10,7 +10,9 @@ import threading
 import unittest
 from pathlib import Path
 
+from bare_root import ARCHITECTURE as OWN_ARCHITECTURE
 from bare_root import OLD_SYSTEMD, BareRoot, isolate, old_glibc
+from harness import ROOT
 from test_archives import RunsAnywhere
 
 RELEASE, ARCHITECTURE, QEMU = Path(sys.argv[1]).resolve(), sys.argv[2], (sys.argv[3:] or [None])[0]
@@ -53,6 +55,13 @@ class OldSystems(RunsAnywhere, unittest.TestCase):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
         return server.server_port, (work / "certificate").read_bytes()
+
+    def test_the_layer_needs_no_library_of_the_system(self):
+        layer, = RELEASE.glob(f"chronos-layer-*-{ARCHITECTURE}.tar.gz")
+        # The script asks for the architecture of this machine, also under qemu.
+        files = {f"/release/{layer.name.replace(ARCHITECTURE, OWN_ARCHITECTURE)}": layer, "/smoke.sh": ROOT / "packaging/release/smoke.sh"}
+        root = BareRoot(RELEASE, ARCHITECTURE, files, QEMU is not None)
+        self.assertIn("A job has run", root.shell("root", "sh /smoke.sh layer /release"))
 
     def test_tls_uses_the_authorities_of_each_distribution(self):
         port, certificate = self.serve_https()
