@@ -312,7 +312,7 @@ class Stop(Case):
             self.logged(node, "text=began")
             node.process.send_signal(number)
             self.logged(node, "waiting for runs.*server.shutdown_timeout")
-            self.logged(node, f"still running at the stop.*job={run['job_name']}")
+            self.logged(node, f"unfinished run at the stop.*job={run['job_name']}")
             node.process.send_signal(number)
             self.assertEqual(node.wait_exit(), 1)
             self.assertIn("text=cleaned", node.log())

@@ -147,6 +147,7 @@ static void on_stop_signal(uv_signal_t *handle, int number)
                                    : "stopping: waiting for runs to end",
              LOG_INT("signal", number), LOG_MS("at_most", node->config->server.shutdown_timeout_ms),
              LOG_STRING("setting", "server.shutdown_timeout"));
+    runner_log_awaited(node->runner);
     service_stopping(&node->service);
     begin_stopping(node);
 }

@@ -188,15 +188,15 @@ static void on_drain_look(uv_timer_t *timer)
     drain_step(runner);
 }
 
-static void log_awaited(const struct runner *runner)
+void runner_log_awaited(const struct runner *runner)
 {
     enum { NAMED_MAX = 10 };
     uint32_t named = 0;
     for (uint32_t i = 0; i < runner->attempts.capacity && named < NAMED_MAX; i++) {
         const struct attempt *attempt = runner->attempts.slots[i];
-        if (attempt == NULL || attempt->phase != ATTEMPT_RUNNING || outlives_node(runner, attempt))
+        if (attempt == NULL || attempt->phase >= ATTEMPT_FINISHED || outlives_node(runner, attempt))
             continue;
-        LOG_INFO("still running at the stop", LOG_STRING("job", attempt->job_name));
+        LOG_INFO("unfinished run at the stop", LOG_STRING("job", attempt->job_name));
         named++;
     }
 }
@@ -217,7 +217,6 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     runner->drain.withdraw_until_ms = now_ms + runner->commit_wait_ms;
     runner->drain.cancel_at_ms = now_ms + timeout_ms;
     LOG_INFO("draining executors", LOG_U64("running", count_awaited(runner)), LOG_MS("timeout", timeout_ms));
-    log_awaited(runner);
     if (!runner->drain.keeps_commands)
         supervisors_end_with_node(runner);
     /* Before runs are given back, so that the leader does not assign them to this node again. */

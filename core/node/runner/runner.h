@@ -79,6 +79,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
                   void *arg);
 /* Call it before runner_drain if the node restarts. Supervised commands then continue, and nothing waits for them. */
 void runner_keep_commands(struct runner *runner);
+void runner_log_awaited(const struct runner *runner); /* names the first jobs that a stop waits for */
 /* Call it after `drained`, and after the cluster has stopped. Without runner_drain (after a failed start), run the
  * loop once more afterwards, to close the handles. */
 void runner_free(struct runner *runner);
