@@ -1,5 +1,5 @@
 """chronos --jobs in place of a container's cron: users, zones, the log, edits, the stop, the port, and validate."""
-# ctest: once
+# ctest: once sanitized
 import os
 import re
 import signal
