@@ -168,6 +168,28 @@ must_use enum status find_neighbour(struct apply *a, const struct open_run *run,
  * finish_run makes one only for a run that failed. */
 must_use enum status list_open_runs(struct apply *a, uint64_t serial, uint32_t *ret_count);
 
+/* --- reactions.c: what the features do at an event --- */
+
+struct job {
+    struct job_row row; /* without its document */
+    struct job_spec spec;
+    struct job_marks marks;
+};
+/* Deletes the job and all that the features have of it. The caller has dealt with its open runs. */
+must_use enum status react_to_job_deletion(struct apply *a, const struct job *job);
+/* Call it after the new version was stored and published. `is_put` false: it only enables or disables the job. */
+must_use enum status react_to_job_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after,
+                                       bool is_put);
+struct host_row;
+/* Deletes the host and all that the features have of it. `is_single` false: it leaves together with other hosts. */
+must_use enum status react_to_host_deletion(struct apply *a, const struct host_row *host, bool is_single);
+
+/* --- jobs.c --- */
+
+/* These two are steps of react_to_job_deletion. The second one also publishes the deletion. */
+must_use enum status job_delete_name(struct apply *a, const struct job *job);
+must_use enum status job_delete_rows(struct apply *a, const struct job *job);
+
 /* --- overlap.c --- */
 
 /* Call it before the first run that a command creates for a job. */
@@ -272,10 +294,14 @@ must_use enum status settle_end(struct apply *a, const struct open_run *run, str
 /* An edit at level 2: links to what the job names. `before` NULL: a new job. */
 must_use enum status settle_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after,
                                  struct job_marks *marks);
-/* ... and counters that are reset. Call it after the job was published, because the scheduler keeps tallies only of
- * jobs that it knows. */
-must_use enum status settle_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after);
-must_use enum status forget_rules(struct apply *a, const struct job_spec *spec); /* the job is deleted */
+/* ... and counters begin anew with what they count. Call it after the job was published, because the scheduler keeps
+ * tallies only of jobs that it knows. */
+must_use enum status restart_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+/* A job that is or was disabled drops the results that it has collected from its parents. */
+must_use enum status collected_follow_edit(struct apply *a, const struct job_spec *before,
+                                           const struct job_spec *after);
+must_use enum status job_delete_links(struct apply *a,
+                                      const struct job *job); /* to its parents, and to what it names */
 uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old);
 
 /* --- locks.c --- */

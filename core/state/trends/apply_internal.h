@@ -19,12 +19,12 @@ must_use enum status trends_count_run(struct apply *a, const struct open_run *ru
 /* A late result gives another end to a run that was counted with the status `before`. */
 must_use enum status trends_recount_run(struct apply *a, const struct open_run *run, const struct run_end *end,
                                         enum run_status before);
-must_use enum status trends_mark_edit(struct apply *a, uint64_t serial, uint32_t version);
+must_use enum status trends_mark_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
 
 /* --- sweep.c --- */
 
 /* The job is deleted. Leaves the work to SWEEP, unless the job is young. */
-must_use enum status trends_forget_job(struct apply *a, uint64_t serial, int64_t created_ms);
+must_use enum status trends_forget_job(struct apply *a, const struct job *job);
 /* One step of SWEEP: looks at about SWEEP_DELETE_MAX rows. *ret_more: it has not finished. */
 must_use enum status trends_sweep(struct apply *a, bool *ret_more);
 

@@ -100,14 +100,14 @@ enum status trials_follow_edit(struct apply *a, uint64_t serial)
     return set_lock(a, serial, lock_of(serial), true);
 }
 
-enum status trials_forget_job(struct apply *a, const struct job_spec *spec)
+enum status trials_forget_job(struct apply *a, const struct job *job)
 {
-    const uint64_t saved = (uint64_t)spec->rules.trial_of;
+    const uint64_t saved = (uint64_t)job->spec.rules.trial_of;
     if (saved == 0)
         return STATUS_OK;
 
     bool has_others = false;
-    TRY(apply_drop(a, KEY(&trials_table, saved, spec->serial)));
+    TRY(apply_drop(a, KEY(&trials_table, saved, job->spec.serial)));
     TRY(rows_exist(&a->view, KEY(&trials_table, saved), &has_others, a->err));
     if (has_others)
         return STATUS_OK;

@@ -23,10 +23,11 @@ struct state_view;
 must_use enum status state_find_saved_job(struct state_view *view, uint64_t serial, struct id *ret, struct error *err);
 
 struct apply;
+struct job;
 /* After an edit has replaced the spec of a job. */
 must_use enum status trials_follow_edit(struct apply *a, uint64_t serial);
-/* After a job was deleted; `spec` may borrow from an outdated row. */
-must_use enum status trials_forget_job(struct apply *a, const struct job_spec *spec);
+/* After a job was deleted; its spec may borrow from an outdated row. */
+must_use enum status trials_forget_job(struct apply *a, const struct job *job);
 
 /* The parts of JOB_PUT and TRIGGER that a trial uses. Both may refuse the entry. */
 must_use enum status add_new_job(struct apply *a, struct job_put *put);

@@ -28,9 +28,8 @@ must_use enum status copies_judge_edit(struct apply *a, const struct job_spec *b
 /* Before the rows of the new version are written. Changes the anchor of `after` and `marks`; the caller saves them. */
 must_use enum status copies_follow_edit(struct apply *a, const struct job_spec *before, struct job_spec *after,
                                         struct job_marks *marks, bool resets_mark);
-must_use enum status copies_follow_delete(struct apply *a, const struct job_spec *spec,
-                                          bool keeps_lines); /* after it */
-/* As write_host. */
+must_use enum status copies_follow_delete(struct apply *a, const struct job *job); /* after it */
+/* `before` NULL: a new host; `after` NULL: it is removed. */
 must_use enum status copies_follow_host(struct apply *a, const struct host_row *before, const struct host_row *after);
 /* A part of the step of the census. It loads hosts, and may delete a job with its runs. */
 must_use enum status copies_step(struct apply *a, int64_t budget);

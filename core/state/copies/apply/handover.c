@@ -185,8 +185,9 @@ enum status copies_follow_edit(struct apply *a, const struct job_spec *before, s
     return status ? status : copies_close(&j);
 }
 
-enum status copies_follow_delete(struct apply *a, const struct job_spec *spec, bool keeps_lines)
+enum status copies_follow_delete(struct apply *a, const struct job *job)
 {
+    const struct job_spec *spec = &job->spec;
     struct job_of_copies j;
     bool is_concerned = false;
     enum status status = has_copies(a, spec, &is_concerned);
@@ -197,7 +198,7 @@ enum status copies_follow_delete(struct apply *a, const struct job_spec *spec, b
         return status;
     j.all.serial = j.all.handover_ms = j.all.is_released = j.all.is_forcing = 0;
     j.all.dropped_epoch = ++j.census.epoch;
-    j.all.keeps_line = keeps_lines;
+    j.all.keeps_line = a->own.values[COMMAND_FIELD_KEEPS_LINES - COMMAND_FIELD_OWN].data != NULL;
     status = spec->rules.watched ? watched_index(&j, spec, false) : index_job(a, spec, false);
     if (!status)
         status = walk_job_later(a, &spec->id);

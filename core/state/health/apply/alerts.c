@@ -48,8 +48,10 @@ static enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *ser
     return STATUS_OK;
 }
 
-enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
+enum status alerts_keep_name(struct apply *a, const struct job *job)
 {
+    const uint64_t serial = job->spec.serial;
+    const char *name = job->spec.name;
     struct alert_row alert;
     uint64_t notifier = 0, found = serial;
     enum status status = STATUS_OK;

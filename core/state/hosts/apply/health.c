@@ -5,10 +5,13 @@
 #include "lib/base/time_order.h"
 #include "state/watched/lockouts.h"
 
-enum status host_health_forget(struct apply *a, uint64_t job)
+enum status host_health_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
-    const enum status status = apply_delete_all(a, KEY(&host_health_table, job));
-    return status ? status : apply_delete_all(a, KEY(&owing_hosts_table, job));
+    if (!job_tracks_hosts(&before->rules) || job_tracks_hosts(&after->rules))
+        return STATUS_OK;
+
+    TRY(apply_delete_all(a, KEY(&host_health_table, after->serial)));
+    return apply_delete_all(a, KEY(&owing_hosts_table, after->serial));
 }
 
 static struct row_key hosts_of(uint64_t job, uint64_t values)

@@ -66,15 +66,13 @@ static enum status recount(struct apply *a, const struct host_row *before, const
     return status || memcmp(&stored, &census, sizeof census) == 0 ? status : save_census(a, &census);
 }
 
-static enum status store_host(struct apply *a, const struct host_row *before, const struct host_row *after,
-                              bool follows_problems)
+/* Writes the row, its indexes and the census. `after` NULL: deletes the row. */
+static enum status store_host(struct apply *a, const struct host_row *before, const struct host_row *after)
 {
     const uint32_t serial = after != NULL ? after->serial : before->serial;
     const bool keeps_key =
         before != NULL && after != NULL && memcmp(before->public_key, after->public_key, HOST_KEY_SIZE) == 0;
-    enum status status = after == NULL ? differences_forget_host(a, serial) : STATUS_OK;
-    if (!status && before != NULL && !keeps_key)
-        status = index_host(a, before, false);
+    enum status status = before != NULL && !keeps_key ? index_host(a, before, false) : STATUS_OK;
     if (!status && after != NULL && !keeps_key)
         status = index_host(a, after, true);
     if (status)
@@ -86,21 +84,29 @@ static enum status store_host(struct apply *a, const struct host_row *before, co
     if (change == NULL)
         return STATUS_NO_MEMORY;
     change->host = serial;
-    status = recount(a, before, after);
-    if (!status)
-        status = copies_follow_host(a, before, after);
-    if (!status && before != NULL && (after == NULL || after->version != before->version) && follows_problems)
-        status = problems_follow_hosts(a, &serial, 1);
-    if (!status && after == NULL)
-        status = inventory_forget_host(a, serial);
-    if (!status && after == NULL)
-        status = usual_forget_host(a, serial);
-    return status ? status : ask_for_visit(a, serial, 0);
+    return recount(a, before, after);
 }
 
 enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after)
 {
-    return store_host(a, before, after, has_rule(a, RULE_PROBLEMS));
+    TRY(store_host(a, before, after));
+    TRY(copies_follow_host(a, before, after));
+
+    const bool is_edited = before != NULL && after->version != before->version;
+    if (is_edited && has_rule(a, RULE_PROBLEMS))
+        TRY(problems_follow_hosts(a, &after->serial, 1));
+    return ask_for_visit(a, after->serial, 0);
+}
+
+enum status host_delete_rows(struct apply *a, const struct host_row *host)
+{
+    return store_host(a, host, NULL);
+}
+
+static enum status remove_host(struct apply *a, const struct host_row *host, bool is_single)
+{
+    TRY(react_to_host_deletion(a, host, is_single));
+    return ask_for_visit(a, host->serial, 0);
 }
 
 enum status remove_hosts(struct apply *a, const uint32_t *serials, uint32_t count)
@@ -109,7 +115,7 @@ enum status remove_hosts(struct apply *a, const uint32_t *serials, uint32_t coun
     for (uint32_t i = 0; i < count; i++) {
         struct host_row host;
         TRY(load_host(a, serials[i], &host));
-        TRY(are_together ? store_host(a, &host, NULL, false) : write_host(a, &host, NULL));
+        TRY(remove_host(a, &host, !are_together));
     }
     return are_together ? problems_follow_hosts(a, serials, count) : STATUS_OK;
 }
@@ -320,5 +326,5 @@ enum status apply_host_edit(struct apply *a)
         host.is_draining = edit.is_draining != 0;
     if (host.is_draining && !before.is_draining && has_rule(a, RULE_DRAINED_HOSTS))
         host.drained_ms = a->wall_ms;
-    return write_host(a, &before, edit.changes & HOST_REMOVES ? NULL : &host);
+    return edit.changes & HOST_REMOVES ? remove_host(a, &before, true) : write_host(a, &before, &host);
 }

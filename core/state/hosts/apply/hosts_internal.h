@@ -49,8 +49,9 @@ must_use enum status ask_for_census_step(struct apply *a);
 
 /* Borrows from state->host_row until the next one is loaded. NOT_FOUND. */
 must_use enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret);
-/* `before` NULL: a new host; `after` NULL: it is removed. Keeps indexes and census. */
+/* `before` NULL: a new host. Keeps indexes and census. */
 must_use enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after);
+must_use enum status host_delete_rows(struct apply *a, const struct host_row *host); /* for react_to_host_deletion */
 must_use enum status remove_hosts(struct apply *a, const uint32_t *serials, uint32_t count);
 must_use enum status survey_by(struct apply *a, int64_t stamp_ms); /* or earlier */
 bool host_lists_fit(struct bytes tags, struct bytes scopes);

@@ -24,16 +24,17 @@ static void write_label(const struct job_spec *spec, struct bytes tags, struct b
     json_object_end(&w);
 }
 
-enum status deleted_job_keep(struct apply *a, const struct job_spec *spec)
+enum status deleted_job_keep(struct apply *a, const struct job *job)
 {
+    const struct job_spec *spec = &job->spec;
     const struct row_key key = key_of(spec->serial);
     struct buffer *label = &a->state->scratch;
-    struct job_row job;
-    enum status status = apply_need(a, KEY(&jobs_table, &spec->id), &job);
+    struct job_row row;
+    enum status status = apply_need(a, KEY(&jobs_table, &spec->id), &row);
     if (status)
         return status;
     buffer_clear(label);
-    write_label(spec, document_member(job.document, "tags"), label);
+    write_label(spec, document_member(row.document, "tags"), label);
     if (label->failed)
         return apply_buffer_failed(a, label, "the name and tags of a deleted job");
     const struct resource_row kept = {

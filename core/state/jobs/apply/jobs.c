@@ -25,12 +25,6 @@
 
 /* --- the current job --- */
 
-struct job {
-    struct job_row row; /* without its document */
-    struct job_spec spec;
-    struct job_marks marks;
-};
-
 static enum status get_job_row(struct apply *a, const struct id *id, struct job_row *ret)
 {
     return apply_get(a, KEY(&jobs_table, id), ret);
@@ -320,7 +314,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     if (!status)
         status = publish_new_job(a, &put->spec, &marks);
     if (!status)
-        status = settle_counts(a, NULL, &put->spec);
+        status = restart_counts(a, NULL, &put->spec);
     if (!status)
         status = source_follow_put(a, MANAGED_JOB, put->spec.name, false);
     return status || !brings_depends(a) ? status : set_depends(a, row.serial);
@@ -478,12 +472,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
         status = copies_follow_edit(a, &job->spec, &put->spec, &job->marks, resets_mark);
     if (!status)
         status = store_new_version(a, job, &put->spec, &row);
-    if (!status && !is_notifier(put->spec.name))
-        status = trends_mark_edit(a, row.serial, row.version);
     if (!status)
-        status = settle_counts(a, &job->spec, &put->spec);
-    if (!status)
-        status = calls_follow_edit(a, &job->spec, &put->spec);
+        status = react_to_job_edit(a, &job->spec, &put->spec, true);
     if (!status)
         status = apply_policy(a, job, &put->spec);
     if (!status && job->marks.active > 0)
@@ -688,44 +678,26 @@ static enum status publish_deleted(struct apply *a, const struct job *job)
     return STATUS_OK;
 }
 
-static enum status remove_job(struct apply *a, struct job *job)
+enum status job_delete_name(struct apply *a, const struct job *job)
 {
-    const struct row_key *key = KEY(&sched_table, job->row.serial);
-    /* Runs that continue still need the document of their version. */
-    enum status status = job->marks.active > 0 ? keep_version(a, job) : STATUS_OK;
-    if (!status)
-        status = source_forget(a, MANAGED_JOB, job->spec.name);
-    if (!status)
-        status = delete_name(a, job->spec.name);
-    if (!status)
-        status = forget_rules(a, &job->spec);
-    if (!status)
-        status = trends_forget_job(a, job->row.serial, job->row.created_ms);
-    if (!status)
-        status = history_forget_job(a, job->row.serial);
-    if (!status)
-        status = preflight_forget_job(a, job->row.serial);
-    if (!status && has_rule(a, RULE_LAPSES))
-        status = apply_drop(a, KEY(&lapses_table, job->row.serial));
-    if (!status && has_rule(a, RULE_LOCKOUTS))
-        status = apply_delete_all(a, KEY(&lockouts_table, job->row.serial));
-    if (!status)
-        status = homes_forget_job(a, job->row.serial);
-    if (!status)
-        status = trials_forget_job(a, &job->spec);
-    if (!status)
-        status = publish_deleted(a, job);
-    if (!status)
-        status = apply_delete(a, KEY(&jobs_table, &job->spec.id));
-    if (!status)
-        status = apply_delete(a, key);
-    if (!status)
-        status = store_marks(a, job->row.serial, &job->marks);
-    if (status)
-        return status;
+    return delete_name(a, job->spec.name);
+}
+
+enum status job_delete_rows(struct apply *a, const struct job *job)
+{
+    TRY(publish_deleted(a, job));
+    TRY(apply_delete(a, KEY(&jobs_table, &job->spec.id)));
+    TRY(apply_delete(a, KEY(&sched_table, job->row.serial)));
+    TRY(store_marks(a, job->row.serial, &job->marks));
     a->state->work.jobs_count--;
-    return copies_follow_delete(a, &job->spec,
-                                a->own.values[COMMAND_FIELD_KEEPS_LINES - COMMAND_FIELD_OWN].data != NULL);
+    return STATUS_OK;
+}
+
+static enum status remove_job(struct apply *a, const struct job *job)
+{
+    if (job->marks.active > 0)
+        TRY(keep_version(a, job)); /* Runs that continue still need the document of their version. */
+    return react_to_job_deletion(a, job);
 }
 
 enum status delete_released_job(struct apply *a, const struct id *id)
@@ -825,7 +797,7 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     if (spec.rules.watched && !spec.enabled)
         row.disabled_reason = DISABLED_RETIRED;
     status = store_new_version(a, job, &spec, &row);
-    return status ? status : settle_counts(a, &job->spec, &spec);
+    return status ? status : react_to_job_edit(a, &job->spec, &spec, false);
 }
 
 enum status switch_watched_job(struct apply *a, const struct id *id, bool enabled)

@@ -282,31 +282,6 @@ static bool has_same_lists(const struct job_rules *x, const struct job_rules *y)
            texts_equal(x->ping_key, y->ping_key) && texts_equal(x->variables, y->variables);
 }
 
-/* Counters begin anew with what they count. */
-static enum status restart_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after)
-{
-    struct job_tally tally, old;
-    enum status status = load_tally(a, after->serial, &tally);
-    if (status)
-        return status;
-    old = tally;
-    bool is_enabled_anew = after->enabled && (before == NULL || !before->enabled);
-    if (is_enabled_anew || after->rules.max_runs != (before != NULL ? before->rules.max_runs : 0))
-        tally.runs = tally.counted_due_time_ms = 0;
-    if (is_enabled_anew)
-        tally.failures = 0;
-    if (after->rules.max_silence_ms > 0 && (is_enabled_anew || before == NULL || before->rules.max_silence_ms == 0)) {
-        tally.since_ms = a->now_ms;
-        tally.is_silent = 0;
-    }
-    if (has_rule(a, RULE_HEALTH) && before != NULL &&
-        (after->rules.max_silence_ms == 0 || after->rules.max_silence_ms > before->rules.max_silence_ms))
-        tally.is_silent = 0; /* the leader notes it again if it still is */
-    if (old.is_silent && !tally.is_silent)
-        status = health_set_silent(a, after->serial, 0);
-    return status || memcmp(&old, &tally, sizeof old) == 0 ? status : save_tally(a, after->serial, &tally);
-}
-
 static const struct job_rules no_rules;
 
 static bool have_rules(const struct apply *a, const struct job_spec *before, const struct job_spec *after)
@@ -333,58 +308,45 @@ enum status settle_edit(struct apply *a, const struct job_spec *before, const st
     return status;
 }
 
-enum status settle_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after)
+enum status restart_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
-    enum status status = before != NULL && has_rule(a, RULE_PROBLEMS) ? problems_follow_edit(a, after) : STATUS_OK;
-    if (status || !have_rules(a, before, after))
-        return status;
-    status = restart_counts(a, before, after);
-    if (!status && before != NULL && after->rules.one_round_at_a_time > before->rules.one_round_at_a_time)
-        status = round_turn_follow_edit(a, after->serial);
-    if (!status && before != NULL)
-        status = sets_follow_edit(a, before, after);
-    if (!status && has_rule(a, RULE_HOSTS) && before != NULL && job_tracks_hosts(&before->rules) &&
-        !job_tracks_hosts(&after->rules))
-        status = host_health_forget(a, after->serial);
-    /* Also when the job had disabled itself. */
-    if (!status && before != NULL && before->rules.depends_count > 0 && (!after->enabled || !before->enabled))
-        status = forget_collected(a, after->serial);
-    return status;
-}
-
-enum status forget_rules(struct apply *a, const struct job_spec *spec)
-{
-    bool ignored;
-    if (!has_rule(a, RULE_JOB_RULES))
+    if (!have_rules(a, before, after))
         return STATUS_OK;
-    enum status status = forget_strikes(a, spec->serial);
-    if (!status)
-        status = sets_follow_edit(a, spec, NULL);
-    if (!status && has_rule(a, RULE_HEALTH))
-        status = forget_health(a, spec->serial);
-    if (!status && spec->rules.deadline != 0)
-        status = deadlines_follow_edit(a, spec->serial, NULL);
-    if (!status && has_rule(a, RULE_TRENDS))
-        status = usual_forget_job(a, spec->serial);
-    if (!status && has_rule(a, RULE_HOSTS))
-        status = results_forget(a, spec->serial);
-    if (!status && has_rule(a, RULE_ROUNDS))
-        status = round_note_failure(a, spec->serial, NULL);
-    if (!status && has_rule(a, RULE_NAMES_FOLLOW))
-        status = deleted_job_keep(a, spec);
-    if (!status && has_rule(a, RULE_HEALTH))
-        status = alerts_keep_name(a, spec->serial, spec->name);
-    if (!status && has_rule(a, RULE_NAMES_FOLLOW))
-        status = spec->rules.tells != 0 ? forget_alerts(a, spec->serial) : pauses_follow_name(a, spec->name, NULL);
-    if (!status)
-        status = link_lists(a, &spec->rules, spec->serial, false);
-    if (!status && spec->rules.depends_count > 0)
-        status = remove_links(a, &parents_table, spec->serial, &ignored);
-    if (!status && spec->rules.depends_count > 1)
-        status = apply_delete_all(a, KEY(&joined_ends_table, spec->serial));
-    if (!status)
-        status = forget_backfills(a, spec->serial);
+
+    struct job_tally tally, old;
+    enum status status = load_tally(a, after->serial, &tally);
     if (status)
         return status;
-    return apply_drop(a, KEY(&tallies_table, spec->serial));
+    old = tally;
+    bool is_enabled_anew = after->enabled && (before == NULL || !before->enabled);
+    if (is_enabled_anew || after->rules.max_runs != (before != NULL ? before->rules.max_runs : 0))
+        tally.runs = tally.counted_due_time_ms = 0;
+    if (is_enabled_anew)
+        tally.failures = 0;
+    if (after->rules.max_silence_ms > 0 && (is_enabled_anew || before == NULL || before->rules.max_silence_ms == 0)) {
+        tally.since_ms = a->now_ms;
+        tally.is_silent = 0;
+    }
+    if (has_rule(a, RULE_HEALTH) && before != NULL &&
+        (after->rules.max_silence_ms == 0 || after->rules.max_silence_ms > before->rules.max_silence_ms))
+        tally.is_silent = 0; /* the leader notes it again if it still is */
+    if (old.is_silent && !tally.is_silent)
+        status = health_set_silent(a, after->serial, 0);
+    return status || memcmp(&old, &tally, sizeof old) == 0 ? status : save_tally(a, after->serial, &tally);
+}
+
+enum status collected_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
+{
+    const bool is_or_was_disabled = !after->enabled || !before->enabled; /* also if the job had disabled itself */
+    return before->rules.depends_count > 0 && is_or_was_disabled ? forget_collected(a, after->serial) : STATUS_OK;
+}
+
+enum status job_delete_links(struct apply *a, const struct job *job)
+{
+    const struct job_spec *spec = &job->spec;
+    bool ignored;
+    TRY(link_lists(a, &spec->rules, spec->serial, false));
+    if (spec->rules.depends_count > 0)
+        TRY(remove_links(a, &parents_table, spec->serial, &ignored));
+    return spec->rules.depends_count > 1 ? apply_delete_all(a, KEY(&joined_ends_table, spec->serial)) : STATUS_OK;
 }

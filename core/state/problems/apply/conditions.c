@@ -79,8 +79,9 @@ static enum status end_conditions(struct job_problems *p, const struct job_row *
     return status ? status : problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_SILENT});
 }
 
-enum status problems_follow_edit(struct apply *a, const struct job_spec *after)
+enum status problems_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
+    (void)before;
     const uint64_t serial = after->serial;
     struct job_problems p;
     struct job_row job;

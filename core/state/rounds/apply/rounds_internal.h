@@ -192,7 +192,9 @@ must_use enum status due_run_find(struct apply *a, const struct job_spec *spec, 
 /* state/retention/apply.c: makes the run `next` name another one as its predecessor. */
 must_use enum status relink_run(struct apply *a, const struct id *next, const struct id *previous);
 must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);
-must_use enum status host_health_forget(struct apply *a, uint64_t job);
+/* Deletes the health of the hosts if the job stops tracking them. */
+must_use enum status host_health_follow_edit(struct apply *a, const struct job_spec *before,
+                                             const struct job_spec *after);
 /* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
 must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
 must_use enum status hosts_find_losses(struct apply *a); /* level 4 begins: the next step gives them their problem */
@@ -225,7 +227,7 @@ must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const
 /* Of a call, which covers no work. */
 must_use enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution);
 must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
-must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *after); /* it is stored */
+must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
 /* The hosts are removed or edited. */
 must_use enum status problems_follow_hosts(struct apply *a, const uint32_t *hosts, uint32_t count);
 must_use enum status problems_forget(struct apply *a, uint64_t serial);
@@ -244,7 +246,7 @@ must_use enum status alert_send(struct apply *a, uint64_t notifier, const struct
 must_use enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end);
 must_use enum status forget_alerts(struct apply *a, uint64_t notifier);
 /* The job is being deleted: its alerts keep its last name for the event `deleted`. */
-must_use enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name);
+must_use enum status alerts_keep_name(struct apply *a, const struct job *job);
 
 /* --- state/resources/apply/pauses.c --- */
 
@@ -258,7 +260,7 @@ must_use enum status pauses_make_space(struct apply *a, struct bytes document, b
 
 /* --- state/jobs/apply/deleted.c --- */
 
-must_use enum status deleted_job_keep(struct apply *a, const struct job_spec *spec); /* it still has its row */
+must_use enum status deleted_job_keep(struct apply *a, const struct job *job); /* it still has its row */
 /* Deletes the job's marks: its last open run has ended. */
 must_use enum status deleted_job_count_runs(struct apply *a, uint64_t serial, uint32_t count);
 must_use enum status deleted_job_lose_run(struct apply *a, uint64_t serial); /* afterwards, by retention */

@@ -78,8 +78,12 @@ static enum status is_under_way(struct apply *a, const struct round *round, bool
     return or_absent(status);
 }
 
-enum status round_turn_follow_edit(struct apply *a, uint64_t serial)
+enum status round_turn_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
+    const uint64_t serial = after->serial;
+    if (after->rules.one_round_at_a_time <= before->rules.one_round_at_a_time)
+        return STATUS_OK;
+
     /* A round may have the turn from an earlier time with the option. The leader forgets the tally of a job without
      * rules, so it is published again. */
     struct job_tally tally;

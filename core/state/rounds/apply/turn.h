@@ -21,7 +21,8 @@ must_use enum status round_turn_take(struct apply *a, const struct id *round);
 must_use enum status round_turn_take_in(struct apply *a, const struct id *round, struct round_row *row);
 /* The round ends. The caller saves or deletes the row. */
 must_use enum status round_turn_release(struct apply *a, struct round_row *row);
-/* An edit has set the option: the newest round that has begun and is still open gets the turn. */
-must_use enum status round_turn_follow_edit(struct apply *a, uint64_t serial);
+/* If the edit has set the option, the newest round that has begun and is still open gets the turn. */
+must_use enum status round_turn_follow_edit(struct apply *a, const struct job_spec *before,
+                                            const struct job_spec *after);
 
 #endif

@@ -91,16 +91,18 @@ enum status trends_recount_run(struct apply *a, const struct open_run *run, cons
     return save_day(a, &day);
 }
 
-enum status trends_mark_edit(struct apply *a, uint64_t serial, uint32_t version)
+enum status trends_mark_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
+    (void)before;
+    const bool is_notifier = strncmp(after->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0;
     const uint32_t today = trend_day_of(a->wall_ms);
     struct day day;
-    if (!has_rule(a, RULE_TRENDS) || today == TRENDS_DAY_DELETED)
+    if (!has_rule(a, RULE_TRENDS) || today == TRENDS_DAY_DELETED || is_notifier)
         return STATUS_OK;
-    enum status status = load_day(a, serial, today, &day);
+    enum status status = load_day(a, after->serial, today, &day);
     if (status)
         return status;
     day.row.edit_count += day.row.edit_count < TREND_EDITS_MAX;
-    day.row.edits[day.row.edit_count - 1] = (struct trend_edit){(int64_t)sketch_clamp(a->wall_ms), version};
+    day.row.edits[day.row.edit_count - 1] = (struct trend_edit){(int64_t)sketch_clamp(a->wall_ms), after->version};
     return save_day(a, &day);
 }

@@ -27,9 +27,10 @@ static enum status delete_span(struct apply *a, uint64_t serial, struct trend_sp
 
 /* The span ends tomorrow, because a ping may come before its due time. A wrong clock can leave rows outside of it;
  * nobody reads them, and they go at their age. */
-enum status trends_forget_job(struct apply *a, uint64_t serial, int64_t created_ms)
+enum status trends_forget_job(struct apply *a, const struct job *job)
 {
-    const uint32_t oldest = trends_first_day(a), created = trend_day_of(created_ms);
+    const uint64_t serial = job->row.serial;
+    const uint32_t oldest = trends_first_day(a), created = trend_day_of(job->row.created_ms);
     const uint32_t first = created > oldest ? created : oldest, end = trend_day_of(a->wall_ms) + 2;
     const struct trend_span span = {first, end > first ? end - first : 0};
     const struct row_key *key = KEY(&deleted_trends_table, serial);
