@@ -755,3 +755,8 @@ void noop_encode(struct buffer *out)
 {
     put_header(out, COMMAND_NOOP);
 }
+
+void end_command(struct buffer *out)
+{
+    fields_end(out, fields_begin(out));
+}

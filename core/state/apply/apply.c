@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/audit/apply_internal.h"
+#include "state/idempotency/apply_internal.h"
 #include "state/level.h"
 #include "state/sources/record.h"
 

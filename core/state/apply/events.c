@@ -2,10 +2,11 @@
  * so a new leader continues where the old one stopped. */
 #include <string.h>
 
-#include "state/problems/apply/blocking.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/rows/members.h"
-#include "state/trials/trials.h"
+#include "state/trials/names.h"
 
 /* --- rows --- */
 

@@ -1,7 +1,9 @@
 /* The rows of a job that most commands need: its spec, its marks and its open runs. */
 #include "lib/base/array.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
-#include "state/health/apply/alerts.h"
 
 /* --- load --- */
 

@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/level.h"
 #include "state/nodes/settings.h"
-#include "state/restore/announce.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/restore/apply_internal.h"
 
 enum status raise_feature_level(struct apply *a, uint32_t level)
 {

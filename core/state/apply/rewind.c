@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/problems/apply/problems_internal.h"
+#include "state/restore/apply_internal.h"
 
 /* --- the clock --- */
 

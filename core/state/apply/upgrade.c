@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/retention/history.h"
-#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
-#include "state/apply/apply_internal.h"
+#include "state/audit/apply_internal.h"
 #include "state/audit/rows.h"
 
 struct newest {

@@ -2,8 +2,8 @@
 #ifndef CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
 #define CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
 
+#include "state/apply/apply_internal.h"
 #include "state/calls/rows_internal.h"
-#include "state/rounds/apply/rounds_internal.h"
 
 /* In the place of round_end_run. Changes `marks`; the caller saves it. */
 must_use enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
@@ -29,12 +29,6 @@ static inline int64_t calls_now_us(const struct apply *a)
     const int64_t most_ms = INT64_MAX / 4000;
     return (a->wall_ms > most_ms ? most_ms : a->wall_ms < -most_ms ? -most_ms : a->wall_ms) * 1000;
 }
-
-/* --- state/health/apply/health.c --- */
-
-/* The problem of the job has so many calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
-must_use enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
-                                        const struct job_result *failure);
 
 /* --- queue.c: the waiting calls of one job --- */
 

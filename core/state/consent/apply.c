@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "state/apply/apply_internal.h"
 #include "state/consent/consent.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 

@@ -3,7 +3,7 @@
 
 #include "state/deadlines/outlook.h"
 #include "state/problems/classes.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/sets/sets.h"
 
 /* --- rows --- */

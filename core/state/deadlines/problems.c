@@ -2,6 +2,7 @@
  * at risk and one for those that are missed, and two more for its calls. `first_round` is the key of the newest such
  * row in deadlines_table, `whole_ms` is its deadline, and `failed` describes it. */
 #include "state/deadlines/apply_internal.h"
+#include "state/health/apply/health_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/correction.h"
 #include "state/sets/sets.h"

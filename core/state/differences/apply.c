@@ -1,7 +1,7 @@
 /* HOST_DIFFERENCES: compares the new list of a host with its old one, and keeps the problems. */
 #include "state/copies/read.h"
 #include "state/differences/rows.h"
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/problems/apply/problems_internal.h"
 
 static_assert((int)DIFFERENCE_TEXT_SIZE == PROBLEM_VALUES_SIZE && (int)DIFFERENCE_TEXT_SIZE == PROBLEM_REMEDY_SIZE &&

@@ -70,11 +70,6 @@ void take_item(struct reader *r, void *ret, size_t size, const struct member_fie
     r->failed |= fields.failed;
 }
 
-void end_command(struct buffer *out)
-{
-    fields_end(out, fields_begin(out));
-}
-
 void host_join_encode(const struct host_join *items, uint32_t count, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_JOIN);

@@ -46,7 +46,6 @@ struct packed_range take_packed_range(struct reader *r);
 /* The bodies of the commands: each item is a blob. Damage fails the reader. */
 void put_item(struct buffer *out, const void *item, const struct member_field *table, size_t count);
 void take_item(struct reader *r, void *ret, size_t size, const struct member_field *table, size_t count);
-void end_command(struct buffer *out); /* after put_tagged_header and the body */
 void take_host_join(struct reader *r, struct host_join *ret);
 void take_host_presence(struct reader *r, struct host_presence *ret);
 void take_host_edit(struct reader *r, struct host_edit *ret);

@@ -3,7 +3,7 @@
  * the same entry; an index by time limits the work. */
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/idempotency/apply_internal.h"
 
 /* --- number of keys per principal --- */
 

@@ -28,4 +28,7 @@ must_use enum status replacement_inherit(struct apply *a, struct node_row *annou
 must_use enum status replacement_forget_heir(struct apply *a, const char *node);
 must_use enum status replacement_is_awaited(struct apply *a, const char *node, bool *ret);
 
+/* Records that a node of that name was removed, or deletes that record. */
+must_use enum status note_removed(struct apply *a, const char *name, bool is_removed);
+
 #endif

@@ -3,8 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
-#include "state/health/apply/alerts.h"
+#include "state/health/apply/health_internal.h"
 #include "state/preflight/preflight.h"
 
 static enum status tell(struct apply *a, uint64_t job, uint64_t notifier, const struct early_warning *warning)

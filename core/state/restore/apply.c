@@ -3,13 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/level.h"
-#include "state/restore/announce.h"
-#include "state/restore/kept.h"
-#include "state/rounds/apply/rounds_internal.h"
-#include "state/problems/system.h"
 #include "lib/base/clock.h"
-#include "state/trials/trials.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/idempotency/apply_internal.h"
+#include "state/level.h"
+#include "state/problems/system.h"
+#include "state/restore/apply_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
+#include "state/trials/names.h"
 
 static enum status end_run(struct apply *a, const struct row_key *key)
 {

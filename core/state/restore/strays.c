@@ -1,11 +1,13 @@
 #include "state/restore/strays.h"
 
 #include "lib/base/messages/cause.h"
-#include "state/restore/kept.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
 #include "state/retention/history.h"
-#include "state/rows/fields.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/sets/sets.h"
 
 void strays_command_encode(const struct stray *items, uint32_t count, struct buffer *out)

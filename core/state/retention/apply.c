@@ -2,13 +2,18 @@
  * limited steps. walks.c has the other tables. */
 #include <string.h>
 
+#include "state/audit/apply_internal.h"
 #include "state/calls/apply_internal.h"
 #include "state/deadlines/apply_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/idempotency/apply_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/problems.h"
+#include "state/resources/team.h"
 #include "state/retention/apply_internal.h"
 #include "state/retention/excess.h"
 #include "state/retention/history.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 
@@ -184,12 +189,6 @@ uint32_t sweep_kept_per_job(const struct apply *a)
 {
     struct bytes count = a->own.values[COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN];
     return count.size == 4 ? load_le32(count.data) : 0;
-}
-
-uint64_t sweep_trends_max_bytes(const struct apply *a)
-{
-    const struct bytes limit = a->own.values[COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN];
-    return limit.size == 8 ? load_le64(limit.data) : UINT64_MAX;
 }
 
 /* Whether its round keeps the run: it is open, has the newest failure of a job, or a problem names it. Without `kept`,

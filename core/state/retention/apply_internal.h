@@ -18,11 +18,13 @@ must_use enum status history_forget_job(struct apply *a, uint64_t serial);
 
 /* --- for the entry SWEEP --- */
 
-uint32_t sweep_kept_per_job(const struct apply *a);     /* storage.executions_kept */
-uint64_t sweep_trends_max_bytes(const struct apply *a); /* storage.trends_max_bytes */
+uint32_t sweep_kept_per_job(const struct apply *a); /* storage.executions_kept */
 /* Whether the run began before the age limit, and is deleted. A zero id: it is not. */
 must_use enum status sweep_has_deleted(struct apply *a, const struct sweep *sweep, const struct id *run, bool *ret);
 /* Level 4: one step through each table of walks.c. */
 must_use enum status sweep_walks(struct apply *a, const struct sweep *sweep, bool *ret_more);
+
+/* Makes the run `next` name another one as its predecessor. */
+must_use enum status relink_run(struct apply *a, const struct id *next, const struct id *previous);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "state/rounds/rows.h"
 #include "state/rows/record_internal.h"
 
 #define X(symbol, text) text,
@@ -229,4 +230,9 @@ enum status row_close(const struct reader *r, const char *what, struct error *er
         return STATUS_OK;
     return error_set(err, STATUS_CORRUPT, "a row of %s is damaged, or another version of Chronos wrote it: %s", what,
                      r->failed ? "it is too short or holds an impossible value" : "there are bytes after its end");
+}
+
+bool run_is_old(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_BACKFILL || (run->extras.round_flags & ROUND_IS_OLD) != 0;
 }

@@ -51,11 +51,6 @@ const struct id *run_round(const struct open_run *run)
     return id_is_zero(&run->extras.round) ? &run->execution : &run->extras.round;
 }
 
-bool run_is_old(const struct open_run *run)
-{
-    return run->trigger == TRIGGER_BACKFILL || (run->extras.round_flags & ROUND_IS_OLD) != 0;
-}
-
 bool run_keeps_turn(const struct open_run *run)
 {
     return (run->extras.round_flags & (RUN_QUEUES | ROUND_OF_SET)) != 0 || run_delays_due_times(run);

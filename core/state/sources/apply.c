@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "state/apply/apply_internal.h"
+#include "state/audit/apply_internal.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/sources/record.h"

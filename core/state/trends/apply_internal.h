@@ -23,6 +23,7 @@ must_use enum status trends_mark_edit(struct apply *a, const struct job_spec *be
 
 /* --- sweep.c --- */
 
+uint64_t sweep_trends_max_bytes(const struct apply *a); /* storage.trends_max_bytes */
 /* The job is deleted. Leaves the work to SWEEP, unless the job is young. */
 must_use enum status trends_forget_job(struct apply *a, const struct job *job);
 /* One step of SWEEP: looks at about SWEEP_DELETE_MAX rows. *ret_more: it has not finished. */

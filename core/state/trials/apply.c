@@ -3,9 +3,10 @@
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
-#include "state/apply/apply_internal.h"
 #include "state/hosts/match.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/policy/policy.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/sets/sets.h"
 #include "state/trials/trials.h"
 

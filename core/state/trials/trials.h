@@ -29,8 +29,4 @@ must_use enum status trials_follow_edit(struct apply *a, uint64_t serial);
 /* After a job was deleted; its spec may borrow from an outdated row. */
 must_use enum status trials_forget_job(struct apply *a, const struct job *job);
 
-/* The parts of JOB_PUT and TRIGGER that a trial uses. Both may refuse the entry. */
-must_use enum status add_new_job(struct apply *a, struct job_put *put);
-must_use enum status trigger_job(struct apply *a, const struct trigger_run *command);
-
 #endif

@@ -14,14 +14,4 @@ struct lockout {
     int64_t is_stuck; /* 1: it has passed the limits */
 };
 
-/* --- state/problems/apply/lockouts.c. No problems of the job may be loaded --- */
-
-struct apply;
-/* `follows_work`: the host's previous result was a success of the command. */
-must_use enum status lockout_count_decline(struct apply *a, uint64_t job, uint32_t host, int64_t due_ms,
-                                           bool follows_work);
-must_use enum status lockout_end(struct apply *a, uint64_t job, uint32_t host);
-/* Ends those of hosts that have left the job. `job` 0: any job. */
-must_use enum status lockouts_follow_hosts(struct apply *a, uint64_t job);
-
 #endif

@@ -1,5 +1,6 @@
 /* CALLS: a client adds, moves, deletes, repeats or drops calls. */
 #include "state/calls/apply_internal.h"
+#include "state/problems/apply/problems_internal.h"
 
 static int64_t due_at(const struct apply *a, int64_t at_ms)
 {

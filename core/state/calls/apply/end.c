@@ -1,7 +1,11 @@
 /* What the end of a run means for its call. */
 #include "state/calls/apply_internal.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/jobs/selection.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
-#include "state/rounds/apply/pipelines.h"
 
 /* What skips one call, such as a missing host, would skip the others, too. So they all wait, and keep their order. */
 enum { SKIPPED_WAIT_MS = 10000 };

@@ -1,6 +1,8 @@
 /* CALLS_TAKE: due calls become runs. Groups take turns. */
 #include "state/calls/apply_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/rounds/rows.h"
+#include "state/runs/apply/runs_internal.h"
 
 enum {
     DUE_TIME_SIZE = ID_SIZE + 2,

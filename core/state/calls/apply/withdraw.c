@@ -1,5 +1,7 @@
 /* A delete, and a newer call with the same key, end the retries of a call. An attempt that is under way goes on. */
 #include "state/calls/apply_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 static bool is_under_way(const struct open_run *run)
 {

@@ -1,5 +1,9 @@
 /* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
 #include "state/copies/apply/copies_internal.h"
+#include "state/copies/keys_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/restore/rows.h"
 #include "state/results/ledger.h"
 

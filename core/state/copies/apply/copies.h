@@ -4,7 +4,6 @@
 #define CHRONOS_STATE_COPIES_APPLY_COPIES_H
 
 #include "state/apply/apply_internal.h"
-#include "state/copies/keys_internal.h"
 
 enum decider {
     DECIDER_CLUSTER, /* assign the host run; no copy on this host will ever have that due time */
@@ -33,14 +32,5 @@ must_use enum status copies_follow_delete(struct apply *a, const struct job *job
 must_use enum status copies_follow_host(struct apply *a, const struct host_row *before, const struct host_row *after);
 /* A part of the step of the census. It loads hosts, and may delete a job with its runs. */
 must_use enum status copies_step(struct apply *a, int64_t budget);
-
-/* jobs.c: as a JOB_PUT that changes only the time zone. */
-must_use enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone);
-/* jobs.c: as JOB_PUT without its checks, and as JOB_ENABLE. They leave the result of the entry as it is. `put` must
- * borrow from no buffer of the state. */
-must_use enum status put_watched_job(struct apply *a, struct job_put *put);
-must_use enum status switch_watched_job(struct apply *a, const struct id *id, bool enabled);
-/* jobs.c: as JOB_DELETE. A job on which others depend stays. */
-must_use enum status delete_released_job(struct apply *a, const struct id *id);
 
 #endif

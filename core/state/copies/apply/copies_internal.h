@@ -3,8 +3,8 @@
 #ifndef CHRONOS_STATE_COPIES_APPLY_COPIES_INTERNAL_H
 #define CHRONOS_STATE_COPIES_APPLY_COPIES_INTERNAL_H
 
-#include "state/copies/apply/copies.h"
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/apply/apply_internal.h"
+#include "state/copies/rows.h"
 
 /* The copies of one job between copies_open and copies_close. Only one job is open at a time. */
 struct job_of_copies {
@@ -75,15 +75,6 @@ bool once_has_ended(const struct job_of_copies *j);
 
 must_use enum status tombstones_follow_host(struct apply *a, const struct host_row *before,
                                             const struct host_row *after);
-
-/* --- state/watched/apply --- */
-
-/* copies_settle for a watched job: it is retired with its last line, and enabled again with the next. */
-must_use enum status watched_settle(struct job_of_copies *j);
-/* Enters a new watched job into the index, or removes a deleted one. */
-must_use enum status watched_index(struct job_of_copies *j, const struct job_spec *spec, bool adds);
-/* A part of a step: gives the settings of an edited job to the others with its user and command. */
-must_use enum status watched_spread_edit(struct apply *a, const struct row_key *edit, int64_t *budget);
 
 /* --- walks.c --- */
 

@@ -1,7 +1,10 @@
 /* Which host has a copy of a job, and so who decides a due time there. */
 #include <stdio.h>
 
+#include "state/copies/apply/copies.h"
 #include "state/copies/apply/copies_internal.h"
+#include "state/copies/read.h"
+#include "state/hosts/match.h"
 
 void copy_enter(struct job_of_copies *j, struct copy_row *copy, enum copy_stage stage)
 {

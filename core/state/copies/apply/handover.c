@@ -1,6 +1,12 @@
 /* What an edit or the deletion of a job does with its copies, and when the next decider may begin. */
+#include "state/copies/apply/copies.h"
 #include "state/copies/apply/copies_internal.h"
-#include "state/runs/apply/unstarted.h"
+#include "state/copies/keys_internal.h"
+#include "state/hosts/match.h"
+#include "state/hosts/read.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/runs/apply/runs_internal.h"
+#include "state/watched/apply/watched_internal.h"
 
 /* --- the indexes of jobs --- */
 

@@ -1,6 +1,7 @@
 /* Reads and writes the rows of copies, with their indexes and counts. */
 #include "state/copies/apply/copies_internal.h"
-#include "state/results/rows_internal.h"
+#include "state/copies/read.h"
+#include "state/hosts/apply/hosts_internal.h"
 
 static enum status load_job(struct job_of_copies *j)
 {

@@ -1,5 +1,6 @@
 /* The keys of removed and replaced hosts: their agents learn of it however long they were away. */
 #include "state/copies/apply/copies_internal.h"
+#include "state/copies/read.h"
 
 static enum status remove_tombstone(struct apply *a, struct copy_census *census, const uint8_t key[HOST_KEY_SIZE])
 {

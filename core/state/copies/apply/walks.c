@@ -1,5 +1,10 @@
 /* Compares the copies of a changed job or host with the present state, in steps. */
+#include "state/copies/apply/copies.h"
 #include "state/copies/apply/copies_internal.h"
+#include "state/copies/keys_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
+#include "state/watched/apply/watched_internal.h"
 
 enum { COST_LOOK = 2, COST_OPEN = 6 };
 

@@ -1,14 +1,15 @@
 /* Keeps the table `alerts`: what each notifier is sending, has delivered, and owes. */
-#include "state/health/apply/alerts.h"
+#include "state/health/apply/health_internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "state/health/apply/old_health.h"
+#include "state/health/apply/senders.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/preflight/preflight.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
-#include "state/health/apply/senders.h"
 
 /* --- rows --- */
 

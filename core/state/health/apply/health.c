@@ -1,8 +1,9 @@
 /* What all feature levels share: the row of `health`, and the newest result in the marks of a job. */
-#include "state/health/apply/old_health.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
-#include "state/health/apply/alerts.h"
-#include "state/trials/trials.h"
+#include "state/trials/names.h"
 
 enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret)
 {

@@ -4,20 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/json.h"
-#include "state/health/apply/alerts.h"
+#include "state/health/apply/health_internal.h"
+#include "state/health/subscriptions.h"
+#include "state/hosts/rollout.h"
 #include "state/jobs/selection.h"
 #include "state/preflight/changes.h"
 #include "state/problems/system.h"
-#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/param_filter.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
-#include "lib/base/cleanup.h"
-#include "state/health/subscriptions.h"
-#include "state/hosts/rollout.h"
 
 enum { EXPLAINED_BYTES_MAX = 8192 };
 

@@ -1,8 +1,11 @@
-#include "state/health/apply/old_health.h"
+#include "state/health/apply/health_internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 
 /* --- rows --- */

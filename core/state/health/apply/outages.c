@@ -1,8 +1,6 @@
 /* OUTAGE: adds a row to `outages`, and deletes the oldest one beyond the limit. */
-#include "state/health/outages.h"
-
 #include "state/apply/apply_internal.h"
-#include "state/rows/fields.h"
+#include "state/health/outages.h"
 
 enum status apply_outage(struct apply *a)
 {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/health/senders.h"
 #include "state/nodes/match.h"
 #include "state/rounds/apply/owing_nodes.h"
 

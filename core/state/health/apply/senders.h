@@ -3,7 +3,6 @@
 #define CHRONOS_STATE_HEALTH_APPLY_SENDERS_H
 
 #include "state/apply/apply_internal.h"
-#include "state/health/senders.h"
 
 /* A test of one node (`notifier test --all-nodes`). It has one attempt. */
 static inline bool message_tests_node(const struct open_run *run)

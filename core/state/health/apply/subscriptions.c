@@ -1,9 +1,7 @@
 /* Keeps the table `subscriptions`, and adds the events that only its notifiers get. */
-#include "state/health/subscriptions.h"
-
 #include "lib/base/cleanup.h"
-#include "state/health/apply/alerts.h"
-#include "state/rows/members.h"
+#include "state/health/apply/health_internal.h"
+#include "state/health/subscriptions.h"
 
 enum { REPORT_SPACING_MS = 30 * 1000 }; /* a second request within this time is a duplicate */
 

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
+#include "state/homes/failover.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/rows.h"
+#include "state/runs/apply/runs_internal.h"
 
 static bool is_due_time(const struct open_run *run)
 {

@@ -3,7 +3,6 @@
 #define CHRONOS_STATE_HOMES_APPLY_HOMES_INTERNAL_H
 
 #include "state/apply/apply_internal.h"
-#include "state/homes/failover.h"
 #include "state/homes/homes.h"
 
 /* homes.c */

@@ -3,8 +3,10 @@
 
 #include "lib/base/cleanup.h"
 #include "state/homes/apply/homes_internal.h"
+#include "state/homes/failover.h"
 #include "state/nodes/match.h"
 #include "state/rows/members.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/trials/names.h"
 
 static enum status add_if_selected(struct apply *a, const struct job_spec *spec, const struct node_row *node,

@@ -2,7 +2,8 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "state/homes/apply/homes_internal.h"
+#include "state/apply/apply_internal.h"
+#include "state/homes/homes.h"
 #include "state/rows/members.h"
 
 /* It drops the nodes that have left, so the row stays small. */

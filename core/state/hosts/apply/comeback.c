@@ -5,6 +5,7 @@
  * would wait for that host. */
 #include "lib/base/process/boot.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 
 bool host_run_awaits_journal(const struct host_run *run)
 {

@@ -1,6 +1,8 @@
 /* What becomes of a host run, by the present state of its host, its rollout and its timer. */
 #include <stdio.h>
 
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/problems/counting.h"
 #include "state/restore/rows.h"

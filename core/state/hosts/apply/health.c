@@ -1,9 +1,14 @@
 /* The newest result of a job with `all`, or of an autonomous one, on each of its hosts. The job's health follows from
  * these rows. Work with other values than the defaults keeps only the rows that it needs. */
-#include "state/problems/apply/problems_internal.h"
-#include "state/results/apply/results_internal.h"
 #include "lib/base/time_order.h"
-#include "state/watched/lockouts.h"
+#include "state/copies/read.h"
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/hosts/match.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
+#include "state/results/apply/results_internal.h"
 
 enum status host_health_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {

@@ -1,12 +1,11 @@
 /* HOST_JOIN, HOST_PRESENCE, HOST_EDIT: the rows of hosts. */
-#include "state/hosts/apply/hosts_internal.h"
-
 #include "lib/base/json.h"
+#include "state/audit/apply_internal.h"
 #include "state/copies/apply/copies.h"
-#include "state/differences/rows.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/local.h"
-#include "state/inventory/apply_internal.h"
-#include "state/unusual/apply_internal.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {

@@ -5,10 +5,10 @@
 #ifndef CHRONOS_STATE_HOSTS_APPLY_HOSTS_INTERNAL_H
 #define CHRONOS_STATE_HOSTS_APPLY_HOSTS_INTERNAL_H
 
+#include "state/apply/apply_internal.h"
 #include "state/hosts/keys_internal.h"
-#include "state/hosts/match.h"
-#include "state/rounds/apply/rounds_internal.h"
-#include "state/rows/members.h"
+
+struct host_troubles;
 
 /* Work is counted in reads of a host; a change of a host run costs COST_CHANGE. */
 enum { COST_CHANGE = 16, STEP_BUDGET = HOST_BATCH_MAX * COST_CHANGE };
@@ -59,6 +59,9 @@ bool host_lists_fit(struct bytes tags, struct bytes scopes);
 /* --- survey.c --- */
 
 must_use enum status survey_hosts(struct apply *a);
+/* Adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
+must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
+must_use enum status hosts_find_losses(struct apply *a); /* level 4 begins: the next step gives them their problem */
 
 /* --- rollout.c --- */
 
@@ -153,6 +156,29 @@ must_use enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret); 
 must_use enum status rollout_create_again(struct apply *a, const struct job_spec *spec, struct open_run *run,
                                           const struct rollout_row *before);
 must_use enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const struct open_run *run);
+static inline bool rollout_has_begun(const struct open_run *run)
+{
+    return run->extras.on_hosts != 0 && (run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING);
+}
+/* For a new run, before its row is written. */
+must_use enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force);
+/* In the place of an assignment; writes the run, and never ends it. */
+must_use enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new);
+/* No further host starts; with `cancels` the running ones are cancelled. Steps do the work and end the run. */
+must_use enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels);
+/* After an edit of `concurrency` or `max_concurrent`: the open runs of the job follow it on their hosts. */
+must_use enum status rollouts_follow_concurrency(struct apply *a, const struct job_spec *spec);
+must_use enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason);
+must_use enum status hosts_restore(struct apply *a); /* before the runs end */
+/* The host of a run on one host, as a list of nodes. It stays as it is for any other run. */
+must_use enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE]);
+/* The stamp up to which all hosts of the job have done their work: when its oldest open round began, or now. */
+must_use enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms);
+/* Of rollout_halt, for a run that has ended. NOT_FOUND: none of its host runs is unknown. */
+must_use enum status rollout_cancel_unknown(struct apply *a, const struct id *execution);
+/* The old cluster may have started each open run on hosts. So a restore keeps such a run open until its hosts have
+ * reported, and the run starts nothing. *ret false: the restore must end the run. */
+must_use enum status rollout_outlive_restore(struct apply *a, const struct id *execution, bool *ret);
 
 /* --- unstarted.c --- */
 
@@ -206,6 +232,10 @@ must_use enum status owing_hosts_tidy(struct apply *a, uint64_t job); /* after a
 must_use enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret);
 /* Skipped, and not by plan. */
 bool host_run_is_missed(const struct apply *a, const struct host_run *run, const struct host_row *host);
+must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);
+/* Deletes the health of the hosts if the job stops tracking them. */
+must_use enum status host_health_follow_edit(struct apply *a, const struct job_spec *before,
+                                             const struct job_spec *after);
 
 /* --- groups.c --- */
 
@@ -234,5 +264,23 @@ must_use enum status rollout_pack(struct rollout *r);
 /* A packed host run gets this end, or leaves its range if it is not `is_packed`. */
 must_use enum status rollout_repack(struct rollout *r, const struct host_run *run);
 must_use enum status rollout_delete(struct rollout *r); /* a part of its rows; do not close it afterwards */
+/* Retention deletes the run. */
+must_use enum status rollout_expire(struct apply *a, const struct id *execution);
+
+/* --- setup.c --- */
+
+must_use enum status forget_node_addresses(struct apply *a, struct bytes node);
+
+/* --- reopen.c --- */
+
+/* Before a restore ends a run that waits for a node: an edit may have moved it to hosts. */
+must_use enum status rollout_await_move(struct apply *a, const struct open_run *run);
+/* Opens an ended run for an attempt that a host reports late. `plan` is for a rollout that has none. NOT_FOUND. */
+must_use enum status rollout_reopen(struct apply *a, const struct id *execution, const struct job_spec *plan,
+                                    struct job_marks *marks);
+/* A run on one host becomes a run on all hosts that report it. */
+must_use enum status rollout_widen(struct rollout *r);
+/* Opens the ended round of a watched job again. The caller gives it an open host run. NOT_FOUND. */
+must_use enum status rollout_reopen_line(struct rollout *r);
 
 #endif

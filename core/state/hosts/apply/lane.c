@@ -1,6 +1,6 @@
 /* Counts the runs of one job on one host for state/policy/policy.h. Each open host run has one entry in its lane. */
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/rounds/apply/waits.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 struct lane_count {
     const struct rollout *r;

@@ -3,10 +3,11 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/classes.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
-#include "state/runs/apply/unstarted.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/warning.h"
 
 enum { REPORTS_ARRIVE_MS = 3000 };

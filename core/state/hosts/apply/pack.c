@@ -1,4 +1,5 @@
 /* Old rounds shrink to ranges of hosts and a few outputs, and go with their run. All in steps. */
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
 static enum status ask_for_packing(struct rollout *r, const struct id *execution)

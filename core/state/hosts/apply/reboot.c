@@ -1,6 +1,7 @@
 /* `rollout.reboots`: a host run stays open, and keeps its place, until its host is back with a new boot id. */
 #include <stdio.h>
 
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
 /* A shutdown sends these to all processes at once, so the command can end before its supervisor notices. A shell

@@ -1,8 +1,8 @@
 /* A report after a restore or a reconnect can show that a run still goes on, or that it has other hosts than the
  * snapshot says. */
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/restore/kept.h"
 #include "state/rounds/values.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* The run gets an ended rollout without a host, like one that has waited for hosts in vain. */
 enum status rollout_await_move(struct apply *a, const struct open_run *run)

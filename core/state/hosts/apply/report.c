@@ -2,7 +2,8 @@
 #include <chronos/executor.h>
 
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/unusual/apply_internal.h"
 
 enum { RELEASED_DELAY_MS = 1000, ASSIGNMENTS_MAX = 2 * ATTEMPTS_MAX };

@@ -2,12 +2,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/hosts/match.h"
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
-#include "state/problems/apply/repaired_hosts.h"
-#include "state/restore/kept.h"
 #include "state/results/apply/results_internal.h"
-#include "state/runs/apply/unstarted.h"
+#include "state/runs/apply/runs_internal.h"
 
 static int64_t count_unanswered(const struct rollout_row *row)
 {

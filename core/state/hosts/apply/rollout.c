@@ -1,4 +1,5 @@
 /* The head of a rollout: which hosts may start, and when the next step has work. */
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
 int64_t rollout_open_count(const struct rollout_row *row)

@@ -2,12 +2,12 @@
 #include <stdio.h>
 
 #include "lib/base/clock.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/jobs/selection.h"
-#include "state/restore/kept.h"
-#include "state/results/apply/results_internal.h"
-#include "state/rounds/apply/correction.h"
-#include "state/rounds/values.h"
-#include "state/runs/apply/unstarted.h"
+#include "state/results/report.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* A replay may run an older version, and the agent gets the timeout of that. */
 static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)

@@ -1,8 +1,11 @@
 /* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
+#include "state/copies/read.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/hosts/missing.h"
+#include "state/notices/notices.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
-#include "state/notices/notices.h"
 
 static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
 {

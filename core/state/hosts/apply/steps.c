@@ -1,5 +1,6 @@
 /* HOST_STEP and ROLLOUT_CONTROL. */
 #include "state/copies/apply/copies.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/inventory/apply_internal.h"
 #include "state/results/apply/results_internal.h"
 

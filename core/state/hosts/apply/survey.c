@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { LOSSES_MAX = 20 }; /* further hosts join the newest one */

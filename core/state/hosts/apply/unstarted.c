@@ -1,6 +1,7 @@
 /* A rollout that has started nothing: when it counts as such, its removal, and how long it waits for an absent host. */
 #include "state/copies/read.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 
 /* Of a run on one host. A pending run has only the host of its plan. NOT_FOUND: that host has had no copy. */
 static enum status find_copy(struct rollout *r, struct copy_row *ret)

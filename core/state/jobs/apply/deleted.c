@@ -1,7 +1,7 @@
 /* The name and tags of a deleted job stay for as long as it has runs, so that they remain in their scope. Feature
  * level 3. The `version` of the row counts the job's rows of `executions` once it has no marks. */
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/jobs/selection.h"
-#include "state/rounds/apply/rounds_internal.h"
 
 static struct row_key key_of(uint64_t serial)
 {

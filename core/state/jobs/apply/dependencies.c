@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "lib/base/map.h"
-#include "state/health/apply/alerts.h"
-#include "state/rounds/apply/offers.h"
-#include "state/rounds/apply/waits.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/offers.h"
 #include "state/rows/members.h"
 
 enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret)

@@ -1,5 +1,6 @@
 /* `after_last`: decides when a job that has had its last run is deleted. The leader deletes it (event LAST). */
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 
 /* A success from before the last due time, such as a trial, does not count if that due time got no run. */
 static bool has_succeeded(const struct job_marks *marks, enum disabled_reason reason)

@@ -3,13 +3,12 @@
 #include <string.h>
 
 #include "state/deadlines/apply_internal.h"
-#include "state/hosts/match.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/turn.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/rows/members.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/recall.h"
-#include "state/sets/apply/sets_internal.h"
-#include "state/unusual/apply_internal.h"
 
 /* --- tallies --- */
 

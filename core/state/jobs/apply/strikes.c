@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rows/members.h"
+#include "state/runs/apply/runs_internal.h"
 
 #define STRIKE_WINDOW_MS (INT64_C(3600000) * STRIKE_HOURS)
 

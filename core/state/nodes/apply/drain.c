@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/nodes/replacement.h"
 
 static enum status load(struct apply *a, uint8_t ret[META_DRAINING_SIZE])
 {

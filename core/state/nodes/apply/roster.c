@@ -1,9 +1,7 @@
 /* ROSTER replaces the whole document. Its version makes sure that two nodes never spend the same use of a token. */
-#include "state/nodes/roster.h"
-
-#include "state/apply/apply_internal.h"
 #include "state/homes/apply/homes_internal.h"
 #include "state/nodes/replacement.h"
+#include "state/nodes/roster.h"
 
 enum status apply_roster(struct apply *a)
 {

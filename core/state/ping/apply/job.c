@@ -2,7 +2,8 @@
  * `ping.every`. */
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/ping/apply/ping_internal.h"
 #include "state/rows/members.h"
 
 static enum status is_linked(struct apply *a, const char *text, bool *ret)

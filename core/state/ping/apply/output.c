@@ -1,5 +1,5 @@
 /* The output of a run that reports by ping: the first and the last PING_OUTPUT_MAX bytes of all bodies. */
-#include "state/apply/apply_internal.h"
+#include "state/ping/apply/ping_internal.h"
 
 static void append(struct ping_text *text, struct run_extras *extras, struct bytes more)
 {

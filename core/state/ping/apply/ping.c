@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
-#include "state/apply/apply_internal.h"
 #include "state/deadlines/apply_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/ping/apply/ping_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* A client that got no answer sends its ping again. */
 enum { PING_REPEAT_MS = 10000 };

@@ -1,13 +1,13 @@
-#include "state/problems/apply/blocking.h"
+#include "state/problems/apply/problems_internal.h"
 
 #include <stdio.h>
 
 #include "lib/base/clock.h"
 #include "state/hosts/read.h"
-#include "state/problems/apply/problems_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/retention/history.h"
 #include "state/rounds/values.h"
-#include "state/runs/apply/gate.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/typical.h"
 
 enum {

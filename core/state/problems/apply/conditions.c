@@ -1,7 +1,7 @@
 /* Conditions of a job that last: held, silent, and disabled by itself. */
 #include <stdio.h>
 
-#include "state/health/apply/old_health.h"
+#include "state/health/apply/health_internal.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles, int64_t since_ms,

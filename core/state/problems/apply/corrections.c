@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/correction.h"
 
 static void cut_error(char text[ERROR_TEXT_SIZE], const char *whole)

@@ -1,8 +1,11 @@
 /* Keeps work apart by the values that its runs really had, also after an edit has changed a default. */
-#include "lib/base/cleanup.h"
-#include "state/problems/apply/problems_internal.h"
-
 #include <string.h>
+
+#include "lib/base/cleanup.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/problems/identity.h"
+#include "state/rounds/values.h"
 
 /* NOT_FOUND: the run is open or deleted. */
 static enum status copy_params(struct apply *a, const struct id *execution, struct buffer *out)

@@ -3,9 +3,11 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/identity.h"
 #include "state/problems/system.h"
-#include "state/rows/fields.h"
+#include "state/runs/apply/runs_internal.h"
 
 static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem *cause)
 {

@@ -1,12 +1,14 @@
-#include "state/problems/apply/dropped.h"
-
-#include "lib/base/codec.h"
 #include "state/problems/apply/problems_internal.h"
-#include "state/retention/history.h"
-#include "state/runs/ended.h"
-#include "state/jobs/selection.h"
 
 #include <string.h>
+
+#include "lib/base/codec.h"
+#include "state/jobs/selection.h"
+#include "state/problems/classes.h"
+#include "state/retention/history.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
+#include "state/runs/ended.h"
 
 static enum status add_backfill(struct job_problems *p, struct problem *problem, const struct backfill_row *row)
 {

@@ -3,7 +3,8 @@
 #include <stdio.h>
 
 #include "state/copies/read.h"
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/keys_internal.h"
+#include "state/hosts/match.h"
 #include "state/problems/apply/problems_internal.h"
 
 static enum status fails_only_untried(struct apply *a, uint64_t serial, const struct id *job, bool *ret)

@@ -1,8 +1,9 @@
 /* A host leaves the problems of single times if it is removed, no longer matches, or reports a success late. Only the
  * runs of each time know which hosts lack it. */
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
 
 enum { READS_MAX = 100000 }; /* in one entry; further times stay until a retry or a dismissal */
 

@@ -1,5 +1,6 @@
 #include "state/problems/apply/late_nodes.h"
 
+#include "state/health/apply/health_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
 
 enum status late_nodes_hand_over(struct job_problems *p, const struct work *work, const struct job_marks *marks,

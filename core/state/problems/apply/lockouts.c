@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "state/hosts/apply/owing_hosts.h"
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/problems/apply/problems_internal.h"

@@ -1,6 +1,7 @@
 /* A run on some hosts can have a problem of its own (problems_add), which has no rows of hosts. Its runs say which
  * hosts lacked the work, and the rows of the job's hosts say whether they have succeeded since. */
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { READS_MAX = 100000 }; /* in one entry; further problems stay until the next result of their job */

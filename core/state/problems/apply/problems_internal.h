@@ -5,11 +5,13 @@
 #ifndef CHRONOS_STATE_PROBLEMS_APPLY_PROBLEMS_INTERNAL_H
 #define CHRONOS_STATE_PROBLEMS_APPLY_PROBLEMS_INTERNAL_H
 
-#include "state/problems/classes.h"
+#include "state/apply/apply_internal.h"
 #include "state/problems/problems.h"
-#include "state/results/ledger.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/problems/identity.h"
+
+struct backlog_result;
+struct job_result;
+struct rollout;
+struct step;
 
 /* --- store.c --- */
 
@@ -59,6 +61,7 @@ must_use enum status forget_failures(struct apply *a, uint64_t serial, struct jo
 
 /* Changes how many problems need the round, which retention then spares. */
 must_use enum status problem_count_round(struct apply *a, const struct id *round, int step);
+must_use enum status problems_forget(struct apply *a, uint64_t serial); /* needs feature level 4 */
 
 /* --- tell.c --- */
 
@@ -71,6 +74,10 @@ must_use enum status add_problem_event(struct apply *a, const struct event_row *
 /* The troubles of the problem that open no alert. A restore makes most jobs miss a time, and a person has asked for it.
  */
 int64_t problem_untold(const struct problem *problem);
+/* Level 4. Adds the event for the newest problem with this trouble. `notifier` 0: for all. */
+must_use enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier);
+/* The same for growth that was no news when it came. STALE: there is none. */
+must_use enum status problems_remind(struct apply *a, uint64_t serial);
 
 /* --- work.c --- */
 
@@ -216,6 +223,8 @@ must_use enum status problems_follow_close(struct job_problems *p);
 /* problem_settle after a time has left, which may strand steps, too. `stopped` is its round, if no step follows there;
  * otherwise NULL. */
 must_use enum status problem_settle_times(struct job_problems *p, struct problem *problem, const struct id *stopped);
+/* The round has ended, and has `has_closed_problem`. */
+must_use enum status problems_follow_round(struct apply *a, const struct id *round);
 
 /* --- results.c --- */
 
@@ -224,6 +233,31 @@ struct gap gap_of_range(const struct decided_range *range);
 must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
 /* A host has reported late, and its run has still failed. */
 must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values, int64_t due_ms);
+must_use enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                   const struct backlog_result *result);
+/* `is_followed`: a later due time gets a run. */
+must_use enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed);
+/* The job is not needed in the round of this time, so an earlier round blocks it no longer. */
+must_use enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms);
+/* These four need feature level 4. `is_newest`: the result is the job's last status. */
+must_use enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                           const struct job_result *result, bool is_newest);
+/* Level 5: hosts have failed for good in a run that is still open. */
+must_use enum status problems_count_early_failure(struct apply *a, uint64_t serial, const struct job_result *result);
+/* Of a call, which covers no work. */
+must_use enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution);
+/* The hosts are removed or edited. */
+must_use enum status problems_follow_hosts(struct apply *a, const uint32_t *hosts, uint32_t count);
+/* The problem of the job has so many calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
+must_use enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
+                                        const struct job_result *failure);
+/* A person has marked the step of this result as done. If its run is the job's present trouble, the
+ * job recovers; its last status and its last success stay. */
+must_use enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                      const struct job_result *result);
+/* As health_miss, for each set. */
+must_use enum status problems_miss_sets(struct apply *a, const struct job_spec *spec,
+                                        const struct decided_range *range);
 
 /* --- corrections.c --- */
 
@@ -244,6 +278,12 @@ must_use enum status problem_unblock_below(struct apply *a, const struct problem
 /* Begins or changes a condition, which `details` describes. One that was dismissed stays so. *ret may be NULL. */
 must_use enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles,
                                    int64_t since_ms, const struct problem_part *details, struct problem *ret);
+must_use enum status health_quarantine(struct apply *a, uint64_t serial, const char *why);
+/* `since_ms` 0: the job is not silent. */
+must_use enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms);
+/* These two need feature level 4. */
+must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
+must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
 
 /* --- failing_lines.c --- */
 
@@ -270,45 +310,69 @@ must_use enum status troubles_leave_out_hook(struct apply *a, uint64_t serial, i
 /* Ends the condition of a job that was always slow, if this success was in time. NULL: the newest slow one, after an
  * edit. */
 must_use enum status slow_review(struct job_problems *p, const struct id *success);
-
-/* --- state/hosts/apply/health.c --- */
-
-/* The hosts that lack work of the job with these values. */
-struct owing_hosts {
-    int64_t count, failed, missed; /* a host may have failed, and then missed a time */
-    int64_t missed_ms;             /* the newest time that one has missed, and why */
-    enum reason missed_for;
-    int64_t ran_ms;     /* the newest time that ran on a host with a row */
-    int64_t all_ran_ms; /* each host that lacks work has run this time, or a later one */
-    char names[ERROR_TEXT_SIZE];
-};
-must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
-/* All hosts lacked its times. Those that were drained after one, and that the success has left out, still do. *ret:
- * there is one. */
-must_use enum status owing_hosts_add_drained(struct apply *a, const struct work *work, const struct id *success,
-                                             const struct problem *problem, bool *ret);
-/* Whether each host that is not drained has a result for this time or a later one. */
-must_use enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bool *ret);
-/* For an autonomous job: the counts of the host that lacks most, and the first time of any. */
-must_use enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret);
-/* Whether each host of the result's run, unless it succeeded there, has run a later time of the work. */
-must_use enum status owing_hosts_ran_later(struct apply *a, const struct work *work, const struct job_result *result,
-                                           bool *ret);
-/* Whether the host has done the work of the problem for this time or a later one. */
-must_use enum status owing_host_judge(struct apply *a, const struct problem_key *problem, uint32_t host, int64_t due_ms,
-                                      enum narrowed_work *ret);
-/* They owe nothing up to this time. */
-must_use enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms);
-/* They have missed no time after this one. */
-must_use enum status owing_hosts_rewind(struct apply *a, uint64_t job, uint64_t values, int64_t mark_ms);
-/* NOT_FOUND: the host is removed, or has the job no longer. */
-must_use enum status job_find_host(struct apply *a, const struct job_spec *spec, uint32_t host);
-/* Forgets the host, or with 0 each host, if it is removed or does not match the job. *ret: one is forgotten. */
-must_use enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret);
+/* A run has passed warn_after, or blocks its job. *ret_is_known: that is no news. */
+must_use enum status health_begin_slow(struct apply *a, const struct open_run *run, const struct slow_cause *cause,
+                                       bool *ret_is_known);
+must_use enum status health_end_slow(struct apply *a, const struct open_run *run, const struct run_end *end);
 
 /* --- expire.c: for the walks of SWEEP through problems_table and problem_times_table --- */
 
 must_use enum status problem_expire_texts(struct apply *a, const struct sweep *sweep, struct rows *rows);
 must_use enum status problem_time_expire_text(struct apply *a, const struct sweep *sweep, struct rows *rows);
+
+/* --- unawaited.c --- */
+
+/* Level 4. Due times of an autonomous job that get no round. */
+must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const struct decided_range *range);
+
+/* --- sets.c --- */
+
+/* Closes the unfinished work of the sets that the edit removes, in the job and those below it. */
+must_use enum status problems_follow_sets(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+
+/* --- lockouts.c --- */
+
+/* No problems of the job may be loaded for these three. `follows_work`: the host's previous result was a success of the
+ * command. */
+must_use enum status lockout_count_decline(struct apply *a, uint64_t job, uint32_t host, int64_t due_ms,
+                                           bool follows_work);
+must_use enum status lockout_end(struct apply *a, uint64_t job, uint32_t host);
+/* Ends those of hosts that have left the job. `job` 0: any job. */
+must_use enum status lockouts_follow_hosts(struct apply *a, uint64_t job);
+
+/* --- blocking.c ---
+ * Finds the runs that block their job: they hang, or wait long for a retry, a lock or another round. Such a run opens
+ * the condition SLOW, as a run past warn_after does, and its end closes it.
+ *
+ * Apply looks when new work meets an open run, so a job whose runs end in time pays nothing. policy_is_blocking tells a
+ * blocking run from an occasional overlap. */
+
+/* Call it when a due time or a step has got its runs, if the job had open runs before. No run may be loaded. */
+must_use enum status blocking_review(struct apply *a, const struct job_spec *spec, const struct job_marks *marks);
+/* A job with @after has no due time while a run is open. The leader sends a NOTE when BLOCKING_DUE_TIMES would have
+ * come. */
+must_use enum status blocking_review_after(struct apply *a, const struct job_spec *spec, const struct job_marks *marks);
+
+/* --- dropped.c ---
+ * Work that gets no run, although somebody has asked for it (feature level 5). */
+
+/* A restore has stopped the backfill. `row` NULL: it goes on, or has ended. */
+must_use enum status problems_follow_backfill(struct apply *a, uint64_t serial, const struct id *id,
+                                              const struct backfill_row *row);
+/* A restore has dropped these due times. Those that hosts have reported as done leave the job's problems. */
+must_use enum status problems_take_recalled(struct apply *a, uint64_t serial, const struct id *newest_run,
+                                            const struct decided_range *range);
+/* The job has nothing left of the work that a restore dropped. The old cluster may have opened an alert for that work
+ * after the snapshot, so receivers that keep alerts by key get `recovered`. Chats and mailboxes get nothing. */
+must_use enum status problems_close_lost_alerts(struct apply *a, uint64_t serial);
+/* The round has no work for this step, so its due time is not blocked any more. */
+must_use enum status problems_release_step(struct apply *a, const struct step *step);
+
+/* --- repaired_hosts.c ---
+ * A retry can restart the failed hosts of a run that is still open on other hosts. Their successes close the problem
+ * before the run ends. If another host then fails or misses the run, that is a new problem. */
+
+/* For a rollout with `is_repairing`. Clears that field when no host lacks the work. */
+must_use enum status problems_follow_repaired_hosts(struct rollout *r);
 
 #endif

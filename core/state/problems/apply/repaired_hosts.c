@@ -1,5 +1,5 @@
-#include "state/problems/apply/repaired_hosts.h"
-
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 
 /* A restarted host run keeps the outcome of its failed attempt until the new attempt ends. */

@@ -1,6 +1,7 @@
 #include "state/problems/apply/replaced_hosts.h"
 
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/hosts/read.h"
 
 struct judging {
     struct apply *a;

@@ -1,16 +1,16 @@
 /* What the results of runs, backlogs and calls, and due times without a run, mean for the problems of their job. */
 #include <stdio.h>
 
-#include "state/calls/apply_internal.h"
-#include "state/health/apply/old_health.h"
-#include "state/jobs/selection.h"
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/late_nodes.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/replaced_hosts.h"
+#include "state/problems/classes.h"
 #include "state/problems/counting.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/sets/apply/sets_internal.h"
-#include "state/hosts/read.h"
-#include "state/watched/lockouts.h"
 
 enum { REPLACED_IN_A_ROW_MAX = 3 };
 

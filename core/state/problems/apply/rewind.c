@@ -1,6 +1,8 @@
 /* The leader's clock was ahead, and a job's mark moves back. The due times after it are still to come, so nobody has
  * missed them. */
+#include "state/hosts/apply/owing_hosts.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
 
 /* Whether a due time from `since_ms` on had no run, also now that the later ones are cut off. */
 static enum status has_dropped_since(struct job_problems *p, int64_t since_ms, bool *ret)

@@ -1,7 +1,9 @@
 /* An edit changes the sets of a job. No later run would cover the work of a set that is gone. */
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/pairs.h"
-#include "state/sets/apply/sets_internal.h"
+#include "state/sets/sets.h"
 
 enum { JOBS_BELOW_MAX = 1000 }; /* the problems of further ones stay until somebody dismisses them */
 

@@ -1,9 +1,9 @@
-/* The condition SLOW. `failed.count` has the open runs that are past warn_after or block their job (blocking.h). If a
+/* The condition SLOW. `failed.count` has the open runs that are past warn_after or block their job (blocking.c). If a
  * job is always past warn_after, the condition stays between its runs, with the count 0, so that its alert does not
  * open and close with each run. */
 #include <stdio.h>
 
-#include "state/health/apply/old_health.h"
+#include "state/health/apply/health_internal.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { SLOW_IN_A_ROW = 3 };

@@ -1,6 +1,9 @@
 /* Writes problems with their indexes, and the summary of a job's problems in its row of `health`. */
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/owing_hosts.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
-#include "state/problems/apply/dropped.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/trials/names.h"
 
 #define PROBLEM_KEY(key) KEY(&problems_table, (key)->serial, (key)->values, (key)->kind, (key)->variant)

@@ -1,8 +1,10 @@
 /* Notifiers leave `blocked` out by default, because the message about the parent says it all. A step is stranded if no
  * problem above it explains its block: an edit has cut it off, or that problem has closed. It then counts as `missed`,
  * too, and the leader finds that event. */
+#include "state/health/apply/health_internal.h"
 #include "state/problems/apply/problems_internal.h"
-#include "state/rounds/apply/waits.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/read.h"
 
 /* --- one job --- */
 

@@ -1,9 +1,10 @@
 /* The events about problems, and which of them are news. */
+#include "state/health/apply/health_internal.h"
 #include "state/health/lapses.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
-#include "state/health/apply/alerts.h"
 
 int64_t problem_untold(const struct problem *problem)
 {

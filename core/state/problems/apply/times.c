@@ -1,7 +1,7 @@
 /* The due times of a problem of the kind TIMES. Its parts count them, and show the newest of each sort. */
-#include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/identity.h"
 #include "state/rounds/read.h"
 
 #define TIME_KEY(problem, form, due_ms)                                                                                \

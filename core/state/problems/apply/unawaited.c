@@ -2,6 +2,7 @@
  * which get no round. So the steps below it that count each time lack them. */
 #include <stdio.h>
 
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { STEPS_MAX = 256 }; /* the nearest ones */

@@ -1,11 +1,13 @@
 /* Work that is missing becomes a problem, and work that is done covers it. */
 #include <stdio.h>
 
+#include "lib/base/time_order.h"
+#include "state/hosts/apply/owing_hosts.h"
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/replaced_hosts.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/sets/sets.h"
-#include "lib/base/time_order.h"
 
 /* --- work is missing --- */
 
@@ -130,7 +132,7 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
         *growth = GROWTH_MORE;
     problem_take_gap(problem, work, gap);
 
-    /* The step names each node that still lacks work (state/rounds/apply/owing_nodes.h). */
+    /* The step names each node that still lacks work (state/rounds/apply/rounds_internal.h). */
     const bool names_nodes = gap->nodes[0] != '\0' && gap->part.due_ms == problem->last_ms;
     if (names_nodes && has_rule(p->a, RULE_ONLY_WORK_CLOSES))
         (void)snprintf(problem->nodes, sizeof problem->nodes, "%s", gap->nodes);

@@ -1,12 +1,14 @@
 /* Finds out which work a run has done, and what the runs before it say about that work. */
+#include <stdio.h>
+
+#include "state/health/apply/health_internal.h"
 #include "state/hosts/match.h"
-#include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
 #include "state/rounds/apply/owing_nodes.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/correction.h"
 #include "state/runs/ended.h"
-
-#include <stdio.h>
 
 enum { RUNS_READ_MAX = 200 }; /* beyond them, work counts as unfinished */
 

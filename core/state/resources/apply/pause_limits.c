@@ -6,7 +6,6 @@
 #include "state/resources/apply/pauses.h"
 #include "state/resources/pause.h"
 #include "state/resources/team.h"
-#include "state/rounds/apply/rounds_internal.h"
 
 struct ended {
     uint32_t count;

@@ -9,7 +9,6 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
-#include "state/rounds/apply/rounds_internal.h"
 
 static bool replace_member(cJSON *object, const char *name, const char *text)
 {

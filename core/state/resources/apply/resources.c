@@ -2,10 +2,10 @@
  * checked the documents. */
 #include <string.h>
 
-#include "state/resources/apply/pauses.h"
-#include "state/rounds/apply/rounds_internal.h"
-#include "state/sources/sources.h"
 #include "state/health/mutes.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/resources/apply/pauses.h"
+#include "state/sources/sources.h"
 
 static bool is_known(const struct apply *a, enum resource_kind kind)
 {

@@ -1,6 +1,8 @@
 /* Host runs that the agent decides: how long a round waits for them, and how they take a result. */
 #include "lib/base/time_order.h"
+#include "state/copies/apply/copies.h"
 #include "state/copies/read.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
 static void set_awaited(struct host_run *run, int64_t until_ms)

@@ -1,6 +1,9 @@
 /* Collects the late results of a job, so that a backlog changes its health once, and gives one message of each kind. */
 #include <stdio.h>
 
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
 
 enum {

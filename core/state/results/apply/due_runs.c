@@ -4,8 +4,14 @@
 
 #include "lib/base/time_order.h"
 #include "state/copies/read.h"
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/results/apply/results_internal.h"
+#include "state/retention/apply_internal.h"
 #include "state/retention/history.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret)
 {

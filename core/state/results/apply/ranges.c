@@ -1,4 +1,5 @@
 /* Rounds that exist take their results from the ledger of a host that has reported a range. */
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
 enum { COST_ROUND = 3 * COST_CHANGE, ROUNDS_AT_ONCE = 2 };

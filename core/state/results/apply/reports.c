@@ -1,9 +1,13 @@
 /* DUE_REPORT: agents report on the due times that they have decided. */
 #include <stdio.h>
 
-#include "state/restore/kept.h"
+#include "state/copies/read.h"
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/results/apply/results_internal.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/unusual/apply_internal.h"
 #include "state/watched/decline.h"
 

@@ -5,10 +5,12 @@
 #ifndef CHRONOS_STATE_RESULTS_APPLY_RESULTS_INTERNAL_H
 #define CHRONOS_STATE_RESULTS_APPLY_RESULTS_INTERNAL_H
 
-#include "state/copies/apply/copies.h"
-#include "state/hosts/apply/hosts_internal.h"
+#include "state/apply/apply_internal.h"
 #include "state/results/report.h"
 #include "state/results/rows_internal.h"
+
+struct job_result;
+struct rollout;
 
 enum { LATE_MS = 10 * 1000 }; /* a result, a round or a timer is late after this time */
 
@@ -46,6 +48,13 @@ must_use enum status due_run_take_over(struct rollout *r, uint32_t host, struct 
 /* The dependents of an ended round that had been skipped get its corrected end. */
 must_use enum status due_run_repair(struct rollout *r, const struct job_result *result);
 must_use enum status due_run_note_delay(struct rollout *r); /* in the step of a round that has just ended */
+/* As begin_run, for a due time that agents may report. A report may have created the run. */
+must_use enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                   struct open_run *run, const struct placement_node *node, bool *ret_begun);
+/* The run of a due time that a handover gives to the cluster. One that was not run has stopped waiting
+ * for a report, so the time needs a new run. */
+enum due_run { DUE_RUN_NONE, DUE_RUN_STANDS, DUE_RUN_WAS_NOT_RUN };
+must_use enum status due_run_find(struct apply *a, const struct job_spec *spec, int64_t due_ms, enum due_run *ret);
 
 /* --- ranges.c --- */
 
@@ -69,5 +78,7 @@ must_use enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t 
 must_use enum status backlog_settle(struct apply *a, uint64_t job);
 must_use enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms);
 must_use enum status backlog_note_dismissal(struct apply *a, uint64_t job, int64_t until_ms);
+/* The job is deleted. */
+must_use enum status results_forget(struct apply *a, uint64_t job);
 
 #endif

@@ -1,7 +1,7 @@
 /* ROUND_CANCEL, and how a cancel or a resume continues over several entries. */
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/waits.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
+#include "state/runs/apply/runs_internal.h"
 
 enum { RUNS_READ_PER_LINK = 8 }; /* for the budget */
 

@@ -1,6 +1,5 @@
-#include "state/rounds/apply/cleanups.h"
-
-#include "state/rounds/apply/pipelines.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 
 /* --- the steps above --- */

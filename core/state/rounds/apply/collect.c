@@ -5,7 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/jobs/selection.h"
 #include "state/retention/history.h"
+#include "state/rounds/apply/pairs.h"
 #include "state/runs/ended.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */

@@ -3,7 +3,8 @@
 #ifndef CHRONOS_STATE_ROUNDS_APPLY_COLLECT_H
 #define CHRONOS_STATE_ROUNDS_APPLY_COLLECT_H
 
-#include "state/rounds/apply/pairs.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/joined.h"
 
 struct collection {
     struct apply *a;

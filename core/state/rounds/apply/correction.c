@@ -1,8 +1,8 @@
-#include "state/rounds/apply/correction.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 #include <stdio.h>
 
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/correction.h"
 
 static enum status find_round_values(struct apply *a, const struct id *round, const struct round_row *row, int64_t *ret)
 {

@@ -1,6 +1,6 @@
 /* What an edit of a job means for the rounds that are open. */
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/waits.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/read.h"
 
 enum { RUNS_READ_MAX = 2 * JOB_WAITING_MAX }; /* of all jobs above the edited one */
 

@@ -2,7 +2,9 @@
 #include <stdlib.h>
 
 #include "lib/base/array.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/collect.h"
+#include "state/rounds/apply/pairs.h"
 #include "state/sets/sets.h"
 
 enum { ENDS_OF_PARENT_MAX = 2000, ENDS_BYTES_MAX = 8 << 20, END_BYTES = 256 /* without its parameters */ };

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "lib/base/json_get.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/settings.h"
+#include "state/jobs/selection.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/inheritance.h"
 

@@ -2,14 +2,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
 #include "state/problems/counting.h"
-#include "state/rounds/apply/cleanups.h"
-#include "state/rounds/apply/offers.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
-#include "state/problems/apply/dropped.h"
 
 /* --- decisions --- */
 

@@ -1,8 +1,8 @@
-#include "state/rounds/apply/offers.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 #include <string.h>
 
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* The first event from *key on that the same entry has written. NOT_FOUND: there is none. */
 static enum status seek_event(struct apply *a, struct event_key *key)

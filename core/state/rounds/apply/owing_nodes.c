@@ -1,12 +1,13 @@
 #include "state/rounds/apply/owing_nodes.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "state/homes/homes.h"
 #include "state/problems/counting.h"
 #include "state/problems/problems.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
-
-#include <stdio.h>
-#include <string.h>
 
 bool node_list_remove(char nodes[NODE_LIST_SIZE], const char *node)
 {

@@ -1,8 +1,11 @@
 /* A join keeps the newest end of each parent for each set of values. A pair is one end of each parent, with parameters
  * that agree; the join is decided once for each pair. An end can be in several pairs, such as that of a parent without
  * parameters beside one with `each`. */
+#include "state/rounds/apply/pairs.h"
+
 #include <stdlib.h>
 
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/collect.h"
 
 enum { ENDS_PER_LINK = 16 }; /* that cost as much as a link in the budget of an entry */

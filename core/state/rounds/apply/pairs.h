@@ -3,7 +3,7 @@
 #ifndef CHRONOS_STATE_ROUNDS_APPLY_PAIRS_H
 #define CHRONOS_STATE_ROUNDS_APPLY_PAIRS_H
 
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/joined.h"
 
 /* As collect_end and collect_again. *ret_is_taken false: no parent has had parameters, and nothing has changed. */

@@ -3,7 +3,8 @@
 #include <stdio.h>
 
 #include "lib/base/codec.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 
 enum { PEOPLE_KEPT = 64 };                                      /* the first one, and the newest ones */
 enum { GIVERS_BYTES_MAX = 64 * 1024, GIVEN_KEY_SIZE = 16 + 1 }; /* later givers count only as people */

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "lib/base/map.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/jobs/selection.h"
 #include "state/rounds/apply/rounds_internal.h"
 
 enum {

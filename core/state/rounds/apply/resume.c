@@ -1,10 +1,11 @@
 /* ROUND_RESUME. A first pass voids the results of all steps of the plan, and makes them wait. Only then a second pass
  * decides those whose parents all have results; the others are decided when their last parent's result arrives. So no
  * step sees an old result of a parent that is repeated, and each is decided once. */
-#include "state/rounds/resume.h"
-
-#include "state/rounds/apply/correction.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/pairs.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/resume.h"
 
 /* --- the first pass --- */
 

@@ -1,5 +1,6 @@
 /* A round's rows go with its last run, in limited steps. */
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/read.h"
 
 enum { DELETED_AT_ONCE = 16, DELETED_BY_SWEEP = 4 * SWEEP_DELETE_MAX }; /* steps and rows of values */
 

@@ -4,16 +4,18 @@
 
 #include "lib/base/codec.h"
 #include "state/deadlines/apply_internal.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/jobs/selection.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
 #include "state/problems/counting.h"
-#include "state/rounds/apply/correction.h"
-#include "state/rounds/apply/cleanups.h"
-#include "state/rounds/apply/pairs.h"
-#include "state/rounds/apply/waits.h"
-#include "state/runs/apply/unstarted.h"
-#include "state/sets/apply/sets_internal.h"
 #include "state/problems/identity.h"
 #include "state/rounds/apply/owing_nodes.h"
+#include "state/rounds/apply/pairs.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
+#include "state/sets/apply/sets_internal.h"
 
 /* --- the first runs of a round --- */
 

@@ -1,11 +1,10 @@
-/* Feature level 3 in apply: rounds, health and alerts. Conventions: state/apply/apply_internal.h. Where a function
+/* Apply for rounds, from feature level 3 on. Conventions: state/apply/apply_internal.h. Where a function
  * takes `marks`, it may change them, and the caller saves them. */
 #ifndef CHRONOS_STATE_ROUNDS_APPLY_ROUNDS_INTERNAL_H
 #define CHRONOS_STATE_ROUNDS_APPLY_ROUNDS_INTERNAL_H
 
+#include "lib/base/json.h"
 #include "state/apply/apply_internal.h"
-#include "state/health/alerts.h"
-#include "state/jobs/selection.h"
 #include "state/rounds/rows.h"
 
 /* The id of a run as a field of a row; empty for a zero id. */
@@ -81,6 +80,8 @@ must_use enum status round_drop(struct apply *a, const struct job_spec *spec, st
 
 /* shared.c: counts the ended runs whose parameters the round stores. */
 must_use enum status round_count_sharing(struct apply *a, const struct id *round, int64_t change);
+/* The step of the run takes its version and parameters. */
+must_use enum status round_follow_run(struct apply *a, const struct open_run *run);
 
 /* --- joins.c: what the result of a step means for the steps below it --- */
 
@@ -115,16 +116,6 @@ must_use enum status collect_end(struct apply *a, const struct arrival *arrival,
 /* A resume has repeated a parent of a join that was decided in this round: replaces the end that the join has of it. */
 must_use enum status collect_again(struct apply *a, const struct step *arrived, uint64_t serial);
 
-/* --- state/runs/apply/runs.c --- */
-
-/* Ends the run, or asks its node or its hosts to. */
-must_use enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason reason);
-
-/* --- state/runs/apply/backfill.c --- */
-
-must_use enum status count_backfill_failure(struct apply *a, uint64_t serial,
-                                            const struct id *id); /* of a later step */
-
 /* --- reach.c --- */
 
 /* Whether the round of `from` gets to the job: through any parent of an `any` job, through all parents of others. */
@@ -135,139 +126,207 @@ must_use enum status is_fallback(struct apply *a, const struct job_spec *spec, b
 /* The job itself if it has a schedule, or else the nearest job above it that has one. *ret 0: none. */
 must_use enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret);
 
-/* --- state/health/apply/health.c and state/problems/apply/ --- */
+/* --- values.c --- */
 
-/* Zeros where there is none. */
-must_use enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret);
-/* Deletes a row without troubles and problems; that must exist. */
-must_use enum status save_health(struct apply *a, uint64_t serial, const struct health_row *health);
-/* The result of a job in a round. */
-struct job_result {
-    struct step_end end;
-    int64_t flags; /* of its step */
-    int64_t scheduled_ms, completed_ms, attempts;
-    struct id execution;
-    const char *error, *nodes;
-    bool is_message;
-    bool has_own_work;    /* run_has_own_work */
-    bool is_late_success; /* the run has counted as a failure before */
-    struct id backfill;   /* of a run that has no step, with the number of its due times; zero: none */
-    int64_t backfill_total;
+/* Writes a row of values of a round that exists; an empty list deletes it. `row` does not borrow from the store. */
+must_use enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round,
+                                      uint64_t serial, const struct values_row *row);
+/* The same for the parameters of a step, apart from those that are withheld from it (state/rounds/inheritance.h). */
+must_use enum status step_put_params(struct apply *a, const struct id *round, uint64_t serial, struct bytes params);
+enum { ANCESTORS_READ_MAX = 256 };
+struct ancestors {
+    uint64_t serials[ANCESTORS_READ_MAX]; /* the nearest first; further ones are left out */
+    uint32_t count;
 };
-void marks_set_last(struct job_marks *marks, const struct job_result *result);
-/* Last status, failures in a row, health, events, disable_on_failure. */
-must_use enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                      const struct job_result *result);
-/* hosts/health.c: what the newest results of a job with `all` on its hosts say together. */
-struct host_troubles {
-    bool has_hosts;
-    bool has_failure, has_failure_then; /* the second: for `due_ms` */
-    int64_t missed_ms;                  /* the newest due time that a host has missed; 0: none */
-    enum reason missed_for;
-    int64_t ran_ms; /* the newest due time that ran on a host, and how; 0: none */
-    enum run_status ran_as;
+must_use enum status find_ancestors(struct apply *a, uint64_t serial, struct ancestors *ret);
+/* Completes the parameters of a new run. `step` NULL: it has none. */
+must_use enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                     struct open_run *run);
+/* Whether a trigger gives no value that the step has otherwise. A trigger of the first job also gives the defaults. */
+must_use enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                       const struct trigger_cause *cause, bool *ret);
+/* `by`: the person who gives them; "": none. */
+must_use enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs, const char *by);
+/* For each report on an attempt. Below level 4 it removes the outputs of a failure. Otherwise the round keeps them at
+ * once, because the run may end without a further report. */
+must_use enum status round_take_report(struct apply *a, const struct id *execution, struct run_report *report);
+/* A parent of a step, in another round. */
+struct source {
+    uint64_t parent; /* 0: no parent, but the round that a replay repeats */
+    struct id round;
 };
-/* What a backlog of reports has brought. */
-struct backlog_result {
-    struct job_result failure; /* the newest one; scheduled_ms 0: none */
-    int64_t failures, streak;  /* see struct backlog */
-    int64_t first_ms;          /* likewise */
-    bool has_success;
-    struct host_troubles hosts;
-};
-must_use enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                   const struct backlog_result *result);
-/* Only failures that have not healed count towards disable_on_failure. */
-must_use enum status count_backlog_streak(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                          const struct backlog_result *result);
-/* results/backlog.c: the job is deleted. */
-must_use enum status results_forget(struct apply *a, uint64_t job);
-/* results/due_runs.c: as begin_run, for a due time that agents may report. A report may have created the run. */
-must_use enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                                   struct open_run *run, const struct placement_node *node, bool *ret_begun);
-/* The same file: the run of a due time that a handover gives to the cluster. One that was not run has stopped waiting
- * for a report, so the time needs a new run. */
-enum due_run { DUE_RUN_NONE, DUE_RUN_STANDS, DUE_RUN_WAS_NOT_RUN };
-must_use enum status due_run_find(struct apply *a, const struct job_spec *spec, int64_t due_ms, enum due_run *ret);
-/* state/retention/apply.c: makes the run `next` name another one as its predecessor. */
-must_use enum status relink_run(struct apply *a, const struct id *next, const struct id *previous);
-must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);
-/* Deletes the health of the hosts if the job stops tracking them. */
-must_use enum status host_health_follow_edit(struct apply *a, const struct job_spec *before,
-                                             const struct job_spec *after);
-/* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
-must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
-must_use enum status hosts_find_losses(struct apply *a); /* level 4 begins: the next step gives them their problem */
-/* hosts/runs.c: the host of a run on one host, as a list of nodes. It stays as it is for any other run. */
-must_use enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE]);
-/* The stamp up to which all hosts of the job have done their work: when its oldest open round began, or now. */
-must_use enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms);
-/* Of rollout_halt, for a run that has ended. NOT_FOUND: none of its host runs is unknown. */
-must_use enum status rollout_cancel_unknown(struct apply *a, const struct id *execution);
-/* `is_followed`: a later due time gets a run. */
-must_use enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed);
-/* The job is not needed in the round of this time, so an earlier round blocks it no longer. */
-must_use enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms);
-must_use enum status health_quarantine(struct apply *a, uint64_t serial, const char *why);
-/* A run has passed warn_after, or blocks its job. *ret_is_known: that is no news. */
-must_use enum status health_begin_slow(struct apply *a, const struct open_run *run, const struct slow_cause *cause,
-                                       bool *ret_is_known);
-must_use enum status health_end_slow(struct apply *a, const struct open_run *run, const struct run_end *end);
-/* `since_ms` 0: the job is not silent. */
-must_use enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms);
-must_use enum status forget_health(struct apply *a, uint64_t serial);
+/* Copies the outputs of these rounds, and the parameters of these parents, so that retention cannot take them away.
+ * `sources`: an array of struct source. */
+must_use enum status step_take_values(struct apply *a, const struct step *step, struct bytes sources);
 
-/* These need feature level 4. `is_newest`: the result is the job's last status. */
-must_use enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                           const struct job_result *result, bool is_newest);
-/* Level 5: hosts have failed for good in a run that is still open. */
-must_use enum status problems_count_early_failure(struct apply *a, uint64_t serial, const struct job_result *result);
-/* Due times of an autonomous job that get no round. */
-must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const struct decided_range *range);
-/* Of a call, which covers no work. */
-must_use enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution);
-must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
-must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
-/* The hosts are removed or edited. */
-must_use enum status problems_follow_hosts(struct apply *a, const uint32_t *hosts, uint32_t count);
-must_use enum status problems_forget(struct apply *a, uint64_t serial);
-/* Adds the event for the newest problem with this trouble. `notifier` 0: for all. */
-must_use enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier);
-/* The same for growth that was no news when it came. STALE: there is none. */
-must_use enum status problems_remind(struct apply *a, uint64_t serial);
+/* shared.c: finds or writes the round's list for these parameters, if they are large. *ret borrows from `own`. */
+must_use enum status round_share_params(struct apply *a, const struct id *round, struct bytes params,
+                                        struct buffer *own, struct shared_params *ret);
 
-/* --- alerts.c --- */
+/* --- people.c: who triggered, replayed or resumed a round, and who gave which value --- */
 
-must_use enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert);
-/* The message that this entry creates has the event. `ret_key`: for the receiver; *ret_is_first: no earlier event of
- * the message is about the job. */
-must_use enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
-                                char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first);
-must_use enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end);
-must_use enum status forget_alerts(struct apply *a, uint64_t notifier);
-/* The job is being deleted: its alerts keep its last name for the event `deleted`. */
-must_use enum status alerts_keep_name(struct apply *a, const struct job *job);
+enum { RETRIES_FOLLOWED_MAX = 256 }; /* from a run without a step back to the trigger that gave its values */
+must_use enum status round_add_people(struct apply *a, const struct id *round, struct bytes names);
+must_use enum status round_copy_people(struct apply *a, const struct id *round, const struct id *from); /* and givers */
+must_use enum status run_fill_askers(struct apply *a, struct open_run *run);
 
-/* --- state/resources/apply/pauses.c --- */
+/* Level 4. A list of givers says who gave a value first. A value is known by its name, its text and its `owner`: the
+ * serial of the job whose output it is, or one of these. */
+#define GIVEN_PARAM UINT64_C(0)
+#define GIVEN_CONFIG UINT64_MAX
+void givers_add(struct buffer *givers, uint64_t owner, const char *name, struct bytes text, const char *by);
+const char *givers_find(struct bytes givers, uint64_t owner, const char *name, struct bytes text); /* "": nobody */
+/* Both need an initialised buffer. The first one replaces it. */
+must_use enum status round_load_givers(struct apply *a, const struct id *round, struct buffer *ret);
+must_use enum status round_save_givers(struct apply *a, const struct id *round, const struct buffer *givers);
+/* Adds a list of values, which does not borrow from the store. */
+must_use enum status round_add_givers(struct apply *a, const struct id *round, uint64_t owner, struct bytes values,
+                                      const char *by);
 
-/* Pauses follow the job that they name. `name` NULL: it is deleted. */
-must_use enum status pauses_follow_name(struct apply *a, const char *before, const char *name);
+/* --- inputs.c --- */
 
-/* --- state/resources/apply/pause_limits.c --- */
+/* Gives a new run its parameters, and with approval its askers and the record of state/runs/inputs.h. `step` NULL: it
+ * has none. */
+must_use enum status run_take_inputs(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                     struct open_run *run);
 
-/* For a new pause with this document. If it fits, an ended one may be deleted. */
-must_use enum status pauses_make_space(struct apply *a, struct bytes document, bool *ret_fits);
+/* --- resume.c, cancel.c --- */
 
-/* --- state/jobs/apply/deleted.c --- */
+int64_t step_flags_of_repeat(enum repeat repeat);
+/* As step_start, for a step with STEP_IS_FORCED. */
+must_use enum status step_force_start(struct apply *a, struct step *step, const struct id *job, struct bytes parents);
+/* *ret_is_taken: the dependent waits in a resume, which has dealt with the result. */
+must_use enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t serial, bool *ret_is_taken);
+/* Does a part of the round's resume and cancel. An event DEPENDENTS without a job, with the count ROUND_GOES_ON, asks
+ * for the next part. */
+enum { ROUND_GOES_ON = 1 };
+must_use enum status round_go_on(struct apply *a, const struct id *round, uint32_t *budget, bool *ret_is_done);
+must_use enum status round_begin_work(struct apply *a, const struct id *round); /* the first part, and the event */
+must_use enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget);
 
-must_use enum status deleted_job_keep(struct apply *a, const struct job *job); /* it still has its row */
-/* Deletes the job's marks: its last open run has ended. */
-must_use enum status deleted_job_count_runs(struct apply *a, uint64_t serial, uint32_t count);
-must_use enum status deleted_job_lose_run(struct apply *a, uint64_t serial); /* afterwards, by retention */
+/* --- retention.c --- */
 
-/* --- state/apply/upgrade.c --- */
+/* Deletes a round that is not open; of a large one, SWEEP deletes the rest. */
+must_use enum status round_delete(struct apply *a, const struct id *round, struct round_row *row);
+must_use enum status rounds_sweep(struct apply *a, bool *ret_more);
+/* Retention deletes a run of this round. `is_missed` false: a resume would not need it. */
+must_use enum status round_expire(struct apply *a, const struct id *round, bool is_missed);
+/* The round has the job's newest failure. `round` NULL: the job is deleted. */
+must_use enum status round_note_failure(struct apply *a, uint64_t serial, const struct id *round);
 
-/* Level 3 begins: makes the rows of `health` and `alerts` from what level 2 has recorded. */
-must_use enum status upgrade_to_rounds(struct apply *a);
+/* --- skips.c --- */
+
+/* Makes a report of an exit code in skip_exit_codes that of a success with REASON_SKIPS_REST. */
+bool report_skips_rest(const struct job_rules *rules, struct run_report *report);
+
+/* --- supersede.c: steps that wait for an earlier run of their job or for a pause; RULE_STEPS_WAIT --- */
+
+/* Sets `step_key` of a new run of a step, unless its round needs a run of its own. */
+must_use enum status step_find_key(struct apply *a, const struct job_spec *spec, struct open_run *run);
+/* For two waiting runs of one job. *ret: the step of `older` waits for the result of that of `newer`; the caller ends
+ * `older` with REASON_SUPERSEDED, or its run on one host. */
+must_use enum status step_supersede(struct apply *a, const struct open_run *older, const struct open_run *newer,
+                                    bool *ret);
+/* If a superseded step waits for the result of its group, it stops to. The caller settles the step. Its round must have
+ * another open run or event. */
+must_use enum status step_leave_group(struct apply *a, struct step *step);
+/* The newest step of a group has its result. Settles the others with it, the oldest first. The caller saves `newest`.
+ */
+must_use enum status step_share_result(struct apply *a, struct step *newest, struct job_marks *marks);
+
+/* --- edits.c: steps that an edit cuts off from their round; RULE_STEPS_WAIT --- */
+
+/* When the round began, or was last asked for again. A pause or a disable up to then skips its steps. */
+int64_t round_asked_ms(const struct id *id, const struct round_row *round);
+/* Call it before the job gets other parents. In each open round that would have reached it, the job gets a step that
+ * waits. If the new parents do not start that step, it ends as blocked. */
+must_use enum status rounds_expect_job(struct apply *a, uint64_t serial);
+
+/* --- turn.c ---
+ * `one_round_at_a_time`: the turn is like a lock of a pipeline's first job. A round takes it when its first run is
+ * assigned or when it is resumed, and keeps it until its last step has ended.
+ *
+ * Only runs of the first job wait for the turn, so the round that has it can always end. job_tally.turn_round names
+ * that round, and only its row has `has_turn`. */
+
+enum round_turn { TURN_NOT_NEEDED, TURN_FREE, TURN_OWN, TURN_OF_OTHER };
+/* Who has the turn of the job, as this round sees it. */
+must_use enum status round_turn_find(struct apply *a, const struct job_spec *spec, const struct id *round,
+                                     enum round_turn *ret);
+
+/* Gives an open round the turn, if its first job has the option and the turn is free. A round without rows has no
+ * further steps, and takes none. */
+must_use enum status round_turn_take(struct apply *a, const struct id *round);
+/* The same for a row that the caller saves. */
+must_use enum status round_turn_take_in(struct apply *a, const struct id *round, struct round_row *row);
+/* The round ends. The caller saves or deletes the row. */
+must_use enum status round_turn_release(struct apply *a, struct round_row *row);
+/* If the edit has set the option, the newest round that has begun and is still open gets the turn. */
+must_use enum status round_turn_follow_edit(struct apply *a, const struct job_spec *before,
+                                            const struct job_spec *after);
+
+/* --- offers.c ---
+ * FOLLOW with offers (state/rounds/offers.h). */
+
+/* In the place of the times of a source. A result stops in front of a join across rounds, which needs them. */
+#define SOURCE_TIMES_UNKNOWN ((struct source_times){.next_ms = -1})
+
+must_use enum status follow_with_offers(struct apply *a, struct bytes field);
+
+/* --- cleanups.c ---
+ * `on: always` and `on: not_failed` look further up than their parents. The parents ask for a start as for any step.
+ * Before a run answers that start, cleanup_admit looks at all steps above: a join that is skipped early has a result
+ * while other steps above it still run. */
+
+/* For an event START of a job with one of these conditions. *ret_runs false: the start is answered without a run,
+ * because the step waits for a step above it, or none of those has started. */
+must_use enum status cleanup_admit(struct apply *a, const struct job_spec *spec, const struct event_row *start,
+                                   bool *ret_runs);
+/* The result of a step with `is_awaited` has reached all its dependents. Saves the step. */
+must_use enum status cleanups_wake(struct apply *a, struct step *awaited);
+/* A trigger or replay repairs this step, so the cleanups below it run again, whatever its result is. The caller saves
+ * the step. */
+must_use enum status cleanups_reopen(struct apply *a, struct step *repaired);
+/* The step waits in vain. *ret: it is a cleanup that lacks only parents with `on: always`, and a step above it
+ * has started; then it starts and is saved. */
+must_use enum status cleanup_end_wait(struct apply *a, struct step *step, bool *ret);
+
+/* --- correction.c ---
+ * What a correction (state/rounds/correction.h) changes in its round. */
+
+/* Stores the correction of a ROUND_RESUME, if it has one. Each later resume of the round uses it too. */
+must_use enum status correction_begin(struct apply *a, const struct id *round);
+/* For a step that a resume is about to repeat. The caller saves the step. */
+must_use enum status correction_give_values(struct apply *a, struct step *step);
+/* A new round repeats work of the round `from` with these parameters. It needs the same approval, unless they are those
+ * from before the correction. */
+must_use enum status correction_pass_on(struct apply *a, const struct id *round, const struct id *from,
+                                        struct bytes params);
+/* step_work_values, for a new run. */
+must_use enum status run_work_values(struct apply *a, const struct open_run *run, uint64_t *ret);
+
+/* --- settings.c ---
+ * The inputs of a run with approval that editors set, and no trigger: defaults, variables and placement. */
+
+/* A record is built in state->inputs, and the people that `others_only` bars in state->people. */
+void record_bar(struct apply *a, const char *person);                               /* "": nobody */
+must_use enum status record_finish(struct apply *a, struct run_approval *approval); /* it borrows from both */
+must_use enum status record_parse(struct apply *a, struct bytes text, cJSON **ret); /* *ret NULL: no JSON */
+void principal_copy(struct bytes text, char ret[PRINCIPAL_TEXT_SIZE]);              /* one text, or empty */
+
+/* Adds who has changed a default of the job, or of a job above it, to a list of givers. A default that a job has had
+ * from the start is part of it, like its command, and has no giver. */
+must_use enum status settings_add_givers(struct apply *a, uint64_t serial, struct buffer *givers);
+
+/* These two add to the record. */
+must_use enum status settings_record_placement(struct apply *a, const struct job_spec *spec,
+                                               const struct open_run *run);
+/* `text`: a config or overrides, followed by a NUL. */
+must_use enum status settings_record_variables(struct apply *a, uint64_t serial, const char *text);
+
+/* An edit has moved a run that waits for approval. Puts the job's present hosts into its record; the caller saves the
+ * run. *ret_differs: the record had others. */
+must_use enum status settings_record_move(struct apply *a, const struct job_spec *spec, struct open_run *run,
+                                          bool *ret_differs);
 
 #endif

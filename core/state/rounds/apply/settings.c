@@ -1,4 +1,4 @@
-#include "state/rounds/apply/settings.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +8,6 @@
 #include "lib/base/secret_reference.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
-#include "state/rounds/apply/pipelines.h"
 #include "state/runs/inputs.h"
 
 enum { VARIABLE_KEPT_MAX = 4096 }; /* each waiting run has a copy; a larger one is bound by its version */

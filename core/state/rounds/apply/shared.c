@@ -1,5 +1,6 @@
 /* Chooses the list of state/rounds/shared.h for some parameters, and keeps the round for the runs that need it. */
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 
 enum {
     UNSHARED_BYTES_MAX = 512, /* smaller lists are not worth a second read */

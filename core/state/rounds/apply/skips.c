@@ -1,6 +1,6 @@
 /* skip_exit_codes. */
 #include "state/policy/exit_code.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 bool report_skips_rest(const struct job_rules *rules, struct run_report *report)
 {

@@ -1,9 +1,11 @@
 /* The rows of a round and its steps, the result of a step, and the end of the round. */
 #include <string.h>
 
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/turn.h"
-#include "state/rounds/apply/waits.h"
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* --- rows --- */
 

@@ -1,8 +1,8 @@
 /* Under `forbid`, a newer waiting step supersedes an older one with equal values and outputs. The older round stays
  * open, and continues with the result of the newer step. That result counts once for the job. */
 #include "lib/base/codec.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/rounds/apply/waits.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 
 enum { GROUP_STEPS_MAX = JOB_WAITING_MAX }; /* a step that has superseded so many keeps its own run */
 

@@ -1,6 +1,7 @@
-#include "state/rounds/apply/turn.h"
-
-#include "state/rounds/apply/pipelines.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/read.h"
 
 enum status round_turn_find(struct apply *a, const struct job_spec *spec, const struct id *round, enum round_turn *ret)
 {

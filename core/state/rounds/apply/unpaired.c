@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "lib/base/array.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/collect.h"
 #include "state/rounds/inheritance.h"
 #include "state/sets/sets.h"

@@ -1,5 +1,6 @@
 /* How parameters and outputs get into a round, and from one step to the next. */
-#include "state/rounds/apply/pipelines.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/inheritance.h"
 
 static bool has_params(const struct row_table *table, uint64_t serial)

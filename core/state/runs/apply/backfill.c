@@ -2,13 +2,15 @@
  */
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "state/homes/apply/homes_internal.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
 #include "state/rounds/apply/owing_nodes.h"
 #include "state/rounds/apply/pairs.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/sets/apply/sets_internal.h"
-#include "lib/base/cleanup.h"
-#include "state/problems/apply/dropped.h"
 
 static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
 {

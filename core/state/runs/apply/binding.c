@@ -3,8 +3,7 @@
 #include <stdio.h>
 
 #include "state/runs/apply/detach.h"
-#include "state/runs/apply/unstarted.h"
-#include "state/tables.h"
+#include "state/runs/apply/runs_internal.h"
 
 static enum status fits_other_node(struct apply *a, const struct open_run *run, bool *ret)
 {

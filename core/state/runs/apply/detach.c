@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/recall.h"
 
 static_assert((int)RUN_WAITING_FOR_MAX == (int)RUN_ERROR_MAX, "a report has the sentence in `error`");

@@ -2,7 +2,7 @@
  * clock, because a restored cluster cannot know how far the old one has counted since the snapshot. */
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* Numbers keep to 15 digits, which all JSON libraries print without an exponent. A wrong clock cannot move the counter
  * beyond the year 2255. */

@@ -4,10 +4,10 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/invariant.h"
 #include "lib/base/json_get.h"
+#include "state/apply/apply_internal.h"
 #include "state/homes/homes.h"
 #include "state/jobs/selection.h"
 #include "state/notices/notices.h"
-#include "state/problems/apply/problems_internal.h"
 #include "state/rounds/values.h"
 #include "state/runs/leases.h"
 

@@ -3,9 +3,8 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
-#include "state/restore/kept.h"
-#include "state/apply/apply_internal.h"
 #include "state/rows/members.h"
+#include "state/runs/apply/runs_internal.h"
 
 /* {"capacity": n}; the API has checked it. Without memory the entry fails: another capacity than on other nodes would
  * make the states differ. */

@@ -9,17 +9,17 @@
 #include "lib/base/time_order.h"
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
 #include "state/notices/notices.h"
-#include "state/rounds/apply/turn.h"
-#include "state/rounds/apply/waits.h"
+#include "state/ping/apply/ping_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
-#include "state/runs/apply/approval.h"
-#include "state/runs/apply/gate.h"
+#include "state/runs/apply/due_order.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/binding.h"
 #include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/sets/apply/sets_internal.h"
-#include "state/runs/apply/due_order.h"
 
 /* --- the other runs to consider --- */
 

@@ -1,15 +1,15 @@
 /* REPORT: a node reports on an attempt. */
 #include <string.h>
-
 #include <chronos/executor.h>
 
+#include "state/health/apply/senders.h"
 #include "state/notices/notices.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/detach.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/runs/warning.h"
-#include "state/health/apply/senders.h"
 
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 

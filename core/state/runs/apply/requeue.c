@@ -1,7 +1,7 @@
 /* An edit of `concurrency` applies to runs that wait already. */
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/runs/apply/runs_internal.h"
 
 struct requeue {
     const struct job_spec *spec; /* the new one */

@@ -1,7 +1,7 @@
 /* RETRY_NOW: ends the wait of a run for its next attempt. The attempt counts towards max_attempts as usual. On
  * request, each host that has failed for good gets one more attempt. */
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/runs/apply/unstarted.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/waiting_retry.h"
 
 enum { WOKEN_HOSTS_MAX = 8 * HOST_BATCH_MAX }; /* by one entry; another retry wakes the next ones */

@@ -1,9 +1,9 @@
-#include "state/runs/apply/unstarted.h"
-
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
+#include "state/jobs/selection.h"
 #include "state/nodes/match.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/runs/apply/approval.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/runs/restricted.h"
 #include "state/runs/waiting_retry.h"
 

@@ -2,6 +2,8 @@
  * does not grow with the number of sets. A run is never dropped or replaced for another set. */
 #include "lib/base/array.h"
 #include "state/problems/problems.h"
+#include "state/rounds/values.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/sets/apply/sets_internal.h"
 
 enum { STEP_ROLLOUTS_MAX = 100 }; /* of a step on all hosts, at once: each reads the others on each host */

@@ -1,4 +1,8 @@
 /* The newest result of each set, and what edits of the sets mean for it. */
+#include "state/health/apply/health_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
 
 /* Retention spares the rounds that problem_rounds_table counts. */

@@ -1,4 +1,6 @@
 /* Creates the runs of a due time or trigger, one for each set. */
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
 #include "state/sets/apply/sets_internal.h"
 
 bool set_walk_next(struct set_walk *walk)

@@ -3,8 +3,11 @@
 #ifndef CHRONOS_STATE_SETS_APPLY_SETS_INTERNAL_H
 #define CHRONOS_STATE_SETS_APPLY_SETS_INTERNAL_H
 
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/apply/apply_internal.h"
 #include "state/sets/sets.h"
+
+struct job_result;
+struct siblings;
 
 static inline bool run_is_of_set(const struct open_run *run)
 {
@@ -56,13 +59,5 @@ must_use enum status set_note_end(struct apply *a, const struct open_run *run, c
 must_use enum status set_counts_result(struct apply *a, uint64_t serial, const struct job_result *result, bool *ret);
 /* After the new version is stored. `after` NULL: the job is being deleted. */
 must_use enum status sets_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
-
-/* --- state/problems/apply/ --- */
-
-/* As health_miss, for each set. */
-must_use enum status problems_miss_sets(struct apply *a, const struct job_spec *spec,
-                                        const struct decided_range *range);
-/* Closes the unfinished work of the sets that the edit removes, in the job and those below it. */
-must_use enum status problems_follow_sets(struct apply *a, const struct job_spec *before, const struct job_spec *after);
 
 #endif

@@ -1,5 +1,4 @@
 /* Deletes rows of trends: those of deleted jobs, then the oldest days. */
-#include "state/retention/apply_internal.h"
 #include "state/trends/apply_internal.h"
 
 enum { YOUNG_DAYS_MAX = 3 }; /* JOB_DELETE itself looks at so many days */
@@ -77,4 +76,10 @@ enum status trends_sweep(struct apply *a, bool *ret_more)
         status = delete_first(a, max_bytes, &work);
     *ret_more = work >= SWEEP_DELETE_MAX;
     return or_absent(status);
+}
+
+uint64_t sweep_trends_max_bytes(const struct apply *a)
+{
+    const struct bytes limit = a->own.values[COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN];
+    return limit.size == 8 ? load_le64(limit.data) : UINT64_MAX;
 }

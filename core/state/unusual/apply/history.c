@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/jobs/selection.h"
-#include "state/retention/apply_internal.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
+#include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 #include "state/unusual/rows_internal.h"
 

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/hosts/apply/hosts_internal.h"
 #include "state/unusual/apply_internal.h"
 #include "state/unusual/rows_internal.h"
 

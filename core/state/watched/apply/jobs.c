@@ -1,6 +1,10 @@
 /* The life of a watched job: its creation, the settings that it shares, its retirement and its end. */
 #include <stdio.h>
 
+#include "state/copies/apply/copies_internal.h"
+#include "state/copies/read.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/jobs/selection.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/watched/apply/watched_internal.h"

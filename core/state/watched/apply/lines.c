@@ -1,6 +1,8 @@
 /* HOST_LINES: hosts get and lose the lines of watched jobs. */
 #include <stdio.h>
 
+#include "state/copies/apply/copies_internal.h"
+#include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/watched/apply/watched_internal.h"
 

@@ -1,9 +1,11 @@
-/* Apply for watched jobs. state/copies/apply/copies_internal.h has what copies ask of it. */
+/* Apply for watched jobs. Conventions: state/apply/apply_internal.h. */
 #ifndef CHRONOS_STATE_WATCHED_APPLY_WATCHED_INTERNAL_H
 #define CHRONOS_STATE_WATCHED_APPLY_WATCHED_INTERNAL_H
 
-#include "state/copies/apply/copies_internal.h"
+#include "state/apply/apply_internal.h"
 #include "state/watched/watched.h"
+
+struct job_of_copies;
 
 /* --- lines.c --- */
 
@@ -17,5 +19,11 @@ must_use enum status watched_follow_deleted_lines(const struct job_of_copies *j,
 must_use enum status watched_create(struct apply *a, const struct line_report *item);
 /* For the walk of SWEEP through watched_jobs_table. */
 must_use enum status watched_expire(struct apply *a, const struct sweep *sweep, struct rows *rows);
+/* copies_settle for a watched job: it is retired with its last line, and enabled again with the next. */
+must_use enum status watched_settle(struct job_of_copies *j);
+/* Enters a new watched job into the index, or removes a deleted one. */
+must_use enum status watched_index(struct job_of_copies *j, const struct job_spec *spec, bool adds);
+/* A part of a step: gives the settings of an edited job to the others with its user and command. */
+must_use enum status watched_spread_edit(struct apply *a, const struct row_key *edit, int64_t *budget);
 
 #endif

@@ -1,0 +1,111 @@
+/* Apply for the health of jobs and for alerts, from feature level 3 on. Conventions: state/apply/apply_internal.h. */
+#ifndef CHRONOS_STATE_HEALTH_APPLY_HEALTH_INTERNAL_H
+#define CHRONOS_STATE_HEALTH_APPLY_HEALTH_INTERNAL_H
+
+#include "state/apply/apply_internal.h"
+#include "state/health/alerts.h"
+#include "state/health/threshold.h"
+
+/* --- health.c --- */
+
+/* Zeros where there is none. */
+must_use enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret);
+/* Deletes a row without troubles and problems; that must exist. */
+must_use enum status save_health(struct apply *a, uint64_t serial, const struct health_row *health);
+/* The result of a job in a round. */
+struct job_result {
+    struct step_end end;
+    int64_t flags; /* of its step */
+    int64_t scheduled_ms, completed_ms, attempts;
+    struct id execution;
+    const char *error, *nodes;
+    bool is_message;
+    bool has_own_work;    /* run_has_own_work */
+    bool is_late_success; /* the run has counted as a failure before */
+    struct id backfill;   /* of a run that has no step, with the number of its due times; zero: none */
+    int64_t backfill_total;
+};
+void marks_set_last(struct job_marks *marks, const struct job_result *result);
+/* Last status, failures in a row, health, events, disable_on_failure. */
+must_use enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                      const struct job_result *result);
+/* What the newest results of a job with `all` on its hosts say together. */
+struct host_troubles {
+    bool has_hosts;
+    bool has_failure, has_failure_then; /* the second: for `due_ms` */
+    int64_t missed_ms;                  /* the newest due time that a host has missed; 0: none */
+    enum reason missed_for;
+    int64_t ran_ms; /* the newest due time that ran on a host, and how; 0: none */
+    enum run_status ran_as;
+};
+/* What a backlog of reports has brought. */
+struct backlog_result {
+    struct job_result failure; /* the newest one; scheduled_ms 0: none */
+    int64_t failures, streak;  /* see struct backlog */
+    int64_t first_ms;          /* likewise */
+    bool has_success;
+    struct host_troubles hosts;
+};
+/* Only failures that have not healed count towards disable_on_failure. */
+must_use enum status count_backlog_streak(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                          const struct backlog_result *result);
+must_use enum status forget_health(struct apply *a, uint64_t serial);
+
+/* --- alerts.c --- */
+
+must_use enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert);
+/* The message that this entry creates has the event. `ret_key`: for the receiver; *ret_is_first: no earlier event of
+ * the message is about the job. */
+must_use enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
+                                char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first);
+must_use enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end);
+must_use enum status forget_alerts(struct apply *a, uint64_t notifier);
+/* The job is being deleted: its alerts keep its last name for the event `deleted`. */
+must_use enum status alerts_keep_name(struct apply *a, const struct job *job);
+/* No notifier gets this event, as in a pause. If it is news about a problem, the open alerts of its job are outdated.
+ */
+must_use enum status alerts_drop_event(struct apply *a, const struct event_row *event);
+/* The threshold of a notifier for a job. NOT_FOUND: the notifier is deleted. */
+must_use enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial, struct threshold *ret);
+
+/* A message takes this early warning. */
+must_use enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
+/* The job's next early warning is news. */
+must_use enum status alerts_forget_warning(struct apply *a, uint64_t job);
+
+/* --- subscriptions.c --- */
+
+must_use enum status subscription_follow(struct apply *a, const struct job_spec *spec); /* of any job that is saved */
+must_use enum status subscriptions_note_success(struct apply *a, uint64_t serial, const struct job_result *result);
+must_use enum status subscription_add_report(struct apply *a, uint64_t notifier);
+
+/* --- message.c --- */
+
+/* Takes the events of a TRIGGER into the context of a notification. */
+must_use enum status take_message(struct apply *a, const struct trigger_cause *cause, const struct job_spec *notifier,
+                                  struct run_extras *extras);
+
+/* --- old_health.c ---
+ * Health as feature level 3 keeps it, for entries of that level. Do not change these rules (tests/replay/). Each
+ * function stands for the one without "old_" in state/problems/apply/ or health.c, which calls it. */
+
+must_use enum status old_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                      const struct job_result *result, bool counts);
+must_use enum status old_health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                          const struct job_result *result);
+must_use enum status old_count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                       const struct backlog_result *result);
+must_use enum status old_health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks,
+                                            int64_t failed, const struct job_result *failure);
+must_use enum status old_health_miss(struct apply *a, uint64_t serial, const struct decided_range *range,
+                                     bool is_followed);
+must_use enum status old_health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms);
+must_use enum status old_health_quarantine(struct apply *a, uint64_t serial, const char *why);
+must_use enum status old_health_set_slow(struct apply *a, const struct open_run *run, bool is_slow);
+must_use enum status old_health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms);
+must_use enum status old_health_hold(struct apply *a, const struct hold *hold, struct health_row *health);
+/* The event that reports a trouble of the job, or its recovery. Borrows from `health`. */
+struct event_row old_health_event(const struct apply *a, uint64_t serial, const struct health_row *health,
+                                  enum job_event kind);
+
+#endif
