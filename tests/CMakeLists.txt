@@ -48,6 +48,7 @@ add_test(NAME lint.site COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/p
 add_test(NAME lint.messages COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
 add_test(NAME lint.codes COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/codes_check.py ${PROJECT_SOURCE_DIR})
 add_test(NAME lint.modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
+add_test(NAME lint.modules_rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_modules.py)
 add_test(NAME stages.suite COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
 add_test(NAME stages.parallelism COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_parallelism.py)
 add_test(NAME lint.tidy_cache COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_tidy.py -v)

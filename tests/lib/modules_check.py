@@ -1,15 +1,18 @@
 """The modules of core/ include each other as core/README.md says, without a cycle, and never each other's private headers.
 Every include of a header of core/ is a path from core/, and the files that core/README.md names exist.
 The folders of core/node/api keep the order of that file, and no folder of core/ or plugins/ has more than 40 C files.
+The folders of core/state use each other as that file says (state_folders.py).
 
     modules_check.py ROOT [--print]
 
---print shows what each module includes, for the table.
+--print shows what each module includes and what each folder of core/state uses, for the tables.
 """
 import re
 import sys
 from collections import Counter, defaultdict
 from pathlib import Path
+
+import state_folders
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]*)"', re.MULTILINE)
 ROW = re.compile(r"^\| `([a-z_]+)` \|.*\|([^|\n]*)\|$", re.MULTILINE)
@@ -95,7 +98,7 @@ def problems(root):
     modules = {path.parent.name for path in core.rglob("CMakeLists.txt")}
     found, wrong = includes(core)
     table = allowed(core / "README.md", modules)
-    lines = wrong + api_problems(core) + large_folders(root)
+    lines = wrong + api_problems(core) + state_folders.problems(core) + large_folders(root)
     lines += [f"core/README.md has no row for {m}" for m in sorted(modules - set(table))]
     lines += [f"core/README.md has a row for {m}, which is no module" for m in sorted(set(table) - modules)]
     for module in sorted(modules & set(table)):
@@ -112,6 +115,8 @@ def main():
     if "--print" in sys.argv:
         for module, others in sorted(includes(root / "core")[0].items()):
             print(f"{module}: {', '.join(sorted(set(others) - {'base'}))}")
+        for folder, others in state_folders.uses_of(state_folders.read_sources(root / "core")).items():
+            print(f"state/{folder}/: {', '.join(sorted(others))}")
         return 0
     found = problems(root)
     print("\n".join(found) or "the modules include each other as core/README.md says")
