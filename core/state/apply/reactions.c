@@ -17,6 +17,7 @@
 #include "state/results/apply/results_internal.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/turn.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/sets/apply/sets_internal.h"
 #include "state/sources/sources.h"

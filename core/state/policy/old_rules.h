@@ -53,8 +53,8 @@ enum rule {
     RULE_CALL_BYTES = 4,              /* a job does not count the bytes of its calls */
     RULE_REPORT_AFTER_RESTORE = 4,    /* a run that a restore has ended ignores the result that its agent reports */
     RULE_RESTORE_KEEPS_HOST_RUNS = 4, /* a restore also ends the runs that have their hosts, and frees their locks */
-    /* No problems: a job's newest result decides its health (state/health/apply/health_internal.h). A run on all hosts
-     * or nodes that some of them missed is a success in its round. */
+    /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
+     * nodes that some of them missed is a success in its round. */
     RULE_PROBLEMS = 4,
     RULE_ADOPT_ONCE = 4,             /* each adopted job is autonomous */
     RULE_WORK_FOLLOWS_JOB = 4,       /* a run keeps the version and the hosts that its job had when it was created */

@@ -71,7 +71,7 @@ struct job_rules {
     struct bytes hook_scope;  /* of the token that wrote the hook: name_prefix, NUL, tags; empty: all jobs */
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     int64_t every_run_counts;    /* level 4: 1: no due time is covered by another */
-    int64_t one_round_at_a_time; /* level 5: 1: see state/rounds/apply/rounds_internal.h */
+    int64_t one_round_at_a_time; /* level 5: 1: see state/rounds/apply/turn.h */
     int64_t trial_of; /* level 5: serial of the saved job whose lock this trial shares (state/trials/trials.h) */
     /* Level 4, `each` (state/sets/sets.h). The plan of a rollout has only the count. */
     int64_t set_count;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/health/apply/old_health.h"
 #include "state/health/apply/senders.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/preflight/preflight.h"

@@ -1,5 +1,6 @@
 /* What all feature levels share: the row of `health`, and the newest result in the marks of a job. */
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/old_health.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"

@@ -1,8 +1,9 @@
-#include "state/health/apply/health_internal.h"
+#include "state/health/apply/old_health.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/rounds_internal.h"

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/old_health.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles, int64_t since_ms,

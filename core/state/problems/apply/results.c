@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/old_health.h"
 #include "state/hosts/apply/owing_hosts.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/late_nodes.h"

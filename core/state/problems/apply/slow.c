@@ -3,7 +3,7 @@
  * open and close with each run. */
 #include <stdio.h>
 
-#include "state/health/apply/health_internal.h"
+#include "state/health/apply/old_health.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { SLOW_IN_A_ROW = 3 };

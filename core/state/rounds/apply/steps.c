@@ -5,6 +5,7 @@
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/turn.h"
 #include "state/runs/apply/runs_internal.h"
 
 /* --- rows --- */

@@ -1,3 +1,5 @@
+#include "state/rounds/apply/turn.h"
+
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/rounds_internal.h"

@@ -1,7 +1,6 @@
-#include "state/runs/apply/runs_internal.h"
-
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/turn.h"
 #include "state/rows/members.h"
+#include "state/runs/apply/runs_internal.h"
 
 enum status gate_pass(struct apply *a, const struct job_spec *spec, struct open_run *run, bool *ret)
 {

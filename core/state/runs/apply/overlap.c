@@ -13,6 +13,7 @@
 #include "state/notices/notices.h"
 #include "state/ping/apply/ping_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/turn.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/due_order.h"
 #include "state/runs/apply/runs_internal.h"
