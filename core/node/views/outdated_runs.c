@@ -20,7 +20,7 @@ struct search {
     char fields[FIELDS_SIZE]; /* those that differ, as "config, timeout" */
 };
 
-/* Other runs follow the edit (state/runs/apply/runs_internal.h). */
+/* Other runs follow the edit (state/runs/apply/unstarted.c). */
 static bool keeps_version(const struct open_run *run)
 {
     const bool is_with_node = run->phase == PHASE_ASSIGNED && !run->extras.on_hosts;

@@ -114,8 +114,8 @@ void gate_push(struct scheduler *s, struct run *run)
         run_list_insert(&s->gated, run);
 }
 
-/* See state/rounds/apply/rounds_internal.h. A free turn goes to the round of the oldest run. While its assignment is in
- * flight, the next run may be proposed too, and apply refuses that. */
+/* See state/rounds/apply/turn.h. A free turn goes to the round of the oldest run. While its assignment is in flight,
+ * the next run may be proposed too, and apply refuses that. */
 static bool has_turn(const struct scheduler *s, const struct run *run)
 {
     struct rules *rules = run->job->rules;
