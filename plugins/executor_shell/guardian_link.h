@@ -24,7 +24,7 @@ struct guardian_link {
 /* Finds the keeper, or opens the program: `path`, or NULL for the file beside this plugin. IO, NOTFOUND, INVALID or
  * DENIED with a message. */
 int32_t guardian_link_init(struct guardian_link *link, const char *path, struct chronos_error *err);
-/* For a root guardian. The caller sets `socket` with root_link_tend, in place of guardian_start. */
+/* For a root guardian. root_link_tend sets `socket`, in place of guardian_start. */
 void guardian_link_init_root(struct guardian_link *link, const char *socket_path);
 void guardian_link_deinit(struct guardian_link *link); /* call it after guardian_stop */
 

@@ -8,6 +8,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "supervisor_internal.h"
+
 enum {
     RETRY_S = 1,
     CONNECT_S = 10, /* the socket may be restarting, and its unit refuses while the daemon restarts */
@@ -15,6 +17,8 @@ enum {
     IDLE_S = 90,    /* a job that runs each minute keeps its guardian */
     RENEW_S = 3600  /* nothing else restarts a guardian, which must not keep outdated libraries for ever */
 };
+
+enum root_link_news { ROOT_LINK_UNCHANGED, ROOT_LINK_CONNECTED, ROOT_LINK_GAVE_UP };
 
 static bool has_passed(int64_t since_ns, int64_t seconds, int64_t now_ns)
 {
@@ -78,8 +82,9 @@ static bool gives_up(const struct root_link *link, bool is_connected, int64_t no
     return true;
 }
 
-enum root_link_news root_link_tend(struct root_link *link, int *connection, bool is_wanted, int64_t now_ns, char *why,
-                                   size_t size)
+/* Connects while runs wait for a guardian. *connection is the socket, or -1. GAVE_UP: they must fail with `why`. */
+static enum root_link_news connect_if_wanted(struct root_link *link, int *connection, bool is_wanted, int64_t now_ns,
+                                             char *why, size_t size)
 {
     if (link->is_ready || !is_wanted) {
         link->wanted_ns = 0;
@@ -101,7 +106,8 @@ enum root_link_news root_link_tend(struct root_link *link, int *connection, bool
     return *connection >= 0 ? ROOT_LINK_CONNECTED : ROOT_LINK_UNCHANGED;
 }
 
-bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns)
+/* Call it in each turn with a connection. True: close it. */
+static bool hangs_up(struct root_link *link, bool has_runs, int64_t now_ns)
 {
     if (has_runs) {
         link->idle_ns = 0;
@@ -112,4 +118,31 @@ bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns)
         link->idle_ns = now_ns;
     }
     return has_passed(link->idle_ns, IDLE_S, now_ns) || has_passed(link->tried_ns, RENEW_S, now_ns);
+}
+
+void root_link_tend(struct supervisor *s)
+{
+    struct root_link *link = &s->guardian.root;
+    const int64_t now = supervisor_now_ns(s);
+    const bool is_wanted = s->waiting.first != NULL || s->drain.count > 0;
+    const bool has_runs = is_wanted || s->running.first != NULL || s->timed.first != NULL;
+
+    if (s->guardian.socket >= 0 && hangs_up(link, has_runs, now)) {
+        supervisor_stop_guardian(s);
+    }
+
+    char why[MESSAGE_SIZE];
+    const enum root_link_news news = connect_if_wanted(link, &s->guardian.socket, is_wanted, now, why, sizeof(why));
+    if (news == ROOT_LINK_GAVE_UP) {
+        run_fail_waiting(s, NULL, why);
+        drain_link_deinit(&s->drain);
+    }
+    if (news != ROOT_LINK_CONNECTED) {
+        return;
+    }
+
+    if (!supervisor_watch_guardian(s)) {
+        link->failure = errno;
+        supervisor_stop_guardian(s);
+    }
 }

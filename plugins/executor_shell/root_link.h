@@ -4,7 +4,6 @@
 #define EXECUTOR_SHELL_ROOT_LINK_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 struct root_link {
@@ -16,11 +15,10 @@ struct root_link {
     int failure;       /* the errno of the last connect(); 0: it succeeded */
 };
 
-enum root_link_news { ROOT_LINK_UNCHANGED, ROOT_LINK_CONNECTED, ROOT_LINK_GAVE_UP };
-/* Connects while runs wait for a guardian. *connection is the socket, or -1. GAVE_UP: they must fail with `why`. */
-enum root_link_news root_link_tend(struct root_link *link, int *connection, bool is_wanted, int64_t now_ns, char *why,
-                                   size_t size);
-/* Call it in each turn with a connection. True: close it. */
-bool root_link_hangs_up(struct root_link *link, bool has_runs, int64_t now_ns);
+struct supervisor;
+
+/* Call it in each turn. It keeps the connection to a root guardian while runs or pipes need it, and for a while after.
+ */
+void root_link_tend(struct supervisor *s);
 
 #endif

@@ -31,7 +31,7 @@ set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}
 
 set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
 file(GLOB shell_sources CONFIGURE_DEPENDS ${shell}/*.c ${shell}/common/*.c)
-list(REMOVE_ITEM shell_sources ${shell}/supervisor.c)
+list(FILTER shell_sources EXCLUDE REGEX "/(supervisor|guardian_reports|root_link|run_(cancel|finish|pipes|spawn))\\.c$")
 add_library(world_shell MODULE shell_supervisor.c ${shell_sources} ${shell}/../run_outputs.c)
 set_source_files_properties(shell_supervisor.c PROPERTIES INCLUDE_DIRECTORIES ${shell}
   COMPILE_DEFINITIONS WORLD_COMMANDS="${world}/commands")

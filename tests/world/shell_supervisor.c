@@ -1,5 +1,5 @@
-/* Replaces plugins/executor_shell/supervisor.c. A command is a real process, but takes no simulated time: the world
- * stands still until the command ends or waits (command_wait.c). It runs as the user of the test, without limits.
+/* Replaces the thread of plugins/executor_shell/supervisor.h. A command is a real process, but takes no simulated time:
+ * the world stands still until it ends or waits (command_wait.c). It runs as the user of the test, without limits.
  *
  * Two files beside the socket stand for the root guardian. SOCKET.starts gets a line for each command outside the
  * sandbox. While SOCKET.upgraded exists, the guardian has another version. */
