@@ -40,7 +40,8 @@ int guardian_send(struct guardian_link *link, const struct guardian_request *req
 /* The same for a GUARDIAN_SPAWN or GUARDIAN_SPAWN_LONG, whichever suits the size of the spec. */
 int guardian_send_spawn(struct guardian_link *link, uint64_t token, const char *spec, size_t spec_size, const int *fds,
                         size_t fd_count);
-/* Passes on the file that a supervisor names in JOBS_GUARD_FILE, so that its node can await the guardian's end. */
+/* Passes on the file that a supervisor names in JOBS_GUARD_FILE, so that its node or agent can await the guardian's
+ * end. */
 void guardian_send_guard_file(struct guardian_link *link);
 /* The number of reports; 0: none at present; -1: the guardian has gone. */
 int guardian_receive(struct guardian_link *link, struct guardian_report reports[GUARDIAN_REPORTS_MAX]);

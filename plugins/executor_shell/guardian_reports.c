@@ -42,7 +42,9 @@ static void report_root_ready(struct supervisor *s, const struct guardian_report
         run_fail_waiting(s, CAUSE_OTHER_VERSION,
                          "the command did not start, because Chronos was upgraded; restart the service");
         supervisor_stop_guardian(s);
+        return;
     }
+    guardian_send_guard_file(&s->guardian);
 }
 
 /* The guardian's first report. */
@@ -104,9 +106,6 @@ static void report_tree(struct run *run, const struct guardian_report *report)
 static void take_report(struct supervisor *s, const struct guardian_report *report)
 {
     if (report->kind == GUARDIAN_READY) {
-        if (report->token == GUARDIAN_PROTOCOL) {
-            guardian_send_guard_file(&s->guardian);
-        }
         report_ready(s, report);
         return;
     }
@@ -139,16 +138,22 @@ static void take_report(struct supervisor *s, const struct guardian_report *repo
     }
 }
 
+/* At once, because the system does not reuse a group's id within milliseconds. */
+static void kill_groups(const struct supervisor *s, const struct run_list *runs)
+{
+    for (const struct run *run = runs->first; run != NULL; run = run->next) {
+        if (run->state != RUN_LINGERING && run->pid > 0) {
+            guardian_kill_group(&s->guardian, run->pid);
+        }
+    }
+}
+
 /* The guardian died, and by PR_SET_PDEATHSIG the run's first process too. The result of the run is unknown. */
 static void lose_run(struct supervisor *s, struct run *run)
 {
     if (run->state == RUN_LINGERING) {
         run_finish_exited(s, run);
         return;
-    }
-    if (run->pid > 0) {
-        /* At once, because the system does not reuse a group's id within milliseconds. */
-        guardian_kill_group(&s->guardian, run->pid);
     }
     run_finish_with(s, run, CHRONOS_OUTCOME_LOST, CHRONOS_RETRY_BY_OUTCOME,
                     "the guardian process of the shell executor ended");
@@ -162,13 +167,18 @@ static void lose_guardian(struct supervisor *s)
     }
     plugin_log(s->host, CHRONOS_LOG_ERROR,
                "the guardian process %d ended; its runs are lost, the next run starts another", (int)s->guardian.pid);
+
+    /* The processes end first, because the host may repeat a lost run at once. */
+    kill_groups(s, &s->running);
+    kill_groups(s, &s->timed);
+    supervisor_stop_guardian(s);
+
     while (s->running.first != NULL) {
         lose_run(s, s->running.first);
     }
     while (s->timed.first != NULL) {
         lose_run(s, s->timed.first);
     }
-    supervisor_stop_guardian(s);
     s->unanswered = 0;
     s->send_blocked = false;
 }

@@ -63,6 +63,7 @@ bool supervisor_ensure_guardian(struct supervisor *s, struct chronos_error *err)
         supervisor_stop_guardian(s);
         return false;
     }
+    guardian_send_guard_file(&s->guardian); /* before its first run */
     return true;
 }
 

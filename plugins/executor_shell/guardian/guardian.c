@@ -35,6 +35,7 @@
 #include "outputs_file.h"
 #include "process_tree.h"
 #include "root/root.h"
+#include "root/session_holder.h"
 #include "run_cgroup.h"
 #include "run_child.h"
 #include "run_processes.h"
@@ -44,7 +45,9 @@ enum {
     REQUESTS_PER_TURN = 8,   /* reports wait for the end of a turn */
     SIGNALS_PER_TURN = 1024, /* they share one reading of /proc */
     KILL_ROUNDS = 5,         /* without a cgroup, a process can fork between the search and its SIGKILL */
-    FAREWELL_MS = 2000,
+    /* After SIGKILL, for the end of a run's processes and of its PAM session. The plugin and its host wait 5 s. */
+    KILL_WAIT_MS = 4000,
+    FAREWELL_MS = KILL_WAIT_MS + 500,
     GRACE_CHECK_MS = 20,    /* the end of a grandchild causes no event */
     SHELL_SIGNAL_BASE = 128 /* shells add the number of the signal that ended the program */
 };
@@ -52,7 +55,8 @@ enum {
 /* A child that was not reaped yet. Until then its pid, and so the id of its process group, cannot be reused. */
 struct child {
     uint64_t token;
-    pid_t pid;
+    pid_t pid; /* the first process of the run, or the holder of its session */
+    struct session_holder holder;
     int exec_fd; /* reports whether exec has succeeded; -1: already known */
     struct run_cgroup cgroup;
     int cgroup_errno;   /* why it has no cgroup */
@@ -61,7 +65,8 @@ struct child {
     struct outputs_file outputs;
     bool refused;
     bool signalled;
-    bool is_killed;                 /* its grace period is over */
+    bool is_killed;                 /* the run has got SIGKILL */
+    int64_t kill_wait_end_ms;       /* with is_killed */
     struct run_processes processes; /* used for those outside a cgroup */
     int kill_rounds;
 };
@@ -70,6 +75,15 @@ static struct child *children;
 static size_t child_count, child_capacity;
 static mode_t own_umask;
 static const struct run_users *users;
+static bool is_ending; /* nobody reads further reports */
+
+static int64_t now_ms(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
 
 /* ---- Messages to the plugin ---- */
 
@@ -97,6 +111,9 @@ static void send_reports(void)
 /* The loop sends what it has collected before it waits. */
 static void report(const struct guardian_report *message)
 {
+    if (is_ending) {
+        return;
+    }
     reports[report_count++] = *message;
     if (report_count == GUARDIAN_REPORTS_MAX) {
         send_reports();
@@ -157,9 +174,10 @@ static int fork_child(struct run_spec *spec, struct child *child, struct run_sta
         return errno;
     }
     start->exec_fd = exec_pipe[1];
-    child->pid = run_cgroup_fork(&child->cgroup, &outside);
+    const bool has_holder = child->holder.state != NULL;
+    child->pid = run_cgroup_fork(has_holder ? &child->holder.cgroup : &child->cgroup, &outside);
     if (child->pid == 0) {
-        if (outside != 0) {
+        if (outside != 0 && !has_holder) {
             run_child_tell(start, GUARDIAN_STAGE_CGROUP, outside);
         }
         if (users->root != NULL) {
@@ -169,6 +187,9 @@ static int fork_child(struct run_spec *spec, struct child *child, struct run_sta
     }
     int saved = errno;
     (void)close(exec_pipe[1]);
+    if (has_holder) {
+        session_holder_detach(&child->holder);
+    }
     if (child->pid < 0) {
         (void)close(exec_pipe[0]);
         return saved;
@@ -225,12 +246,26 @@ static int share_child(struct run_spec *spec, struct child *child, struct run_st
 /* 0, or an errno. */
 static int start_child(struct run_spec *spec, struct child *child, const int *fds, size_t fd_count)
 {
-    struct run_start start = {
-        .guardian = getpid(), .fds = fds, .fd_count = fd_count, .users = users, .umask = own_umask};
+    struct run_start start = {.guardian = getpid(),
+                              .fds = fds,
+                              .fd_count = fd_count,
+                              .users = users,
+                              .cgroup = &child->cgroup,
+                              .holder = &child->holder,
+                              .mark = child->processes.mark,
+                              .death_signal = SIGKILL,
+                              .umask = own_umask};
 
     if (!room_for_child()) {
         return ENOMEM;
     }
+    if (users->root != NULL && root_opens_session(users->root, spec)) {
+        const int failed = session_holder_init(&child->holder, spec->cgroup, users->root->directory);
+        if (failed != 0) {
+            return failed;
+        }
+    }
+
     int failed = share_child(spec, child, &start);
     return failed == ENOSYS ? fork_child(spec, child, &start) : failed;
 }
@@ -283,18 +318,6 @@ static int read_spec(struct run_spec *spec, const char *text, size_t size, int f
     return run_spec_read(spec, file);
 }
 
-/* The holder of a PAM session is in the run's cgroup, but does not count for limits.processes. */
-static unsigned limit_cgroup(const struct run_spec *spec, struct child *child)
-{
-    struct run_limits limits = spec->head.limits;
-    const bool has_holder = users->root != NULL && root_opens_session(users->root, spec);
-
-    if (has_holder && limits.processes != 0) {
-        limits.processes++;
-    }
-    return run_cgroup_limit(&child->cgroup, &limits);
-}
-
 /* `text`: the spec; NULL: it is in the first descriptor. */
 static void spawn(uint64_t token, const char *text, size_t size, const int *fds, size_t fd_count)
 {
@@ -320,11 +343,12 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
     if (failed == 0) {
         run_processes_init(&child.processes, spec.envp);
         child.cgroup_errno = run_cgroup_make(&child.cgroup, spec.cgroup, &spec.head.limits);
-        spec.limits_held = limit_cgroup(&spec, &child);
+        spec.limits_held = run_cgroup_limit(&child.cgroup, &spec.head.limits);
         failed = start_child(&spec, &child, fds + file_count, fd_count - file_count);
         run_cgroup_close(&child.cgroup);
         if (failed != 0) {
             run_cgroup_end(&child.cgroup, true);
+            session_holder_deinit(&child.holder, 0, false);
         }
     }
     run_spec_free(&spec);
@@ -339,18 +363,66 @@ static bool has_cgroup(const struct child *child)
     return child->cgroup.name[0] != '\0' && child->cgroup_errno == 0;
 }
 
+/* The first process of the command. Before its start and after the holder's end, the holder stands for it. */
+static pid_t leader_of(const struct child *child)
+{
+    const pid_t command = session_holder_command(&child->holder);
+
+    return command != 0 ? command : child->pid;
+}
+
+/* Signals all processes of the run, but not the holder of its session. */
 static void signal_run(struct child *child, int number)
 {
+    if (child->holder.is_alive) {
+        session_holder_cancel(&child->holder, child->pid, number);
+    }
+    const pid_t leader = leader_of(child);
+    if (child->holder.is_alive && leader == child->pid) {
+        return; /* PAM is still opening the session */
+    }
+
     if (!has_cgroup(child)) {
-        run_processes_signal(&child->processes, child->pid, number);
+        run_processes_signal(&child->processes, leader, number);
         return;
     }
 
     /* With `su` and `sudo -i`, logind moves a part of the run out of its cgroup. Only root may signal that part. */
     if (geteuid() == 0) {
-        run_processes_signal_strays(&child->processes, child->pid, number, child->cgroup.name);
+        run_processes_signal_strays(&child->processes, leader, number, child->cgroup.name);
     }
-    run_cgroup_signal(&child->cgroup, child->pid, number);
+    run_cgroup_signal(&child->cgroup, leader, number);
+}
+
+static void kill_run(struct child *child)
+{
+    if (!child->is_killed) {
+        child->is_killed = true;
+        child->kill_wait_end_ms = now_ms() + KILL_WAIT_MS;
+    }
+    signal_run(child, SIGKILL);
+}
+
+/* Kills the holders that PAM keeps too long after the SIGKILL of their runs. Returns the milliseconds until the next
+ * check; -1: none is needed. */
+static int kill_late_holders(void)
+{
+    int next = -1;
+
+    for (size_t i = 0; i < child_count; i++) {
+        const struct child *child = &children[i];
+        if (!child->is_killed || !child->holder.is_alive) {
+            continue;
+        }
+
+        const int64_t left = child->kill_wait_end_ms - now_ms();
+        if (left <= 0) {
+            run_cgroup_signal(&child->holder.cgroup, child->pid, SIGKILL);
+        } else if (next < 0 || left < next) {
+            next = (int)left;
+        }
+    }
+    return next;
 }
 
 /* Whether the run may have processes that no cgroup shows. */
@@ -373,7 +445,7 @@ static bool kill_again(struct child *child)
 
 static void report_tree(struct child *child)
 {
-    if (!run_processes_remain(&child->processes, child->pid)) {
+    if (!run_processes_remain(&child->processes, leader_of(child))) {
         return;
     }
 
@@ -403,8 +475,11 @@ static void signal_child(uint64_t token, int number, bool has_hung)
                 report_tree(child);
             }
             child->signalled = true;
-            child->is_killed |= number == SIGKILL;
-            signal_run(child, number);
+            if (number == SIGKILL) {
+                kill_run(child);
+            } else {
+                signal_run(child, number);
+            }
             return;
         }
     }
@@ -421,7 +496,7 @@ static int watch_processor_time(void)
         int left = child->limit_met != 0 ? -1 : run_cgroup_cpu_left_ms(&child->cgroup);
         if (left == 0) {
             child->limit_met = RUN_LIMIT_CPU;
-            run_cgroup_signal(&child->cgroup, child->pid, SIGKILL);
+            kill_run(child);
         } else if (left > 0 && (next < 0 || left < next)) {
             next = left;
         }
@@ -432,12 +507,10 @@ static int watch_processor_time(void)
 /* Looks once a second, however often the loop turns. Returns as watch_processor_time. */
 static int keep_limits(void)
 {
-    static time_t looked_s;
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    const bool is_due = now.tv_sec != looked_s;
-    looked_s = now.tv_sec;
+    static int64_t looked_s;
+    const int64_t now_s = now_ms() / 1000;
+    const bool is_due = now_s != looked_s;
+    looked_s = now_s;
 
     bool has_limits = false;
     for (size_t i = 0; i < child_count; i++) {
@@ -502,17 +575,30 @@ static void tell_limit(const struct child *child, const struct rusage *used, str
     }
 }
 
+/* Returns the result of the command as a status of waitpid. `info` describes the end of the child. */
+static int status_of(const struct child *child, const siginfo_t *info)
+{
+    if (child->holder.state == NULL) {
+        return info->si_code == CLD_EXITED ? W_EXITCODE(info->si_status, 0) : W_EXITCODE(0, info->si_status);
+    }
+
+    int status = W_EXITCODE(0, SIGKILL); /* that of a command whose holder has died */
+    (void)session_holder_result(&child->holder, &status);
+    return status;
+}
+
 static void bury(size_t index, const siginfo_t *info)
 {
     struct child child = children[index];
     struct rusage used = {0};
-    bool exited = info->si_code == CLD_EXITED;
+    const int status = status_of(&child, info);
     struct guardian_report message = {.token = child.token,
                                       .kind = GUARDIAN_EXITED,
-                                      .exit_code = exited ? info->si_status : -1,
-                                      .term_signal = exited ? 0 : info->si_status,
+                                      .exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1,
+                                      .term_signal = WIFEXITED(status) ? 0 : WTERMSIG(status),
                                       .signalled = child.signalled};
 
+    session_holder_deinit(&child.holder, child.pid, info->si_code == CLD_EXITED);
     /* Cancelling ends all processes of the run; the group's id stays valid because its first process is not reaped
      * yet. */
     if (child.signalled) {
@@ -523,7 +609,7 @@ static void bury(size_t index, const siginfo_t *info)
     if (message.exit_code != 0 && !child.signalled) {
         tell_limit(&child, &used, &message);
     }
-    run_cgroup_end(&child.cgroup, child.signalled || child.limit_met != 0);
+    run_cgroup_end(&child.cgroup, child.signalled || child.is_killed);
     end_files(&child);
     run_processes_deinit(&child.processes);
     children[index] = children[--child_count];
@@ -545,16 +631,48 @@ static bool is_in_grace_period(struct child *child)
     return has_loose_processes(child) && run_processes_remain(&child->processes, child->pid);
 }
 
+/* Whether processes of the run have not ended yet after their SIGKILL. They may still hold locks and files. One that
+ * the kernel keeps longer than KILL_WAIT_MS runs no further code of its own. */
+static bool is_dying(struct child *child)
+{
+    if (!child->is_killed) {
+        return false;
+    }
+    if (kill_again(child)) {
+        return true;
+    }
+
+    if (!has_cgroup(child) || now_ms() >= child->kill_wait_end_ms) {
+        return false;
+    }
+    return run_cgroup_is_populated(&child->cgroup);
+}
+
+/* Kills the run, unless the holder has reported the command's end: only then are its processes background programs. */
+static void note_end_of_holder(struct child *child)
+{
+    int status;
+    const bool has_result = session_holder_result(&child->holder, &status);
+    if (!has_result) {
+        kill_run(child); /* it reaches the command's process group and session */
+    }
+
+    child->holder.is_alive = false;
+    if (!has_result) {
+        kill_run(child); /* it reaches the orphans, and a command that the holder has not reported */
+    }
+}
+
 /* Call it for a child that has ended. False: it stays a zombie, because its run has other processes. */
 static bool try_bury(size_t index, const siginfo_t *info)
 {
     if (children[index].exec_fd >= 0) {
         learn_exec(&children[index]);
     }
-    if (is_in_grace_period(&children[index])) {
-        return false;
+    if (children[index].holder.is_alive) {
+        note_end_of_holder(&children[index]);
     }
-    if (children[index].is_killed && kill_again(&children[index])) {
+    if (is_in_grace_period(&children[index]) || is_dying(&children[index])) {
         return false;
     }
 
@@ -597,38 +715,33 @@ static int reap(void)
     }
 }
 
-/* The daemon has gone or stops the guardian: none of its runs may continue. */
+/* The daemon has gone or stops the guardian: none of its runs may continue. The guardian exits only after them, because
+ * the node and the agent take its end for theirs. */
 static void kill_everything(void)
 {
-    struct timespec pause = {.tv_nsec = 50 * 1000 * 1000};
+    const struct timespec pause = {.tv_nsec = GRACE_CHECK_MS * 1000000L};
     sigset_t child_signal;
-
-    process_table_expire();
-    for (size_t i = 0; i < child_count; i++) {
-        signal_run(&children[i], SIGKILL);
-        end_files(&children[i]);
-    }
-    for (bool has_found = true; has_found;) {
-        has_found = false;
-        process_table_expire();
-        for (size_t i = 0; i < child_count; i++) {
-            has_found |= kill_again(&children[i]);
-        }
-    }
-    run_cgroups_release();
-    command_files_end();
     (void)sigemptyset(&child_signal);
     (void)sigaddset(&child_signal, SIGCHLD);
-    /* Waits, so that the plugin's destroy leaves no child behind. */
-    for (int waited_ms = 0; waited_ms < FAREWELL_MS;) {
-        pid_t pid = waitpid(-1, NULL, WNOHANG);
-        if (pid < 0) {
-            break;
-        }
-        if (pid == 0 && sigtimedwait(&child_signal, NULL, &pause) < 0) {
-            waited_ms += 50;
-        }
+
+    is_ending = true;
+    process_table_expire();
+    for (size_t i = 0; i < child_count; i++) {
+        kill_run(&children[i]);
     }
+    run_cgroups_release();
+
+    for (const int64_t end_ms = now_ms() + FAREWELL_MS; child_count > 0 && now_ms() < end_ms;) {
+        (void)sigtimedwait(&child_signal, NULL, &pause);
+        process_table_expire();
+        (void)kill_late_holders();
+        (void)reap();
+    }
+
+    for (size_t i = 0; i < child_count; i++) {
+        end_files(&children[i]);
+    }
+    command_files_end();
     _exit(0);
 }
 
@@ -647,6 +760,9 @@ static bool hold_file(int fd)
 {
     static bool has_file;
     if (has_file) {
+        return false;
+    }
+    if (users->root != NULL && !root_admit_guard_file(users->root, fd)) {
         return false;
     }
 
@@ -763,7 +879,8 @@ static _Noreturn void loop(int signal_fd)
         size_t watched = watch_execs(polled + 2);
         send_reports();
         const int limits_ms = earlier(watch_processor_time(), keep_limits());
-        const int wait_ms = earlier(reap_ms, earlier(run_cgroups_wait_ms(), limits_ms));
+        const int ends_ms = earlier(reap_ms, kill_late_holders());
+        const int wait_ms = earlier(ends_ms, earlier(run_cgroups_wait_ms(), limits_ms));
         if (poll(polled, watched + 2, wait_ms) < 0 && errno != EINTR) {
             kill_everything();
         }

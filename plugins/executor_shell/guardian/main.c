@@ -3,7 +3,7 @@
  *   chronos-shell-guardian                                    by the plugin: a guardian
  *   chronos-shell-guardian --jobs-user NAME -- chronos ...    by the service: the launcher and the keeper
  *   chronos-shell-guardian --as-cron LIST DIR USER JOBS_USER  by chronos-commands@.service: a root guardian
- *   chronos-shell-guardian --end-runs                         by that unit, after the end of its guardian */
+ *   chronos-shell-guardian --end-runs [DIR]                   by that unit, after the end of its guardian */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +16,7 @@
 #include "guardian.h"
 #include "process_title.h"
 #include "root/root.h"
+#include "root/run_record.h"
 
 enum { EXIT_USAGE = 2, LAUNCHER_ARGUMENTS = 5, ROOT_ARGUMENTS = 6 };
 
@@ -43,7 +44,10 @@ int main(int argc, char **argv)
         process_title_init(argv);
         return launcher_run(argv[2], argv + 4);
     }
-    if (argc == 2 && strcmp(argv[1], "--end-runs") == 0) {
+    if ((argc == 2 || argc == 3) && strcmp(argv[1], "--end-runs") == 0) {
+        if (argc == 3) {
+            run_records_kill(argv[2]);
+        }
         return cgroup_homes_end_runs() ? 0 : 1;
     }
 

@@ -21,7 +21,7 @@ enum {
 static struct process_table table;
 static bool is_current;
 
-static bool read_process(pid_t pid, struct process *ret)
+bool process_read(pid_t pid, struct process *ret)
 {
     char path[32];
     (void)snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
@@ -65,7 +65,7 @@ static bool read_process(pid_t pid, struct process *ret)
 bool process_is_alive(const struct process *process)
 {
     struct process now;
-    if (!read_process(process->pid, &now)) {
+    if (!process_read(process->pid, &now)) {
         return false;
     }
     return now.start_ticks == process->start_ticks && !now.has_ended;
@@ -93,7 +93,7 @@ static void add_process(pid_t pid)
         table.capacity = capacity;
     }
 
-    if (read_process(pid, &table.items[table.count])) {
+    if (process_read(pid, &table.items[table.count])) {
         table.count++;
     }
 }

@@ -29,6 +29,7 @@ const struct process_table *process_table_get(void);
 void process_table_expire(void);
 struct process *process_table_find(pid_t pid); /* NULL: the last reading lacks it */
 
+bool process_read(pid_t pid, struct process *ret); /* without the table; false: there is no such process */
 /* Asks the kernel again. False for a zombie, and if the pid now belongs to another process. */
 bool process_is_alive(const struct process *process);
 

@@ -118,13 +118,22 @@ int run_cgroup_make(struct run_cgroup *cgroup, const char *name, const struct ru
         failed = mkdirat(folder, cgroup->name, 0755) == 0 ? 0 : errno;
     }
     if (failed == 0) {
-        cgroup->fd = openat(folder, cgroup->name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        failed = cgroup->fd < 0 ? errno : 0;
+        failed = run_cgroup_reopen(cgroup);
     }
     if (failed != 0) {
         cgroup->name[0] = '\0';
     }
     return failed;
+}
+
+int run_cgroup_reopen(struct run_cgroup *cgroup)
+{
+    if (cgroup->name[0] == '\0') {
+        return 0;
+    }
+
+    cgroup->fd = openat(folder, cgroup->name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return cgroup->fd < 0 ? errno : 0;
 }
 
 void run_cgroup_close(struct run_cgroup *cgroup)

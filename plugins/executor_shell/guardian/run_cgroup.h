@@ -26,6 +26,8 @@ int run_cgroups_init(int fd);
  * may get a spare cgroup (cgroup_spares.h). `limits` NULL: it is not for a run, and gets its own. */
 int run_cgroup_make(struct run_cgroup *cgroup, const char *name, const struct run_limits *limits);
 void run_cgroup_close(struct run_cgroup *cgroup);
+/* Opens the directory again, in a child that has closed its descriptors. 0, or an errno. */
+int run_cgroup_reopen(struct run_cgroup *cgroup);
 /* Call it after run_cgroup_make, before the fork. Returns the set of limits (enum run_limit) that the cgroup applies to
  * all processes together. Only run_cgroup_cpu_left_ms checks the processor time. */
 unsigned run_cgroup_limit(struct run_cgroup *cgroup, const struct run_limits *limits);

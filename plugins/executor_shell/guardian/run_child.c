@@ -171,8 +171,8 @@ _Noreturn void run_child_exec(const struct run_spec *spec, const struct jobs_use
 {
     const int *fds = start->fds;
 
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* after the change of the user, which resets it */
-    if (getppid() != start->guardian) {     /* the guardian died before the line above */
+    (void)prctl(PR_SET_PDEATHSIG, start->death_signal); /* after the change of the user, which resets it */
+    if (getppid() != start->guardian) {                 /* the guardian died before the line above */
         _exit(127);
     }
     if (dup2(fds[0], STDOUT_FILENO) < 0 || dup2(fds[1], STDERR_FILENO) < 0 ||

@@ -11,6 +11,9 @@ struct run_failure {
     int32_t sys_errno;
 };
 
+struct run_cgroup;
+struct session_holder;
+
 struct run_start {
     pid_t guardian;
     int exec_fd;                 /* a pipe for struct run_failure, which closes if exec succeeds; -1: `failure` */
@@ -18,7 +21,11 @@ struct run_start {
     const int *fds;              /* stdout, stderr, and stdin if there is one */
     size_t fd_count;
     const struct run_users *users;
-    mode_t umask; /* for runs that set no umask */
+    struct run_cgroup *cgroup;     /* of the run */
+    struct session_holder *holder; /* used if the run has a PAM session */
+    uint64_t mark;                 /* see run_processes.h */
+    int death_signal;              /* for the command, when its parent dies */
+    mode_t umask;                  /* for runs that set no umask */
 };
 
 void run_child_tell(const struct run_start *start, int stage, int sys_errno);

@@ -13,6 +13,7 @@
 #include "../../common/descriptors.h"
 #include "../command_file.h"
 #include "root.h"
+#include "session_holder.h"
 
 enum { FIRST_KEPT_FD = GUARDIAN_CGROUPS_FD + 1, KEPT_MAX = 4 }; /* the exec pipe, stdout, stderr and stdin */
 

@@ -1,9 +1,13 @@
 /* The root guardian, which starts the commands of allowed users outside the sandbox, as cron does. systemd starts one
  * for each connection to chronos-commands.socket. It shares the loop of guardian.c, but trusts no request:
  *
- * - Until the list allows the request's user, it only parses the request.
- * - It takes no path, file name or cgroup from a request, and uses only pipes and memory files of the daemon's user.
- * - The environment, limits, priority, directory and script of a request apply only after the change of the user. */
+ * - It starts no command, makes no file and calls no PAM until the list allows the request's user.
+ * - It takes no path, file name or cgroup from a request. A command gets only pipes and memory files of the daemon's
+ *   user.
+ * - The environment, limits, priority, directory and script of a request apply only after the change of the user.
+ * - A request can go without a session (GUARDIAN_NO_SESSION), and so without its limits. PAM still checks the account.
+ * - Two requests need no consent. GUARDIAN_HOLD locks one regular file of the daemon's user, and never reads it.
+ *   GUARDIAN_DRAIN starts a process that becomes the daemon's user before it reads the descriptor. */
 #ifndef EXECUTOR_SHELL_ROOT_H
 #define EXECUTOR_SHELL_ROOT_H
 
@@ -15,8 +19,10 @@
 #define ROOT_PAM_SERVICE "chronos"
 
 struct root_rules {
-    const char *list;      /* the path for consent_list_read */
-    const char *jobs_user; /* it gets no PAM session, so that its commands start fast */
+    const char *list;          /* the path for consent_list_read */
+    const char *directory;     /* for the files of runs */
+    const char *jobs_user;     /* it gets no PAM session, so that its commands start fast */
+    const char *notify_socket; /* of systemd; NULL: none */
     uid_t daemon_uid;
     gid_t daemon_gid;
     struct rlimit open_files; /* of the unit, for commands */
@@ -38,8 +44,8 @@ bool root_opens_session(const struct root_rules *rules, const struct run_spec *s
 /* In place of run_child_main. */
 _Noreturn void root_child_main(struct run_spec *spec, const struct run_start *start);
 
-/* session_holder.c: call it with an open PAM session. It returns only in a new child, with start->guardian set to that
- * child's parent. The calling process stays root, closes the session at the child's end, and ends in the same way. */
-void session_holder_fork(struct run_start *start);
+/* guard_file.c: false if the guardian must not lock the file of GUARDIAN_HOLD. Otherwise systemd keeps a lock on it
+ * until the unit has ended. Call it before the guardian takes its own lock, which would end with a close. */
+bool root_admit_guard_file(const struct root_rules *rules, int fd);
 
 #endif

@@ -76,7 +76,7 @@ static void raise_file_limit(struct root_rules *rules)
 int root_guardian_run(char *const *arguments)
 {
     static struct root_rules rules;
-    rules = (struct root_rules){.list = arguments[0], .jobs_user = arguments[3]};
+    rules = (struct root_rules){.list = arguments[0], .directory = arguments[1], .jobs_user = arguments[3]};
     if (geteuid() != 0) {
         return refuse("this process does not run as ", "root");
     }
@@ -87,6 +87,8 @@ int root_guardian_run(char *const *arguments)
     if (!command_files_use(arguments[1])) {
         return refuse("this is no directory that only root can change: ", arguments[1]);
     }
+
+    rules.notify_socket = getenv("NOTIFY_SOCKET"); /* clearenv leaves the text in place */
 
     /* Commands get the variables of PAM, and none of the unit. */
     (void)clearenv();
