@@ -16,6 +16,7 @@ if(CHRONOS_TESTS)
 endif()
 add_subdirectory(sdk)
 add_subdirectory(plugins/as_cron)
+add_subdirectory(plugins/run_cgroups)
 set(module_folders
   lib/base lib/shell lib/sandbox lib/tls lib/yaml lib/auth lib/oidc lib/secrets lib/schedule lib/crontab lib/options lib/plugin lib/transport lib/http
   state state/values state/scheduler

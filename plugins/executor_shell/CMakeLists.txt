@@ -1,10 +1,10 @@
-file(GLOB plugin CONFIGURE_DEPENDS *.c common/*.c)
+file(GLOB plugin CONFIGURE_DEPENDS *.c common/*.c ../run_cgroups/*.c)
 chronos_plugin(executor_shell SOURCES ${plugin} ../run_outputs.c USES Threads::Threads ${CMAKE_DL_LIBS})
 
 # The parent of all processes of jobs; the plugin finds it in its own directory. The service starts it too.
 file(GLOB guardian CONFIGURE_DEPENDS guardian/*.c guardian/root/*.c common/*.c)
 add_executable(chronos-shell-guardian ${guardian})
-target_link_libraries(chronos-shell-guardian PRIVATE chronos_flags chronos_sdk chronos_as_cron)
+target_link_libraries(chronos-shell-guardian PRIVATE chronos_flags chronos_sdk chronos_as_cron chronos_run_cgroups)
 target_link_options(chronos-shell-guardian PRIVATE -pie)
 set_target_properties(chronos-shell-guardian PROPERTIES
   POSITION_INDEPENDENT_CODE ON RUNTIME_OUTPUT_DIRECTORY ${CHRONOS_PLUGIN_OUTPUT_DIRECTORY})

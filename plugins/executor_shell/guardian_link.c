@@ -19,7 +19,7 @@
 #include <chronos/plugin_error.h>
 #include <chronos/private_group.h>
 
-#include "common/cgroup.h"
+#include "../run_cgroups/cgroup.h"
 #include "common/descriptors.h"
 #include "common/shared_child.h"
 

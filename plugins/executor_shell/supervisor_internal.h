@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include "common/cgroup_home.h"
+#include "../run_cgroups/cgroup_home.h"
 #include "drain_link.h"
 #include "guardian_link.h"
 #include "outcome.h"

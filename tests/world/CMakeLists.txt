@@ -30,7 +30,7 @@ target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap
 set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}/bin)
 
 set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
-file(GLOB shell_sources CONFIGURE_DEPENDS ${shell}/*.c ${shell}/common/*.c)
+file(GLOB shell_sources CONFIGURE_DEPENDS ${shell}/*.c ${shell}/common/*.c ${shell}/../run_cgroups/*.c)
 list(FILTER shell_sources EXCLUDE REGEX "/(supervisor|guardian_reports|root_link|run_(cancel|finish|pipes|spawn))\\.c$")
 add_library(world_shell MODULE shell_supervisor.c ${shell_sources} ${shell}/../run_outputs.c)
 set_source_files_properties(shell_supervisor.c PROPERTIES INCLUDE_DIRECTORIES ${shell}

@@ -5,10 +5,12 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/supervisor/cgroup.h"
 #include "exec/supervisor/report_record.h"
 #include "lib/base/codec.h"
 
@@ -234,6 +236,7 @@ void supervisor_look(struct supervisor_slot slot, const struct id *execution, ui
     } else if (take_report(ret, REPORT_FINISHED)) {
         ret->stage = SUPERVISOR_FINISHED;
     } else {
+        cgroup_end_dead_runs(getenv("CHRONOS_RUNS_CGROUP"), slot.number);
         ret->stage = SUPERVISOR_VANISHED;
         ret->report.kind = REPORT_FINISHED;
         ret->report.outcome = RUN_LOST;

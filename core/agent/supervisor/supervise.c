@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
@@ -222,6 +223,16 @@ static enum status open_events(struct supervisor *s, struct error *err)
     return STATUS_OK;
 }
 
+/* The shell executor passes the control FIFO to its guardian. If this process is killed, the keeper then learns of it
+ * only after the guardian has ended the command. Call it before threads start, and after the command has got the
+ * variables of this process. */
+static enum status offer_control_to_guardian(const struct supervisor *s, struct error *err)
+{
+    char number[16];
+    (void)snprintf(number, sizeof number, "%d", s->given.files.control);
+    return setenv("JOBS_GUARD_FILE", number, 1) == 0 ? STATUS_OK : error_no_memory(err);
+}
+
 static enum status prepare(struct supervisor *s, struct error *err)
 {
     struct setup setup = {.component = NULL};
@@ -229,6 +240,7 @@ static enum status prepare(struct supervisor *s, struct error *err)
         return error_set(err, STATUS_NO_SPACE, "the host has no free space for the outputs of a run");
     if (setup_make(s->given.host, s->given.assignment, &setup, err) != STATUS_OK || open_events(s, err) != STATUS_OK)
         return err->code;
+    TRY(offer_control_to_guardian(s, err));
     if (!plugin_schema_adapt(setup.component->schema, PLUGIN_SCOPE_NODE, setup.options))
         return error_no_memory(err);
     s->job.config = setup.config;
@@ -326,7 +338,7 @@ void supervise(const struct supervision *supervision)
     watch(s);
     const bool has_exited_with_0 = s->attempt->report.outcome == RUN_SUCCESS; /* before the guards are judged */
     write_result(s);
-    slot_close(&s->given.files); /* the keeper need not wait for the rest */
+    slot_close(&s->given.files); /* the keeper waits only for the guardian, which dispatcher_free ends */
     (void)dispatcher_free(s->dispatcher);
     as_cron_end(s->given.host->is_by_hand ? (struct bytes){"", 0} : s->output, has_exited_with_0);
     pam_session_close();

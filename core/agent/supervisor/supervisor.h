@@ -5,8 +5,8 @@
  * A slot is the place of one attempt: three files in a folder that only the keeper's user may enter.
  *   N.result   start and result; preallocated, so that it can be written on a full disk
  *   N.output   the output stream (exec/attempt/output_stream.h); on a full disk it ends early
- *   N.control  a FIFO that the supervisor holds open until its result is durable
- * So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
+ *   N.control  a FIFO that the supervisor holds open until its result is durable, and its guardian until the command
+ * has ended So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
  *
  * Call all functions from a process with a single thread that ignores SIGPIPE. None waits for a supervisor. */
 #ifndef CHRONOS_AGENT_SUPERVISOR_SUPERVISOR_H
@@ -120,7 +120,8 @@ struct supervisor_state {
     char memory[SUPERVISOR_RESULT_MAX];
 };
 /* Reads the slot, in which that attempt was started. A slot that cannot be read counts as empty. Call it when the watch
- * reports the end, and from time to time for the start and for new output. */
+ * reports the end, and from time to time for the start and for new output. Before it returns VANISHED, it kills what is
+ * left of the command. */
 void supervisor_look(struct supervisor_slot slot, const struct id *execution, uint32_t attempt,
                      struct supervisor_state *ret);
 /* Appends at most `max` bytes of the output stream from `offset` on. Pass them to runner_host_output_append as they

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "../common/cgroup.h"
+#include "../../run_cgroups/cgroup.h"
 
 /* Counts the start of a run. True: many start at present, so it may have a spare cgroup. */
 bool cgroup_spares_count_start(int64_t now_ms);

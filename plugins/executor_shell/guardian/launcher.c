@@ -10,7 +10,7 @@
 #include <as_cron_marks.h>
 
 #include "../common/capabilities.h"
-#include "../common/cgroup_own.h"
+#include "../../run_cgroups/cgroup_own.h"
 #include "../common/jobs_user.h"
 #include "../common/keeper_protocol.h"
 #include "allowed_users.h"

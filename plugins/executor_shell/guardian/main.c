@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../common/cgroup_home.h"
+#include "../../run_cgroups/cgroup_home.h"
 #include "../common/guardian_protocol.h"
 #include "guardian.h"
 #include "process_title.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "../common/cgroup.h"
+#include "../../run_cgroups/cgroup.h"
 #include "run_limits.h"
 
 struct run_cgroup {

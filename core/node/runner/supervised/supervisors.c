@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cgroup_home.h>
+
 #include "exec/isolation/plugin_process.h"
 #include "exec/supervisor/watch.h"
 #include "lib/base/encoding.h"
@@ -19,6 +21,7 @@ enum {
     /* The guardian kills the commands of a lost supervisor at once. Their attempts end at least so much later, and
      * only after that guardian, because the cluster may then repeat them. */
     KILLED_AFTER_MS = 500,
+    DYING_MAX_MS = 30 * 1000, /* a killed process that the kernel keeps so long runs no further code of its own */
     /* The wait after a failed start doubles. It begins short, because commands have no supervisor meanwhile. */
     START_WAIT_MIN_MS = 250,
     START_WAIT_MAX_MS = 60 * 1000,
@@ -205,6 +208,11 @@ static void look_at(struct supervisor_link *link)
     if (runner_now_ms(runner) - link->lost_ms < KILLED_AFTER_MS)
         return;
     if (run_file_is_guarded(runner->supervisors->folder, &link->name))
+        return;
+
+    /* The guardian may have been killed with the supervisor. */
+    const bool have_ended = link->attempts == 0 || cgroup_homes_kill_dead();
+    if (!have_ended && runner_now_ms(runner) - link->lost_ms < DYING_MAX_MS)
         return;
     lose_attempts(link);
     if (reap(link))

@@ -14,6 +14,7 @@ enum {
     /* A supervisor needs a moment to notice that its node has gone, or to save its results and end. */
     LISTEN_WAIT_MS = 10 * 1000,
     KILL_WAIT_MS = 2 * 1000,
+    GUARD_WAIT_MS = 40 * 1000, /* longer than ExecStopPost= of a root guardian waits for its runs */
     PAUSE_MS = 5,
 };
 
@@ -58,9 +59,18 @@ static bool attach(struct runner *runner, const struct run_file_name *name)
     return false;
 }
 
-static bool may_have_commands(const struct supervisors *all, const struct run_file_name *name)
+/* Waits until the supervisor has ended, and then until its guardians have ended its commands. */
+static void await_end(const struct supervisors *all, const struct run_file_name *name)
 {
-    return lives(all, name) || run_file_is_guarded(all->folder, name);
+    const int64_t began_ms = clock_monotonic_ms();
+    while (lives(all, name)) {
+        if (clock_monotonic_ms() - began_ms >= KILL_WAIT_MS)
+            return;
+        (void)clock_poll(NULL, 0, PAUSE_MS);
+    }
+
+    while (run_file_is_guarded(all->folder, name) && clock_monotonic_ms() - began_ms < GUARD_WAIT_MS)
+        (void)clock_poll(NULL, 0, PAUSE_MS);
 }
 
 static void attach_or_end(struct runner *runner, const struct run_file_name *name)
@@ -70,9 +80,7 @@ static void attach_or_end(struct runner *runner, const struct run_file_name *nam
         return;
 
     supervisor_kill(all, name);
-    const int64_t until_ms = clock_monotonic_ms() + KILL_WAIT_MS;
-    while (may_have_commands(all, name) && clock_monotonic_ms() < until_ms)
-        (void)clock_poll(NULL, 0, PAUSE_MS);
+    await_end(all, name);
 
     /* One in another PID namespace cannot be killed, but it ends when its lock file is gone. */
     supervisor_files_remove(all->folder, name);

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "../../common/cgroup_home.h"
+#include "../../../run_cgroups/cgroup_home.h"
 #include "../command_file.h"
 #include "../guardian.h"
 #include "root.h"

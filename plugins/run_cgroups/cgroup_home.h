@@ -23,4 +23,11 @@ void cgroup_home_close(struct cgroup_home *home);
  * 30 seconds. */
 bool cgroup_homes_end_runs(void);
 
+/* Kills the open runs of dead instances in the cgroup of this process, and does not wait. False: a process of those
+ * runs has not ended yet. */
+bool cgroup_homes_kill_dead(void);
+/* The same in the cgroup `parent`, or with -1 in that of this process. It waits at most `wait_ms` for the processes,
+ * and for instances that still have their lock. */
+void cgroup_homes_await_end(int parent, int wait_ms);
+
 #endif

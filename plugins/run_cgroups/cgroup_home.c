@@ -43,7 +43,8 @@ static size_t clean_home(int home)
 
 struct cleaning {
     bool ignores_locks;
-    size_t busy; /* directories that still have open runs, or may have */
+    size_t dying;  /* directories with processes that were killed but have not ended yet */
+    size_t locked; /* directories of instances that live */
 };
 
 static void clean_if_dead(int own, const char *name, void *arg)
@@ -58,37 +59,75 @@ static void clean_if_dead(int own, const char *name, void *arg)
         return;
     }
     if (cleaning->ignores_locks || flock(home, LOCK_EX | LOCK_NB) == 0) {
-        cleaning->busy += clean_home(home) > 0;
+        cleaning->dying += clean_home(home) > 0;
         (void)unlinkat(own, name, AT_REMOVEDIR);
     } else {
-        cleaning->busy++;
+        cleaning->locked++;
     }
     (void)close(home);
 }
 
-bool cgroup_homes_end_runs(void)
+/* False: a directory is still locked or has dying processes after `wait_ms`. Locks count for `lock_wait_ms`. */
+static bool clean_until_done(int parent, int lock_wait_ms, int wait_ms)
 {
     const struct timespec pause = {.tv_nsec = CLOSE_PAUSE_MS * 1000000L};
+
+    for (int waited_ms = 0;; waited_ms += CLOSE_PAUSE_MS) {
+        struct cleaning cleaning = {.ignores_locks = waited_ms >= lock_wait_ms};
+        cgroup_visit(parent, clean_if_dead, &cleaning);
+
+        const bool is_done = cleaning.dying == 0 && cleaning.locked == 0;
+        if (is_done || waited_ms >= wait_ms) {
+            return is_done;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+bool cgroup_homes_end_runs(void)
+{
     char path[PATH_MAX];
     const int own = cgroup_own_open(path, sizeof(path));
     if (own < 0) {
         return true;
     }
 
-    /* A call by hand must spare the guardians that live in its cgroup. */
+    /* The holders of sessions keep the lock until they have closed their sessions, but PAM may hang. A call by hand
+     * must spare the guardians that live in its cgroup. */
     const bool is_stop_post = getenv("SERVICE_RESULT") != NULL;
-
-    /* The holders of sessions keep the lock until they have killed their commands, but PAM may hang. */
-    struct cleaning cleaning = {0};
-    cgroup_visit(own, clean_if_dead, &cleaning);
-    for (int waited_ms = 0; cleaning.busy > 0 && waited_ms < END_WAIT_MS; waited_ms += CLOSE_PAUSE_MS) {
-        (void)nanosleep(&pause, NULL);
-        cleaning = (struct cleaning){.ignores_locks = is_stop_post && waited_ms >= LOCK_WAIT_MS};
-        cgroup_visit(own, clean_if_dead, &cleaning);
-    }
+    const bool is_done = clean_until_done(own, is_stop_post ? LOCK_WAIT_MS : INT_MAX, END_WAIT_MS);
 
     (void)close(own);
-    return cleaning.busy == 0;
+    return is_done;
+}
+
+bool cgroup_homes_kill_dead(void)
+{
+    char path[PATH_MAX];
+    const int own = cgroup_own_open(path, sizeof(path));
+    if (own < 0) {
+        return true;
+    }
+
+    struct cleaning cleaning = {0};
+    cgroup_visit(own, clean_if_dead, &cleaning);
+    (void)close(own);
+    return cleaning.dying == 0;
+}
+
+void cgroup_homes_await_end(int parent, int wait_ms)
+{
+    if (parent >= 0) {
+        (void)clean_until_done(parent, INT_MAX, wait_ms);
+        return;
+    }
+
+    char path[PATH_MAX];
+    const int own = cgroup_own_open(path, sizeof(path));
+    if (own >= 0) {
+        (void)clean_until_done(own, INT_MAX, wait_ms);
+        (void)close(own);
+    }
 }
 
 /* ---- Opening and closing ---- */
