@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -45,6 +46,8 @@ static struct {
     const char *(*strerror)(pam_handle_t *handle, int status);
 } pam;
 static pam_handle_t *session; /* NULL: none is open */
+static gid_t granted[PAM_SESSION_GROUPS_MAX];
+static size_t granted_count;
 
 static bool find(void *library, const char *name, void *ret_function)
 {
@@ -152,6 +155,29 @@ static int open_in_own_cgroup(pam_handle_t *handle)
     return code;
 }
 
+/* Calls pam_setcred, which adds groups to those of this process. So the process has none during the call. */
+static int establish_credentials(pam_handle_t *handle)
+{
+    static gid_t own[PAM_SESSION_GROUPS_MAX];
+    const int own_count = getgroups(PAM_SESSION_GROUPS_MAX, own);
+    const int failed = own_count < 0 ? -1 : setgroups(0, NULL);
+
+    const int code = pam.setcred(handle, PAM_ESTABLISH_CRED | PAM_SILENT);
+    if (failed != 0)
+        return code; /* the command must not get the groups of root */
+
+    const int count = getgroups(PAM_SESSION_GROUPS_MAX, granted);
+    granted_count = count > 0 ? (size_t)count : 0;
+    (void)setgroups((size_t)own_count, own); /* root needs none of them */
+    return code;
+}
+
+size_t pam_session_groups(const gid_t **ret)
+{
+    *ret = granted;
+    return granted_count;
+}
+
 /* The packages bring the file of the service "chronos" also to machines without PAM. */
 static bool is_installed(const char *service)
 {
@@ -225,12 +251,14 @@ int pam_session_open(const char *service, const char *user, enum session_depth d
     if (code == PAM_SUCCESS)
         code = pam.acct_mgmt(handle, PAM_SILENT);
     if (code == PAM_SUCCESS && depth == SESSION_ACCOUNT_ONLY) {
+        if (establish_credentials(handle) == PAM_SUCCESS)
+            (void)pam.setcred(handle, PAM_DELETE_CRED | PAM_SILENT);
         (void)pam.end(handle, code);
         take_system_environment();
         return 0;
     }
     if (code == PAM_SUCCESS)
-        code = pam.setcred(handle, PAM_ESTABLISH_CRED | PAM_SILENT);
+        code = establish_credentials(handle);
     if (code == PAM_SUCCESS)
         code = open_in_own_cgroup(handle);
     if (code != PAM_SUCCESS) {

@@ -20,6 +20,7 @@
 #include <chronos/private_group.h>
 
 #include "../run_cgroups/cgroup.h"
+#include "../as_cron/pam_session.h"
 #include "common/descriptors.h"
 #include "common/shared_child.h"
 
@@ -140,7 +141,7 @@ void guardian_link_deinit(struct guardian_link *link)
 
 struct spawn {
     char path[40];
-    char *argv[2], *envp[1];
+    char *argv[2], *envp[2];
     int socket, cgroups;
     volatile int failure; /* an errno; execute_program sets it */
 };
@@ -215,10 +216,23 @@ static bool spawn_in_cgroup(struct spawn *spawn, pid_t *ret)
     return true;
 }
 
+/* The only variable that a guardian gets, as an entry of this process's environment; NULL: it is not set. */
+static char *find_session_groups(void)
+{
+    static const char prefix[] = PAM_SESSION_GROUPS_VARIABLE "=";
+
+    for (char **entry = environ; entry != NULL && *entry != NULL; entry++) {
+        if (strncmp(*entry, prefix, strlen(prefix)) == 0) {
+            return *entry;
+        }
+    }
+    return NULL;
+}
+
 static int spawn_guardian(int program, int socket, int cgroups, pid_t *ret)
 {
     char name[] = GUARDIAN_FILE;
-    struct spawn spawn = {.argv = {name}, .socket = socket, .cgroups = cgroups};
+    struct spawn spawn = {.argv = {name}, .envp = {find_session_groups()}, .socket = socket, .cgroups = cgroups};
 
     (void)snprintf(spawn.path, sizeof(spawn.path), "/proc/self/fd/%d", program);
     return spawn_in_cgroup(&spawn, ret) ? 0 : spawn_program(&spawn, ret);

@@ -124,7 +124,7 @@ static enum status open_session(const struct supervisor_host *host, const struct
         return err->code;
     give_environment(setup);
     process_start_record(); /* the session may have changed umask and limits */
-    return STATUS_OK;
+    return session_export_groups(err);
 }
 
 /* The supervisor stays root, so that the command cannot end it; the executor changes the user of the command. */

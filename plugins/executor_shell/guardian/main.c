@@ -6,10 +6,13 @@
  *   chronos-shell-guardian --end-runs [DIR]                   by that unit, after the end of its guardian */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include <pam_session.h>
 
 #include "../../run_cgroups/cgroup_home.h"
 #include "../common/guardian_protocol.h"
@@ -63,5 +66,6 @@ int main(int argc, char **argv)
         return EXIT_USAGE;
     }
     restore_internal_signals();
-    guardian_run(&(struct run_users){.own = NULL}); /* the plugin has checked the users */
+    /* The plugin has checked the users. */
+    guardian_run(&(struct run_users){.session_groups = getenv(PAM_SESSION_GROUPS_VARIABLE)});
 }

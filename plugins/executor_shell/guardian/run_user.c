@@ -35,6 +35,39 @@ static int read_own(const struct run_users *users, struct jobs_user *ret)
     return jobs_user_read(ret, number);
 }
 
+int run_user_add_group(struct jobs_user *user, gid_t gid)
+{
+    for (int i = 0; i < user->group_count; i++) {
+        if (user->groups[i] == gid) {
+            return 0;
+        }
+    }
+    if (user->group_count == JOBS_GROUPS_MAX) {
+        return E2BIG;
+    }
+
+    user->groups[user->group_count++] = gid;
+    return 0;
+}
+
+/* `numbers` has spaces between them. 0, or an errno. */
+static int add_groups(struct jobs_user *user, const char *numbers)
+{
+    for (;;) {
+        char *end = NULL;
+        const unsigned long gid = strtoul(numbers, &end, 10);
+        if (end == numbers) {
+            return 0;
+        }
+
+        const int failed = run_user_add_group(user, (gid_t)gid);
+        if (failed != 0) {
+            return failed;
+        }
+        numbers = end;
+    }
+}
+
 int run_user_find(const struct run_users *users, const char *user, const char *group, struct jobs_user *ret,
                   int *ret_stage)
 {
@@ -46,6 +79,10 @@ int run_user_find(const struct run_users *users, const char *user, const char *g
     if (failed == 0 && group[0] != '\0') {
         *ret_stage = GUARDIAN_STAGE_GROUP;
         failed = jobs_user_take_group(ret, group);
+    }
+    if (failed == 0 && users->session_groups != NULL) {
+        *ret_stage = GUARDIAN_STAGE_USER;
+        failed = add_groups(ret, users->session_groups);
     }
     return failed;
 }

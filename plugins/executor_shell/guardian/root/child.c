@@ -103,6 +103,19 @@ static void open_session(const struct run_spec *spec, const struct jobs_user *us
     }
 }
 
+static void add_groups_of_pam(struct jobs_user *user, const struct run_start *start)
+{
+    const gid_t *groups = NULL;
+    const size_t count = pam_session_groups(&groups);
+
+    for (size_t i = 0; i < count; i++) {
+        const int failed = run_user_add_group(user, groups[i]);
+        if (failed != 0) {
+            run_child_fail(start, GUARDIAN_STAGE_USER, failed);
+        }
+    }
+}
+
 /* ---- As the user ---- */
 
 /* The job's variables override those of PAM, which override the defaults. 0, or an errno. */
@@ -167,6 +180,7 @@ void root_child_main(struct run_spec *spec, const struct run_start *given)
     give_file(spec->outputs, &user, &start, GUARDIAN_STAGE_OUTPUTS);
     if (uses_pam(rules, spec)) {
         open_session(spec, &user, &start);
+        add_groups_of_pam(&user, &start);
     }
 
     run_child_become_user(&start, &user);
