@@ -127,8 +127,11 @@ int32_t guardian_link_init(struct guardian_link *link, const char *path, struct 
 
 void guardian_link_init_root(struct guardian_link *link, const char *socket_path)
 {
-    *link =
-        (struct guardian_link){.keeper.socket = -1, .root.path = socket_path, .program = -1, .socket = -1, .pid = -1};
+    *link = (struct guardian_link){.keeper.socket = -1,
+                                   .root = {.path = socket_path, .parent = getppid()},
+                                   .program = -1,
+                                   .socket = -1,
+                                   .pid = -1};
 }
 
 void guardian_link_deinit(struct guardian_link *link)

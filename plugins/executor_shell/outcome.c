@@ -110,6 +110,26 @@ static const char *job_cwd(const struct run *run)
     return run->job.spec + sizeof(struct guardian_spec);
 }
 
+/* Says what can hang between the fork and the exec of a command. */
+static void describe_hung_start(const struct run *run, char message[MESSAGE_SIZE])
+{
+    const char *directory = job_cwd(run)[0] != '\0' ? job_cwd(run) : run->job.home;
+    const char *login = run->job.is_as_cron ? "PAM (/etc/pam.d/chronos), the user database and " : "";
+
+    if (directory[0] == '\0') { /* only the guardian looks this user up */
+        (void)snprintf(
+            message, MESSAGE_SIZE,
+            "the command never started; check whether %sthe file systems of the home directory of \"%s\" and of "
+            "its program respond",
+            login, run->job.user);
+        return;
+    }
+    (void)snprintf(message, MESSAGE_SIZE,
+                   "the command never started; check whether %sthe file systems of its directory \"%.160s\" and of "
+                   "its program respond",
+                   login, directory);
+}
+
 struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAGE_SIZE])
 {
     char how[80], limit[160];
@@ -125,10 +145,7 @@ struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAG
         result.term_signal = 0;
         result.outcome = CHRONOS_OUTCOME_CANCELLED;
         result.cause = CAUSE_HUNG;
-        (void)snprintf(message, MESSAGE_SIZE,
-                       "the command never started; check whether the file systems of its directory \"%.160s\" and of "
-                       "its program respond",
-                       job_cwd(run)[0] != '\0' ? job_cwd(run) : run->job.home);
+        describe_hung_start(run, message);
     } else if (run->tree[0] != '\0') {
         result.outcome = CHRONOS_OUTCOME_CANCELLED;
         result.cause = CAUSE_HUNG;
@@ -239,9 +256,9 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
     } else if (report->stage == GUARDIAN_STAGE_NICE) {
         (void)snprintf(message, MESSAGE_SIZE, "cannot set the priority of the job (nice): %s", why);
     } else if (report->stage == GUARDIAN_STAGE_COMMAND) {
-        (void)snprintf(message, MESSAGE_SIZE,
-                       "cannot write the command to a file for \"%s\" in /run/chronos, /run, /tmp or /dev/shm: %s",
-                       run->job.program, why);
+        (void)snprintf(message, MESSAGE_SIZE, "cannot write the command to a file for \"%s\" in %s: %s",
+                       run->job.program,
+                       run->job.is_as_cron ? "/run/chronos-commands" : "/run/chronos, /run, /tmp or /dev/shm", why);
     } else if (report->stage == GUARDIAN_STAGE_OUTPUTS) {
         (void)snprintf(message, MESSAGE_SIZE, "cannot make the file for outputs: %s", why);
     } else {

@@ -12,10 +12,11 @@
 
 enum {
     RETRY_S = 1,
-    CONNECT_S = 10, /* the socket may be restarting, and its unit refuses while the daemon restarts */
-    READY_S = 90,   /* the time that systemd gives a unit to start */
-    IDLE_S = 90,    /* a job that runs each minute keeps its guardian */
-    RENEW_S = 3600  /* nothing else restarts a guardian, which must not keep outdated libraries for ever */
+    CONNECT_S = 10,  /* the socket may be restarting */
+    RESTART_S = 600, /* the unit refuses while no daemon runs */
+    READY_S = 90,    /* the time that systemd gives a unit to start */
+    IDLE_S = 90,     /* a job that runs each minute keeps its guardian */
+    RENEW_S = 3600   /* nothing else restarts a guardian, which must not keep outdated libraries for ever */
 };
 
 enum root_link_news { ROOT_LINK_UNCHANGED, ROOT_LINK_CONNECTED, ROOT_LINK_GAVE_UP };
@@ -62,9 +63,19 @@ static int try_to_connect(struct root_link *link, int64_t now_ns)
     return fd;
 }
 
+/* Returns the seconds for which runs wait for a guardian. A supervisor that has outlived its daemon gets no new runs,
+ * so its waiting runs were connecting when the node began to restart. */
+static int64_t wait_limit_s(const struct root_link *link, bool is_connected)
+{
+    if (getppid() != link->parent) {
+        return RESTART_S;
+    }
+    return is_connected ? READY_S : CONNECT_S;
+}
+
 static bool gives_up(const struct root_link *link, bool is_connected, int64_t now_ns, char *why, size_t size)
 {
-    if (!has_passed(link->wanted_ns, is_connected ? READY_S : CONNECT_S, now_ns)) {
+    if (!has_passed(link->wanted_ns, wait_limit_s(link, is_connected), now_ns)) {
         return false;
     }
 

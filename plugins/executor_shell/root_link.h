@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct root_link {
     const char *path;  /* of the socket, borrowed; NULL: this guardian is no root guardian */
@@ -12,6 +13,7 @@ struct root_link {
     int64_t wanted_ns; /* since when runs wait for that; 0: none waits */
     int64_t tried_ns;  /* of the last call of connect() */
     int64_t idle_ns;   /* since when there is no run; 0: there is one */
+    pid_t parent;      /* of this process at the start: for a supervisor, its daemon */
     int failure;       /* the errno of the last connect(); 0: it succeeded */
 };
 
