@@ -215,6 +215,7 @@ if [ "$mode" = everyday ]; then
     for release in bookworm trixie; do
         check "everyday jobs on $release" on_server $release everyday.py
         check "commands outside the sandbox on $release" on_server $release as_cron_guests.py
+        check "each subset of the processes is killed on $release" on_server $release test_killed_processes.py
     done
     finish
 fi

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from harness import BUILD
 
 PROGRAM = BUILD / "lib/chronos/plugins/chronos-shell-guardian"
-SPAWN, SIGNAL, DRAIN, SPAWN_LONG = 1, 2, 3, 4
+SPAWN, SIGNAL, DRAIN, SPAWN_LONG, HOLD = 1, 2, 3, 4, 6
 STARTED, REFUSED, EXITED, READY = 1, 2, 3, 4
 FORK, CHDIR, LIMITS, GROUP, NICE, CONSENT, SESSION, FORBIDDEN_USER = 1, 2, 6, 8, 9, 12, 13, 14
 INHERITED, NO_SESSION = 1, 2

@@ -1,6 +1,7 @@
 """The root guardian, with requests that no node would send: they get the allowed users, and nothing of root."""
 # ctest: once sanitized
 import errno
+import fcntl
 import os
 import pwd
 import random
@@ -150,6 +151,23 @@ class RequestTest(Case):
         self.assertNotIn("root\n", said, seed)
         wait_for(lambda: descriptors() == before, "the descriptors of the start")
 
+    def test_only_a_file_of_the_node_is_locked(self):
+        def is_locked(path):
+            self.output("true")  # the guardian has handled the request
+            with path.open("r+") as file:
+                try:
+                    fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                except OSError:
+                    return True
+            return False
+
+        for owner in ("root", "daemon"):
+            path = self.work / f"guard-of-{owner}"
+            path.touch()
+            os.chown(path, pwd.getpwnam(owner).pw_uid, 0)
+            self.client.send(request(protocol.HOLD), self.kept(os.open(path, os.O_RDONLY)))
+            self.assertEqual(is_locked(path), owner == "daemon")
+
     def test_root_reads_no_output_of_background_programs(self):
         own, other = socket.socketpair(type=socket.SOCK_SEQPACKET)
         with own, other:
@@ -216,16 +234,44 @@ class SessionTest(Case):
         wait_for(lambda: not alive(program), "the end of the program")
         self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
 
-    def test_the_end_of_the_connection_ends_the_command(self):
-        processes = self.begin()
-        self.client.socket.close()
-        wait_for(lambda: not any(map(alive, processes)), "the end of the command")
+    def test_sigkill_ends_the_command_and_then_the_session(self):
+        _, program = self.begin("trap '' TERM; ")
+        self.client.send(request(protocol.SIGNAL, signal.SIGTERM))
+        self.client.send(request(protocol.SIGNAL, signal.SIGKILL))
+        report = self.client.report()
+        self.assertEqual((report.signal, report.signalled, alive(program)), (signal.SIGKILL, 1, False))
+        self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
 
-    def test_the_death_of_the_guardian_ends_the_command(self):
+    def test_a_session_that_does_not_close_does_not_keep_a_killed_run(self):
+        self.begin()
+        (self.work / "note").write_text("exec sleep 1000")
+        self.client.send(request(protocol.SIGNAL, signal.SIGKILL))
+        self.assertEqual(self.client.report().signal, signal.SIGKILL)
+
+    def test_the_end_of_the_connection_ends_the_command_and_the_session(self):
+        processes = self.begin()
+        self.client.close()
+        self.assertFalse(any(map(alive, processes)))
+        self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
+
+    def test_the_death_of_the_guardian_ends_the_command_and_the_session(self):
         processes = self.begin()
         self.client.process.kill()
         self.assertIsNone(self.client.report())
         wait_for(lambda: not any(map(alive, processes)), "the end of the command")
+        self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
+
+    def test_the_death_of_the_holder_ends_the_command_before_the_report(self):
+        holder, program = self.begin("setsid ")
+        os.kill(holder, signal.SIGKILL)
+        report = self.client.report()
+        self.assertEqual((report.kind, report.signal, alive(program)), (protocol.EXITED, signal.SIGKILL, False))
+
+    def test_background_programs_outlive_a_command_that_was_killed_alone(self):
+        report, output = self.client.run(spec("sleep 1000 >/dev/null 2>&1 & echo $!; kill -KILL $$"))
+        self.addCleanup(os.kill, int(output), signal.SIGKILL)
+        self.client.close()
+        self.assertEqual((report.signal, alive(int(output))), (signal.SIGKILL, True))
 
 
 if __name__ == "__main__":

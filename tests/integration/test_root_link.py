@@ -48,6 +48,25 @@ class RootLinkTest(ServiceCase):
             create(self.node, "locked", user="games", preflight=False)
             self.assertIn('PAM refuses the user "games"', run(self.node, "locked")["error"])
 
+    def test_a_connecting_run_waits_for_a_slow_restart(self):
+        def start(connection):
+            """As the unit, it refuses while no daemon runs."""
+            return self.machine.start_guardian(connection, jobs_user=jobs_user)
+
+        jobs_user = "daemon"
+        with self.listening(start) as guardians:
+            begun = self.node.trigger("job")
+            wait_for(lambda: guardians, "a connection")
+            self.node.kill9()
+            self.clock.step(14)
+            refused = len(guardians)
+            wait_for(lambda: len(guardians) > refused + 1, "further connections")
+
+            self.node.start()
+            jobs_user = "nobody"
+            ended = self.node.ended(begun["id"])
+            self.assertEqual((ended["status"], len(ended["attempts"])), ("success", 1), ended)
+
     def test_a_run_waits_while_the_guardian_has_another_version(self):
         def start(connection):
             if guardians:

@@ -5,8 +5,8 @@
  * A slot is the place of one attempt: three files in a folder that only the keeper's user may enter.
  *   N.result   start and result; preallocated, so that it can be written on a full disk
  *   N.output   the output stream (exec/attempt/output_stream.h); on a full disk it ends early
- *   N.control  a FIFO that the supervisor holds open until its result is durable, and its guardian until the command
- * has ended So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
+ *   N.control  a FIFO that the supervisor holds open until its result is durable; its guardian holds it too
+ * So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
  *
  * Call all functions from a process with a single thread that ignores SIGPIPE. None waits for a supervisor. */
 #ifndef CHRONOS_AGENT_SUPERVISOR_SUPERVISOR_H

@@ -1,0 +1,190 @@
+"""SIGKILL to subsets of the processes around a command, on a guest with systemd: no two copies of the command overlap. Needs root.
+
+The gate tries a few subsets. With packages (`sh tests/run.sh long everyday`) or CHRONOS_TEST_SCALE=full, the test tries all."""
+# ctest: once release timeout=300
+import itertools
+import os
+import random
+import time
+
+from guests import main
+from harness import wait_for
+from installed import InstalledCase
+
+SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
+HAS_PACKAGES = "SYSTEM" in os.environ
+TRIES_ALL = HAS_PACKAGES or os.environ.get("CHRONOS_TEST_SCALE") == "full"
+# The processes that clean up stand still for so long. A wrong repetition begins meanwhile; a slow machine can only hide it.
+STALL_S = 2
+
+NODE = {"daemon": "systemctl show -P MainPID chronos", "keeper": "pgrep -x keeper", "supervisor": "pgrep -x chronos-supervi",
+        "guardian": "pgrep -x -u chronos guardian", "root guardian": "pgrep -x -u root guardian", "session": "pgrep -x chronos-session",
+        "drain": "pgrep -x chronos-drain"}
+AGENT = {"agent": "systemctl show -P MainPID chronos-agent", "run": "pgrep -x chronos-run", "guardian": "pgrep -x -u root guardian"}
+
+# All processes of a copy hold the lock. The first copy works until the test ends it, partly in a session of its own.
+WORK = """#!/bin/sh
+cd "$1" && exec 9>>lock || exit
+flock -n 9 || touch overlap
+[ ! -s starts ] || { echo again >>starts; exit; }
+setsid sh -c 'echo first >>starts; until [ -e end ]; do sleep 0.1; done' &
+wait"""
+NOTE_SESSION = """echo 'echo $PAM_TYPE >>/srv/sessions' >/srv/note
+echo 'session required pam_exec.so /bin/sh /srv/note' >>/etc/pam.d/chronos"""
+SCANNERS = """useradd -m anna; groupadd scanners; echo '*;*;anna;Al0000-2400;scanners' >>/etc/security/group.conf
+echo 'auth optional pam_group.so' >>/etc/pam.d/common-auth"""
+JOBS_HOME = "/var/lib/chronos-jobs"
+
+
+def subsets(names, of_gate):
+    if not TRIES_ALL:
+        return of_gate
+    return [subset for size in range(1, len(names) + 1) for subset in itertools.combinations(names, size)]
+
+
+class Case(InstalledCase):
+    def setUp(self):
+        super().setUp()
+        self.node = self.add_node("alder", 1) if HAS_PACKAGES else self.add_node_of_build("alder")
+        self.shell = self.node.shell
+        self.numbers = itertools.count(1)
+        self.node.path("/usr/local/bin/work").write_text(WORK)
+        self.shell("chmod 755 /usr/local/bin/work")
+
+    def add_drop_in(self, unit, lines):
+        self.shell(f"install -D -m 0644 /dev/stdin /etc/systemd/system/{unit}.d/test.conf <<'END'\n[Service]\n{lines}\nEND\nsystemctl daemon-reload")
+
+    def begin(self, flags, command="work {} && echo done"):
+        """Returns the name of a new job, and its directory, when its first copy works."""
+        name = f"work-{next(self.numbers)}"
+        directory = f"{JOBS_HOME}/{name}"
+        self.shell(f"install -d -m 777 {directory}")
+        self.node.create(name, command.format(directory), f"--max-attempts 3 --retry-interval 100ms {flags}")
+        self.shell(f"chronosctl job trigger {name}")
+        self.node.wait_until(f"test -s {directory}/starts")
+        return name, directory
+
+    def kill(self, processes, subset):
+        """Kills the subset in a seeded order, while the guardians and the holder of the session are stopped."""
+        chance = random.Random(f"{SEED} {subset}")
+        pids = {name: " ".join(self.shell(command).split()) for name, command in processes.items()}
+        stopped = [pids[name] for name in ("guardian", "root guardian", "session") if name in pids]
+        killed = [pids[name] for name in subset]
+        chance.shuffle(stopped)
+        chance.shuffle(killed)
+
+        # Some processes end with another one.
+        self.shell(f"kill -s STOP {' '.join(stopped)} || :; kill -s KILL {' '.join(killed)} || :")
+        time.sleep(STALL_S)
+        self.shell(f"kill -s CONT {' '.join(stopped)} || :")
+
+    def check_end(self, name, directory, is_lost):
+        if not is_lost:
+            self.shell(f"touch {directory}/end")
+        self.check_copies(name, directory, ["first", "again"] if is_lost else ["first"])
+
+    def check_copies(self, name, directory, starts):
+        self.node.await_ready()
+        run = self.node.ended(name)
+
+        self.assertFalse(self.node.holds(f"test -e {directory}/overlap"), f"two copies have overlapped, with the seed {SEED}")
+        self.assertEqual(run["status"], "success", run)
+        self.assertEqual(self.shell(f"cat {directory}/starts").split(), starts)
+
+    def check_sessions_close(self, flags):
+        """After a timeout, and after a cancellation. The command ignores SIGTERM."""
+        self.shell(NOTE_SESSION)
+        self.node.create("stubborn", "trap '' TERM; touch /srv/begun; sleep 1000", f"--timeout 1s {flags}")
+        self.shell("chronosctl job trigger stubborn")
+        self.assertEqual(self.node.ended("stubborn")["status"], "timeout")
+
+        self.shell("rm -f /srv/begun; chronosctl job update stubborn --timeout 1h; chronosctl job trigger stubborn")
+        self.node.wait_until("test -e /srv/begun")
+        self.shell(f"chronosctl run cancel {self.node.runs('stubborn')[0]['id']}")
+        self.assertEqual(self.node.ended("stubborn")["status"], "cancelled")
+        wait_for(lambda: self.shell("cat /srv/sessions").split() == 2 * ["open_session", "close_session"], "the end of both sessions")
+
+    def check_groups_of_pam(self, flags):
+        self.assertEqual(self.node.output_of("groups", "id -Gn", f"--user anna {flags}").split(), ["anna", "scanners"])
+
+
+class Node(Case):
+    def setUp(self):
+        super().setUp()
+        self.shell(f"{SCANNERS}; chronos-setup allow-user root anna")
+        end_runs = self.shell("systemctl cat chronos-commands@.service | grep ^ExecStopPost=")
+        self.add_drop_in("chronos-commands@.service", f"ExecStopPost=\nExecStopPost=/bin/sleep {STALL_S}\n{end_runs}")
+        self.node.drop_in("quick.conf", "RestartSec=100ms\\nEnvironment=CHRONOS_SCHEDULER_GRACE=1s")
+        self.node.await_ready()
+
+    def try_subset(self, subset, flags, is_lost, processes=NODE):
+        name, directory = self.begin(flags)
+        self.kill(processes, subset)
+        if "keeper" in subset and "daemon" not in subset:
+            self.shell("systemctl restart chronos")  # only that starts another keeper
+        self.check_end(name, directory, is_lost)
+
+    def test_a_command_of_root(self):
+        of_gate = [("session",), ("daemon", "supervisor", "session", "drain"), ("supervisor", "root guardian", "session")]
+        self.node.create("server", "sleep 100000 & echo $! >/srv/server", "--user root")
+        for subset in subsets(NODE, of_gate):
+            with self.subTest(subset):
+                self.shell("chronosctl job trigger server --wait")
+                self.node.wait_until(NODE["drain"])
+                self.try_subset(subset, "--user root", is_lost=bool({"supervisor", "root guardian", "session"} & set(subset)))
+                self.shell("kill $(cat /srv/server)")  # the background program of a finished command has stayed
+
+    def test_a_command_in_the_sandbox(self):
+        processes = {name: NODE[name] for name in ("daemon", "keeper", "supervisor", "guardian")}
+        for subset in subsets(processes, [("supervisor", "guardian")]):
+            with self.subTest(subset):
+                self.try_subset(subset, "", bool({"supervisor", "guardian"} & set(subset)), processes)
+
+    def test_work_that_logind_has_moved_out_of_the_cgroup(self):
+        self.shell(f"systemctl start dbus systemd-logind; chmod o+x {JOBS_HOME}")
+        processes = {name: NODE[name] for name in ("root guardian", "session")}
+        for subset in subsets(processes, [("root guardian", "session")]):
+            with self.subTest(subset):
+                name, directory = self.begin("--user root", "exec su - anna -c 'work {}'")
+                self.shell("grep /session- /proc/$(pgrep -u anna -x work)/cgroup")
+                self.kill(processes, subset)
+                self.check_end(name, directory, is_lost=True)
+
+    def test_the_session(self):
+        self.check_groups_of_pam("")
+        self.check_sessions_close("--user root")
+
+        self.shell(": >/srv/sessions")
+        name, directory = self.begin("--user root")
+        self.shell(f"kill -s KILL $({NODE['supervisor']})")
+        self.check_end(name, directory, is_lost=True)
+        self.assertEqual(self.shell("cat /srv/sessions").split(), 2 * ["open_session", "close_session"])
+
+
+class Agent(Case):
+    ON_HOST = "--hosts alder"
+
+    def setUp(self):
+        super().setUp()
+        self.node.drop_in("quick.conf", "Environment=CHRONOS_SCHEDULER_GRACE=1s")
+        self.node.await_ready()
+        self.add_drop_in("chronos-agent.service", "RestartSec=100ms")
+        self.shell(f"{SCANNERS}; chronos agent join --local --allow-user root --allow-user anna")
+
+    def test_a_command_and_its_session(self):
+        for subset in subsets(AGENT, [("run",), ("run", "guardian")]):
+            with self.subTest(subset):
+                # The cluster does not repeat this attempt, but the queued run starts as soon as it is over.
+                name, directory = self.begin(f"--user root --concurrency queue {self.ON_HOST}")
+                self.shell(f"chronosctl job trigger {name}")
+                self.kill(AGENT, subset)
+                if subset == ("agent",):
+                    self.shell(f"touch {directory}/end")
+                self.check_copies(name, directory, ["first", "again"])
+
+        self.check_groups_of_pam(self.ON_HOST)
+        self.check_sessions_close(f"--user root {self.ON_HOST}")
+
+
+if __name__ == "__main__":
+    main()
