@@ -6,6 +6,7 @@ import itertools
 import os
 import random
 import time
+from contextlib import contextmanager
 
 from guests import main
 from harness import wait_for
@@ -40,6 +41,15 @@ def subsets(names, of_gate):
     if not TRIES_ALL:
         return of_gate
     return [subset for size in range(1, len(names) + 1) for subset in itertools.combinations(names, size)]
+
+
+@contextmanager
+def trying(subset):
+    """Unlike subTest, a failure ends the test, because it leaves a command running."""
+    try:
+        yield
+    except AssertionError as error:
+        raise AssertionError(f"killed: {', '.join(subset)}; seed {SEED}") from error
 
 
 class Case(InstalledCase):
@@ -87,7 +97,7 @@ class Case(InstalledCase):
         self.node.await_ready()
         run = self.node.ended(name)
 
-        self.assertFalse(self.node.holds(f"test -e {directory}/overlap"), f"two copies have overlapped, with the seed {SEED}")
+        self.assertFalse(self.node.holds(f"test -e {directory}/overlap"), "two copies have overlapped")
         self.assertEqual(run["status"], "success", run)
         self.assertEqual(self.shell(f"cat {directory}/starts").split(), starts)
 
@@ -127,9 +137,10 @@ class Node(Case):
     def test_a_command_of_root(self):
         of_gate = [("session",), ("daemon", "supervisor", "session", "drain"), ("supervisor", "root guardian", "session")]
         self.node.create("server", "sleep 100000 & echo $! >/srv/server", "--user root")
+        self.node.create("inside", "true")  # a killed guardian gets its successor with the next run
         for subset in subsets(NODE, of_gate):
-            with self.subTest(subset):
-                self.shell("chronosctl job trigger server --wait")
+            with trying(subset):
+                self.shell("chronosctl job trigger inside --wait; chronosctl job trigger server --wait")
                 self.node.wait_until(NODE["drain"])
                 self.try_subset(subset, "--user root", is_lost=bool({"supervisor", "root guardian", "session"} & set(subset)))
                 self.shell("kill $(cat /srv/server)")  # the background program of a finished command has stayed
@@ -137,14 +148,14 @@ class Node(Case):
     def test_a_command_in_the_sandbox(self):
         processes = {name: NODE[name] for name in ("daemon", "keeper", "supervisor", "guardian")}
         for subset in subsets(processes, [("supervisor", "guardian")]):
-            with self.subTest(subset):
+            with trying(subset):
                 self.try_subset(subset, "", bool({"supervisor", "guardian"} & set(subset)), processes)
 
     def test_work_that_logind_has_moved_out_of_the_cgroup(self):
         self.shell(f"systemctl start dbus systemd-logind; chmod o+x {JOBS_HOME}")
         processes = {name: NODE[name] for name in ("root guardian", "session")}
         for subset in subsets(processes, [("root guardian", "session")]):
-            with self.subTest(subset):
+            with trying(subset):
                 name, directory = self.begin("--user root", "exec su - anna -c 'work {}'")
                 self.shell("grep /session- /proc/$(pgrep -u anna -x work)/cgroup")
                 self.kill(processes, subset)
@@ -173,7 +184,7 @@ class Agent(Case):
 
     def test_a_command_and_its_session(self):
         for subset in subsets(AGENT, [("run",), ("run", "guardian")]):
-            with self.subTest(subset):
+            with trying(subset):
                 # The cluster does not repeat this attempt, but the queued run starts as soon as it is over.
                 name, directory = self.begin(f"--user root --concurrency queue {self.ON_HOST}")
                 self.shell(f"chronosctl job trigger {name}")
