@@ -15,7 +15,7 @@ from installed import InstalledCase
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 HAS_PACKAGES = "SYSTEM" in os.environ
 TRIES_ALL = HAS_PACKAGES or os.environ.get("CHRONOS_TEST_SCALE") == "full"
-# The processes that clean up stand still for so long. A wrong repetition begins meanwhile; a slow machine can only hide it.
+# The processes that clean up stand still for so long. An attempt that ends too early shows meanwhile; a slow machine can only hide it.
 STALL_S = 2
 
 NODE = {"daemon": "systemctl show -P MainPID chronos", "keeper": "pgrep -x keeper", "supervisor": "pgrep -x chronos-supervi",
@@ -23,11 +23,12 @@ NODE = {"daemon": "systemctl show -P MainPID chronos", "keeper": "pgrep -x keepe
         "drain": "pgrep -x chronos-drain"}
 AGENT = {"agent": "systemctl show -P MainPID chronos-agent", "run": "pgrep -x chronos-run", "guardian": "pgrep -x -u root guardian"}
 
-# All processes of a copy hold the lock. The first copy works until the test ends it, partly in a session of its own.
+# All processes of a copy hold `lock`. The first copy also holds `first`, and works until the test ends it, partly in a session of its own.
 WORK = """#!/bin/sh
 cd "$1" && exec 9>>lock || exit
 flock -n 9 || touch overlap
 [ ! -s starts ] || { echo again >>starts; exit; }
+exec 8>>first && flock 8
 setsid sh -c 'echo first >>starts; until [ -e end ]; do sleep 0.1; done' &
 wait"""
 NOTE_SESSION = """echo 'echo $PAM_TYPE >>/srv/sessions' >/srv/note
@@ -69,23 +70,27 @@ class Case(InstalledCase):
         name = f"work-{next(self.numbers)}"
         directory = f"{JOBS_HOME}/{name}"
         self.shell(f"install -d -m 777 {directory}")
-        self.node.create(name, command.format(directory), f"--max-attempts 3 --retry-interval 100ms {flags}")
+        self.node.create(name, command.format(directory), f"--max-attempts 10 --retry-interval 100ms {flags}")
         self.shell(f"chronosctl job trigger {name}")
         self.node.wait_until(f"test -s {directory}/starts")
         return name, directory
 
-    def kill(self, processes, subset):
+    def kill(self, processes, subset, name, directory):
         """Kills the subset in a seeded order, while the guardians and the holder of the session are stopped."""
         chance = random.Random(f"{SEED} {subset}")
-        pids = {name: " ".join(self.shell(command).split()) for name, command in processes.items()}
-        stopped = [pids[name] for name in ("guardian", "root guardian", "session") if name in pids]
-        killed = [pids[name] for name in subset]
+        pids = {kind: " ".join(self.shell(command).split()) for kind, command in processes.items()}
+        stopped = [pids[kind] for kind in ("guardian", "root guardian", "session") if kind in pids]
+        killed = [pids[kind] for kind in subset]
         chance.shuffle(stopped)
         chance.shuffle(killed)
 
         # Some processes end with another one.
         self.shell(f"kill -s STOP {' '.join(stopped)} || :; kill -s KILL {' '.join(killed)} || :")
-        time.sleep(STALL_S)
+        is_over = f"""timeout 1 chronosctl job runs {name} -o json | grep '"completed_at": *"'"""
+        end = time.monotonic() + STALL_S
+        while time.monotonic() < end:
+            self.assertFalse(self.node.holds(f"{is_over} && ! flock -n {directory}/first true"), "the attempt is over, and its command still works")
+            time.sleep(0.1)
         self.shell(f"kill -s CONT {' '.join(stopped)} || :")
 
     def check_end(self, name, directory, is_lost):
@@ -129,13 +134,13 @@ class Node(Case):
 
     def try_subset(self, subset, flags, is_lost, processes=NODE):
         name, directory = self.begin(flags)
-        self.kill(processes, subset)
+        self.kill(processes, subset, name, directory)
         if "keeper" in subset and "daemon" not in subset:
             self.shell("systemctl restart chronos")  # only that starts another keeper
         self.check_end(name, directory, is_lost)
 
     def test_a_command_of_root(self):
-        of_gate = [("session",), ("daemon", "supervisor", "session", "drain"), ("supervisor", "root guardian", "session")]
+        of_gate = [("session",), ("daemon", "supervisor", "session", "drain"), ("supervisor", "guardian", "root guardian", "session")]
         self.node.create("server", "sleep 100000 & echo $! >/srv/server", "--user root")
         self.node.create("inside", "true")  # a killed guardian gets its successor with the next run
         for subset in subsets(NODE, of_gate):
@@ -158,7 +163,7 @@ class Node(Case):
             with trying(subset):
                 name, directory = self.begin("--user root", "exec su - anna -c 'work {}'")
                 self.shell("grep /session- /proc/$(pgrep -u anna -x work)/cgroup")
-                self.kill(processes, subset)
+                self.kill(processes, subset, name, directory)
                 self.check_end(name, directory, is_lost=True)
 
     def test_the_session(self):
@@ -187,8 +192,8 @@ class Agent(Case):
             with trying(subset):
                 # The cluster does not repeat this attempt, but the queued run starts as soon as it is over.
                 name, directory = self.begin(f"--user root --concurrency queue {self.ON_HOST}")
+                self.kill(AGENT, subset, name, directory)
                 self.shell(f"chronosctl job trigger {name}")
-                self.kill(AGENT, subset)
                 if subset == ("agent",):
                     self.shell(f"touch {directory}/end")
                 self.check_copies(name, directory, ["first", "again"])
