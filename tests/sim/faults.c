@@ -9,9 +9,15 @@
 static bool good(struct sim *sim, uint64_t id, const struct node *without, uint32_t allowed)
 {
     const struct node *node = node_of(sim, id);
-    return node != NULL && node != without && (allowed & 1U << node->slot) != 0 && !node->disk.removed &&
-           node->disk.suspect_until == 0 && node->disk.hard.suspect_until == 0 && node->status.suspect_until == 0 &&
-           node->disk.rotten_count == 0;
+    if (node == NULL || node == without || (allowed & 1U << node->slot) == 0)
+        return false;
+
+    /* A disk with an empty log loses no entry when it goes back, but the network keeps it out of elections, too. */
+    const struct disk *disk = &node->disk;
+    const bool lacks_entries =
+        disk->suspect_until > 0 || disk->hard.suspect_until > 0 || node->status.suspect_until > 0;
+    const bool may_vote = !lacks_entries && disk->lost_term == 0;
+    return may_vote && !disk->removed && disk->rotten_count == 0;
 }
 
 bool conf_good(struct sim *sim, const struct raft_conf *conf, const struct node *without, uint32_t allowed)
