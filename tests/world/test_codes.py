@@ -3,8 +3,9 @@ import json
 import unittest
 
 import test_private_params
+import test_steps_wait
 from test_inputs import Case
-from world import Fleet
+from world import CtlCase, Fleet
 
 SCRAMBLE = {"SCRAMBLE_MESSAGES": "1"}
 
@@ -99,6 +100,36 @@ class Codes(Scrambled, Case):
                             for environment in ({}, SCRAMBLE))
         self.assertIn("command: fine", "\n".join(plain))
         self.assertEqual(scrambled, plain)
+
+
+class StoredSentences(Scrambled, test_steps_wait.Steps):
+    """core/lib/base/messages/released.h recognizes these, so they must not change with the wording of messages."""
+    test_a_queue_of_steps = test_steps_wait.EarlierRun.test_ten_waiting_steps_are_a_problem
+
+
+class StoredOutput(Scrambled, CtlCase):
+    def test_the_note_of_strict_does_not_hide_the_last_error(self):
+        self.node.create(**job("a", command="echo refused >&2\nfalse", strict=True, retry_policy={"max_attempts": 1}))
+        self.assertIn("strict", self.node.ended(self.node.trigger("a")["id"])["output"])
+        self.assertEqual(self.node.get("/api/v1/jobs/a/attention").json["attention"]["last_error"], "refused")
+
+
+class ForPeople(Scrambled, CtlCase):
+    """chronosctl shortens these sentences of the node."""
+
+    def seen(self, *words):
+        return " ".join(self.out(*words, environment={**SCRAMBLE, "CHRONOSCTL_LAYOUT": "people"}).split())
+
+    def test_the_place_of_a_job(self):
+        self.node.create(**job("a", placement="all"))
+        self.assertRegex(self.seen("job", "get", "a"), r" Runs on each node, as [^;]+ Timeout ")
+
+    def test_only_the_node_s_own_times_change(self):
+        time = "2035-01-01T00:00:00.000Z"
+        self.node.create(**job("a", schedule="36 * * * *", timezone="Asia/Tokyo", env_file=f"/no/such at {time} b", retry_policy={"max_attempts": 1}))
+        self.node.clock.step(120)
+        self.assertRegex(self.seen("job", "explain", "a", "2020-01-01 00:00"), r"created today 09:35 Asia/Tokyo")
+        self.assertIn(f" {time} ", self.seen("job", "explain", "a", "2035-01-01 09:36"))
 
 
 class PrivateParameters(Scrambled, test_private_params.Views):

@@ -7,6 +7,7 @@
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/wrap.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/released.h"
 
 struct sentence_zone sentence_zone_of(const cJSON *object)
 {
@@ -70,7 +71,7 @@ static size_t read_time(const char *text, struct sentence_zone zone, int64_t *re
 /* An apostrophe, as in "the job's", begins no quotation. */
 static bool ends_own_words(const char *word, size_t size, const char *end)
 {
-    if (begins_with(word, "--") || begins_with(word, "failed:"))
+    if (begins_with(word, "--") || released_introduces_error(word))
         return true;
     for (const char *at = word; at < word + size; at++) {
         const bool follows_letter = at > word && isalnum((unsigned char)at[-1]);
@@ -90,8 +91,9 @@ const char *sentence_reword(const struct invocation *invocation, const char *tex
     const char *at = text, *end = text + strlen(text);
     while (at < end) {
         int64_t at_ms = 0;
-        if (begins_with(at, "at ") && read_time(at + strlen("at "), zone, &at_ms) > 0)
-            at += strlen("at "); /* not "created at today" */
+        const char *time = released_after_preposition(at);
+        if (time != NULL && read_time(time, zone, &at_ms) > 0)
+            at = time; /* not "created at today" */
         const size_t time_size = read_time(at, zone, &at_ms);
         if (time_size > 0) {
             say_time(invocation, at_ms, find_zone(invocation, zone), room);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/messages/released.h"
 #include "node/views/private_params.h"
 #include "node/views/quarantine.h"
 #include "model/lookup.h"
@@ -84,7 +85,7 @@ static struct bytes evidence_of(struct bytes run)
  * `text`. */
 static struct bytes last_line_before_note(char *text)
 {
-    char *note = strstr(text, "\nstrict: stopped at line ");
+    char *note = released_find_strict_note(text);
     if (note != NULL && note > text + strspn(text, " \t\r\n"))
         *note = '\0';
     return text_last_lines(text, 1, SIZE_MAX);

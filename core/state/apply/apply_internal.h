@@ -19,8 +19,6 @@ struct run_in_front {
     enum reason held_by; /* why it has no node; NONE: it has one, or will get one soon */
 };
 
-#define NODE_WAS_LOST "the node was lost" /* error of an attempt whose node stopped answering */
-
 /* The runs that a new run must consider: all open runs of its job. For a run that is pinned to a node: those on that
  * node, and those without a node that may run anywhere. */
 struct lane {

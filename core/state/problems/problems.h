@@ -39,10 +39,8 @@ enum {
     PROBLEM_COMMENT_MAX = 400,
     PROBLEM_VALUES_SIZE = 256,
     PROBLEM_REMEDY_SIZE = 256,
-    STEPS_WAITING_MAX = 10, /* so many steps that wait for their job's earlier run make it HELD, with this cause: */
+    STEPS_WAITING_MAX = 10, /* so many steps that wait for their job's earlier run make it HELD */
 };
-#define STEPS_QUEUE_UP                                                                                                 \
-    "its steps queue up: 10 or more have had to wait at once, because rounds come faster than it runs"
 
 /* Numbers are on disk: append only. The first four are unfinished work. */
 #define PROBLEM_KIND_TABLE(X)                                                                                          \

@@ -7,6 +7,7 @@
 #include <chronos/ext/detach.h>
 
 #include "lib/base/codec.h"
+#include "lib/base/messages/released.h"
 #include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/scheduler/nodes/connection_waits.h"

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "lib/base/limits.h"
+#include "lib/base/messages/released.h"
 #include "progress.h"
 
 static struct progress read_text(const char *text, size_t count)
@@ -56,10 +57,28 @@ static void test_one_part_is_always_open(void **state)
     assert_int_equal(progress_find(&progress, PART_OPEN, 0), 1);
 }
 
+/* The state machine decides by these words whether a person has got the message. */
+static void test_the_state_sees_whether_a_part_has_arrived(void **state)
+{
+    (void)state;
+    for (int delivered = 0; delivered <= 1; delivered++) {
+        const struct progress progress = {.count = 2,
+                                          .parts = {PART_REFUSED, delivered ? PART_DELIVERED : PART_REFUSED}};
+        struct chronos_result result = {.outcome = CHRONOS_OUTCOME_FAILED};
+        char out[PROGRESS_MESSAGE_SIZE];
+        progress_report(&progress, &result, out);
+
+        assert_true(released_has_progress(result.message));
+        assert_int_equal(released_has_delivered_part(result.message), delivered);
+    }
+    assert_false(released_has_delivered_part("connection refused"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_longest_text_is_read_back),
                                        cmocka_unit_test(test_other_texts_leave_all_open),
-                                       cmocka_unit_test(test_one_part_is_always_open)};
+                                       cmocka_unit_test(test_one_part_is_always_open),
+                                       cmocka_unit_test(test_the_state_sees_whether_a_part_has_arrived)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/released.h"
 
 enum { LATER_TIMES_SHOWN = 2, PLACES_SHOWN = 3, MINUTE_MS = 60000 };
 
@@ -136,18 +137,11 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *
 /* --- lines of a card --- */
 
 /* The label says "Runs", and the card names the time zone elsewhere. A sentence in another form stays whole. */
-static void add_place(const struct invocation *invocation, const char *sentence, const char *timezone)
+static void add_place(const struct invocation *invocation, const char *sentence)
 {
-    static const char verb[] = "runs ";
-    if (strncmp(sentence, verb, strlen(verb)) == 0)
-        sentence += strlen(verb);
-
-    auto_buffer struct buffer zone = {.limit = CELL_TEXT_MAX};
+    const struct bytes place = released_summary_place(sentence);
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
-    buffer_appendf(&zone, "; its time zone is %s", timezone);
-    const char *repeated = zone.size > 0 ? strstr(sentence, zone.data) : NULL;
-    if (repeated != NULL)
-        buffer_appendf(&text, "%.*s%s", (int)(repeated - sentence), sentence, repeated + zone.size);
+    buffer_append(&text, place.data, place.size);
     card_add(invocation, "runs", CELL_PLAIN, text.size > 0 ? text.data : sentence);
 }
 
@@ -188,7 +182,7 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
         else if (sentence == summary->child && is_of_ping)
             card_add(invocation, "runs", CELL_PLAIN, "outside Chronos; your script must call the ping URL at each run");
         else if (sentence == summary->child)
-            add_place(invocation, words, json_get_text(overview, "timezone"));
+            add_place(invocation, words);
         else if (sentence->next == NULL && json_has_true(overview, "alerts_nobody"))
             card_add(invocation, "alerts", CELL_PLAIN, "none; to set them up, see chronosctl notifier set --help");
         else

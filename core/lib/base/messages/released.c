@@ -93,6 +93,16 @@ size_t released_advice_phrase(const char *text, struct buffer *out)
     return list_phrase(text, out);
 }
 
+struct bytes released_summary_place(const char *sentence)
+{
+    const char *place = after(sentence, "runs ");
+    if (place == NULL)
+        place = sentence;
+
+    const char *zone = strstr(place, "; its time zone is ");
+    return (struct bytes){place, zone != NULL ? (size_t)(zone - place) : strlen(place)};
+}
+
 char *released_find_late_step(char *text)
 {
     return strstr(text, ", and a step ");
@@ -112,4 +122,32 @@ struct bytes released_find_failed_hosts(const char *text)
             return (struct bytes){text, (size_t)size};
     }
     return (struct bytes){text, 0};
+}
+
+bool released_introduces_error(const char *word)
+{
+    return after(word, "failed:") != NULL;
+}
+
+const char *released_after_preposition(const char *text)
+{
+    return after(text, "at ");
+}
+
+char *released_find_strict_note(char *output)
+{
+    return strstr(output, "\nstrict: stopped at line ");
+}
+
+static const char progress[] = "[progress: delivered ";
+
+bool released_has_progress(const char *error)
+{
+    return after(error, progress) != NULL;
+}
+
+bool released_has_delivered_part(const char *error)
+{
+    const char *parts = after(error, progress);
+    return parts != NULL && parts[0] != 'n'; /* numbers, or "none" */
 }

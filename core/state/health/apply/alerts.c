@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/messages/released.h"
 #include "state/health/apply/old_health.h"
 #include "state/health/apply/senders.h"
 #include "state/hosts/apply/hosts_internal.h"
@@ -206,10 +207,8 @@ static bool is_delivered(const struct apply *a, const struct open_run *message, 
     if (has_rule(a, RULE_WATCHED_NOTIFIERS))
         return end->status == RUN_SUCCESS || message_has_arrived(message);
 
-    static const char partly[] = "[progress: delivered ";
     bool is_request = message->history_count > 0 && message->history[message->history_count - 1].status_code >= 0;
-    return end->status == RUN_SUCCESS ||
-           (!is_request && strncmp(run_error(message, end), partly, sizeof partly - 1) == 0);
+    return end->status == RUN_SUCCESS || (!is_request && released_has_progress(run_error(message, end)));
 }
 
 static void give_up(const struct apply *a, const struct open_run *message, const struct run_end *end,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/messages/released.h"
 #include "state/health/senders.h"
 #include "state/nodes/match.h"
 #include "state/rounds/apply/owing_nodes.h"
@@ -14,16 +15,14 @@ static bool is_watched_message(const struct apply *a, const struct open_run *run
     return run->trigger == TRIGGER_NOTIFICATION && has_rule(a, RULE_WATCHED_NOTIFIERS);
 }
 
-/* The error begins with the progress (plugins/progress.h): numbers of addresses, or "none". */
 bool message_has_arrived(const struct open_run *run)
 {
-    static const char progress[] = "[progress: delivered ";
     if (run->history_count == 0)
         return false;
 
     const struct attempt_record *last = &run->history[run->history_count - 1];
-    const bool has_addresses = last->status_code < 0 && strncmp(last->error, progress, strlen(progress)) == 0;
-    return last->outcome == RUN_SUCCESS || (has_addresses && last->error[strlen(progress)] != 'n');
+    const bool has_reached_address = last->status_code < 0 && released_has_delivered_part(last->error);
+    return last->outcome == RUN_SUCCESS || has_reached_address;
 }
 
 /* Nodes that have left would fill the list. */

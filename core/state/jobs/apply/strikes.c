@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/messages/released.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rows/members.h"

@@ -1,6 +1,7 @@
 /* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
 #include <string.h>
 
+#include "lib/base/messages/released.h"
 #include "lib/base/time_order.h"
 #include "state/calls/apply_internal.h"
 #include "state/homes/apply/homes_internal.h"
