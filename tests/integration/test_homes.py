@@ -61,7 +61,10 @@ class HomeTest(TestCase):
 
         self.drain(self.second)
         first, second = run(self.leader, "job"), run(self.leader, "job")
-        self.assertEqual(second["placement_note"], f"ran on {first['node_id']}, because chronos-2 was drained")
+        self.assertIn(first["node_id"], ("chronos-1", "chronos-3"))
+        for moved in first, second:  # the second run finds the files of the first
+            self.assertEqual((moved["status"], moved["node_id"], moved["placement_note"]),
+                             ("success", first["node_id"], f"ran on {first['node_id']}, because chronos-2 was drained"))
         self.drain(self.second, False)
 
         self.second.stop()
