@@ -3,7 +3,7 @@
 import signal
 import unittest
 
-from harness import Receiver, TestCase, wait_for
+from harness import Receiver, TestCase, rfc3339, wait_for
 from joining import JoinCase, Machine
 from members import QuickCluster
 
@@ -140,6 +140,23 @@ class HomeTest(TestCase):
 
         self.drain(self.third)
         self.assertEqual(run(self.leader, "job")["status"], "failed")
+
+    def test_a_due_time_and_a_step_wait_for_each_node_if_all_are_drained(self):
+        for node in self.third, self.second, self.leader:  # the leader comes last, so that it keeps its role
+            self.drain(node)
+        create(self.leader, "due", placement="all", schedule=f"@at {rfc3339(self.leader.clock.now() + 30)}")
+        self.leader.create(name="elsewhere", schedule="@manually", ping={"grace": "1h"})
+        self.leader.create(name="step", command="true", placement="all", depends_on=["elsewhere"])
+        url = self.leader.get("/api/v1/jobs/elsewhere").json["ping_url"]
+        self.leader.post(url[url.index("/ping/"):])
+        self.pass_time_until(lambda: self.leader.executions("due") and self.leader.executions("step"), "runs that wait")
+
+        for node in self.cluster.nodes:
+            self.drain(node, False)
+        for job in "due", "step":
+            runs = wait_for(lambda job=job: all(one["completed_at"] for one in self.leader.executions(job)) and self.leader.executions(job), "the ends")
+            self.assertEqual(sorted((one["node_id"], one["status"], one.get("placement_note")) for one in runs),
+                             [(node.name, "success", None) for node in self.cluster.nodes])
 
     def test_a_drained_node_owes_a_backfill(self):
         def problems():

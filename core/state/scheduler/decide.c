@@ -127,8 +127,8 @@ static void add_due_time(struct scheduler *s, struct decision *decision, int64_t
 
 static uint32_t homes_of(struct scheduler *s, struct job *job)
 {
-    const uint32_t nodes = demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
-    return nodes != 0 ? nodes | nodes_restarting(s, job) | nodes_awaited(s, job) : 0;
+    const uint32_t nodes = demand_is_for_all(job->demand) ? nodes_present_or_awaited(s, job) : 0;
+    return nodes != 0 ? nodes | nodes_restarting(s, job) : 0;
 }
 
 static uint32_t sets_of(const struct job *job)

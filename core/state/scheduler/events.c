@@ -148,9 +148,7 @@ void event_clear_in_flight(struct scheduler *s, const struct id *item)
 
 static void add_homes(struct scheduler *s, struct job *job, struct trigger_run *command, int64_t now_ms)
 {
-    uint32_t nodes = nodes_of_all(s, job);
-    if (nodes != 0)
-        nodes |= nodes_awaited(s, job);
+    const uint32_t nodes = nodes_present_or_awaited(s, job);
     for (uint32_t i = 0; i < s->node_count; i++) {
         if ((nodes & 1U << i) == 0)
             continue;

@@ -200,12 +200,20 @@ uint32_t nodes_restarting(struct scheduler *s, struct job *job)
     return nodes & demand_nodes(s, job->demand);
 }
 
-uint32_t nodes_awaited(struct scheduler *s, struct job *job)
+uint32_t nodes_present_or_awaited(struct scheduler *s, struct job *job)
 {
-    uint32_t nodes = 0;
-    for (uint32_t i = 0; i < s->node_count; i++)
-        nodes |= (uint32_t)(absence_wait_end_ms(s, &s->nodes[i], &job->demand->head) > s->wall_ms) << i;
-    return nodes & demand_nodes(s, job->demand);
+    uint32_t nodes = nodes_of_all(s, job), awaited = 0, drained = 0;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        const int64_t end_ms = absence_wait_end_ms(s, &s->nodes[i], &job->demand->head);
+        awaited |= (uint32_t)(end_ms > s->wall_ms) << i;
+        drained |= (uint32_t)(end_ms != 0 && s->nodes[i].is_drained) << i;
+    }
+
+    /* While no node can do the work, the wait for a drained node does not end (left_out_ms). */
+    const uint32_t selected = demand_nodes(s, job->demand);
+    if (nodes == 0)
+        nodes = drained & selected;
+    return nodes != 0 ? nodes | (awaited & selected) : 0;
 }
 
 struct asking {

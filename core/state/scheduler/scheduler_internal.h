@@ -902,7 +902,8 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
 /* Placement `all`: bits of the nodes that have their own run. */
 uint32_t nodes_of_all(struct scheduler *s, struct job *job);
 uint32_t nodes_restarting(struct scheduler *s, struct job *job); /* they get their run of a due time when they return */
-uint32_t nodes_awaited(struct scheduler *s, struct job *job);    /* likewise, if they return within failover_after */
+/* For a due time or a step: nodes_of_all, and the nodes that may still return within failover_after. */
+uint32_t nodes_present_or_awaited(struct scheduler *s, struct job *job);
 /* The absent or drained node that keeps the run waiting; -1: none. *ret_can_move: another node could take the run. */
 int node_find_awaited(const struct scheduler *s, const struct run *run, bool *ret_can_move);
 /* Why a job with this demand that has no place yet would get none; NONE: it would get one. */
