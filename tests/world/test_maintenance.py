@@ -39,6 +39,35 @@ class Case(CtlCase):
         self.node.start()
 
 
+class OnlyNodeIsDrained(Case):
+    """The job has `placement: all`."""
+
+    def drain(self, is_drained):
+        self.assertEqual(self.node.patch(f"/api/v1/cluster/nodes/{self.node.name}", {"drained": is_drained}).status, 204)
+        self.node.clock.step(5)
+
+    def started_runs(self, job):
+        return [(run["status"], run.get("placement_note")) for run in self.node.executions(job) if run["started_at"]]
+
+    def left_out(self):
+        return [note["job_name"] for note in self.node.get("/api/v1/attention").json.get("left_out", [])]
+
+    def test_a_manual_run_does_not_say_that_it_left_out_its_own_node(self):
+        self.node.create(name="each", schedule="@manually", command="true", placement="all")
+        self.drain(True)
+        self.node.trigger("each")
+        self.drain(False)
+        self.assertEqual((self.started_runs("each"), self.left_out()), ([("success", None)], []))
+
+    def test_only_the_newest_due_time_runs_after_a_long_drain(self):
+        self.node.create(name="each", schedule="*/10 * * * *", command="true", placement="all")
+        self.drain(True)
+        self.node.clock.step(27 * 60)
+        self.drain(False)
+        self.assertEqual((self.started_runs("each"), self.left_out(), self.problems()), ([("success", None)], [], []))
+        self.assertEqual([run["scheduled_time"][11:16] for run in self.node.executions("each") if run["started_at"]], ["01:00"])
+
+
 class RestoreOfAnOlderLevel(Case):
     def setUp(self):
         super().setUp()

@@ -186,6 +186,8 @@ enum rule {
     RULE_FAILOVER = 7,
     /* A result that arrives after the `catchup_window` of a step blocks no step whose work counts. */
     RULE_LATE_BLOCKS = 7,
+
+    RULE_RETURNED_NODE = 8, /* a run of `placement: all` that began without a node says that it left out its own */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

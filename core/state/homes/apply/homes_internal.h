@@ -50,6 +50,9 @@ must_use enum status backlog_admit(struct apply *a, const struct job_spec *spec,
 /* Runs of `placement: all` begin on `nodes`, a list as in state/health/rows.h. *ret: their `absent_nodes`, borrowed
  * until the next call. */
 must_use enum status left_out_find(struct apply *a, const struct job_spec *spec, const char *nodes, struct bytes *ret);
+/* The run is about to get `node`. If it began while all nodes were absent, takes that node out of its `absent_nodes`,
+ * which it then borrows as above. */
+must_use enum status left_out_note_assignment(struct apply *a, struct open_run *run, const char *node);
 /* Ends the waiting run of an absent node as skipped, if that node was stopped on purpose or has had its time to return.
  * *ret false: neither applies. */
 must_use enum status left_out_skip_stopped(struct apply *a, struct open_run *run, struct job_marks *marks, bool *ret);

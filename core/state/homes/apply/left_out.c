@@ -62,6 +62,21 @@ enum status left_out_find(struct apply *a, const struct job_spec *spec, const ch
     return save_note(a, spec->serial, &absent, ret);
 }
 
+enum status left_out_note_assignment(struct apply *a, struct open_run *run, const char *node)
+{
+    const bool has_returned = run->pinned && node_pairs_find(run->extras.absent_nodes, node) != NULL;
+    if (!has_returned || !has_rule(a, RULE_RETURNED_NODE))
+        return STATUS_OK;
+
+    auto_buffer struct buffer others = {.limit = ENTRY_SIZE_MAX};
+    for (struct node_pair pair = {NULL, NULL}; node_pairs_next(run->extras.absent_nodes, &pair);)
+        if (strcmp(pair.node, node) != 0)
+            node_pairs_add(&others, pair.node, pair.text);
+
+    run->extras.absent_nodes = NO_BYTES;
+    return save_note(a, run->serial, &others, &run->extras.absent_nodes);
+}
+
 /* Whether the leader may have given the run to a node that it knew to be absent. */
 static enum status was_given_time(struct apply *a, const struct open_run *run, const struct node_row *node, bool *ret)
 {

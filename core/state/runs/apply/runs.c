@@ -446,6 +446,7 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
     if (!run->extras.on_hosts) {
         bool is_away;
         TRY(home_note_assignment(a, run, node->name, &is_away));
+        TRY(left_out_note_assignment(a, run, node->name));
         memcpy(run->node, node->name, sizeof run->node);
         run->session = node->session;
         TRY(run_bind(a, run));
