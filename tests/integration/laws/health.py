@@ -20,6 +20,8 @@ def check_health(world):
             yield f"{job.name} is {states[job.name]}, and should be {state}"
     yield from views_agree(world, states)
     yield from shown_states_are_true(world)
+    for warning in early_warnings(world):
+        yield f"each command can start, but Chronos warns: {warning['summary']}"
 
 
 def shown_states_are_true(world):
@@ -32,6 +34,10 @@ def shown_states_are_true(world):
             yield f"{job['name']} is green, although its work is not done"
         if shown.get("activity") == "running" and not world.get(f"/jobs/{job['name']}/executions?status=running")["executions"]:
             yield f"{job['name']} is shown as running, but none of its runs is"
+
+
+def early_warnings(stage):
+    return stage.get("/attention").get("early_warnings", [])
 
 
 # --- the history ---
@@ -71,10 +77,13 @@ def expected_state(world, job):
 def views_agree(stage, states):
     """`states` maps the name of each job to its health."""
     problems = {name: state for name, state in states.items() if state not in FINE}
+    warned = {warning["job_name"] for warning in early_warnings(stage)}
+    listed = {name: "cannot_start" if state == "ok" and name in warned else state for name, state in states.items()}
     for view, (read, only_problems) in VIEWS.items():
+        expected = problems if only_problems else listed if read is in_ctl_list else states
         shown = {name: state for name, state in read(stage, states).items() if name not in stage.own_jobs}
-        if shown != (problems if only_problems else states):
-            yield f"{view} shows {shown}, but the list of jobs {states}"
+        if shown != expected:
+            yield f"{view} shows {shown}, but should show {expected}"
     counts = collections.Counter([*states.values()] + ["ok"] * len(stage.own_jobs))
     for view, shown in (("GET /attention", stage.get("/attention")["counts"]["health"]),
                         ("the list with overview", stage.get("/jobs?overview=true")["counts"]["health"]), ("chronos_jobs_by_health", counts_in_metrics(stage))):
@@ -118,7 +127,7 @@ def counts_in_metrics(stage):
 
 def in_ctl_list(stage, _):
     head, *rows = stage.ctl("job", "list").stdout.splitlines()
-    return {row.split()[0]: row[head.index("HEALTH"):].split()[0].rstrip(",").replace("cannot_start", "ok") for row in rows if row.strip() and "HEALTH" in head}
+    return {row.split()[0]: row[head.index("HEALTH"):].split()[0].rstrip(",") for row in rows if row.strip() and "HEALTH" in head}
 
 
 def in_ctl_problems(stage, states):
