@@ -220,7 +220,13 @@ def it_runs_where_it_is_placed(world, job, placement):
         replaced = set()  # a newer run has taken the turn of these hosts
         if job.fields.get("concurrency") == "replace":
             replaced = {host for attempt in attempts for host in hosts_with(world.runs[attempt.execution], "reason", "superseded")}
-        if used - places or (job.is_on_all and is_calm and not is_stopped and used | replaced != places):
+        runs = [world.runs[attempt.execution] for attempt in attempts]
+        left_out = {node["node_id"] for run in runs for node in run.get("absent_nodes", ())} if placement == "all" else set()
+        if used & left_out:
+            yield f"{sorted(used)} ran it for {rfc3339(time)}, but its runs say that they left out {sorted(left_out)}"
+        # A manual run waits for no drained node, so it must name those that it leaves out. A step waits for each node.
+        excused = left_out if world.step in world.drained_steps and runs[0]["trigger"] == "manual" else set()
+        if used - places or (job.is_on_all and is_calm and not is_stopped and used | replaced | excused != places):
             yield f"{sorted(used)} ran it for {rfc3339(time)}"
 
 

@@ -422,10 +422,9 @@ def team(world, job, exists):
 @operation(0)  # draw_sequence puts it in the place of some triggers
 def trigger_while_drained(world, job):
     """The leader is drained last and comes back first, so that it keeps its role."""
-    started = [job, *(step for step in world.jobs.values() if job.key in world.above(step))]
-    if "ping" in job.fields or any(one.fields.get("placement") == "all" for one in started):  # the laws expect a run on each node
-        trigger(world, job)
-        return
+    if "ping" in job.fields:
+        raise NothingToDo
+    world.drained_steps.add(world.step)
     nodes = sorted(world.get("/cluster/nodes")["nodes"], key=lambda node: node["state"] == "Leader")
     for node in nodes:
         world.api("PATCH", f"/cluster/nodes/{node['id']}", {"drained": True})

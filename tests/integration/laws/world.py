@@ -116,6 +116,7 @@ class World(Stage):
         self.ticks = []
         self.step = 0
         self.disturbed_steps = set()  # those that did something while a run was going
+        self.drained_steps = set()  # those that drained the nodes for a moment
         self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
         self.pipeline = None  # only in the sequences about one
         self.attempts_before = 0  # how many had started when this step began
