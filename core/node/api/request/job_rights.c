@@ -1,11 +1,14 @@
 #include "node/api/request/job_rights.h"
 
+#include <stdio.h>
+
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "node/api/request/context.h"
 #include "node/api/request/host_rights.h"
 #include "node/api/request/job_scope.h"
+#include "model/fields.h"
 #include "model/resource_scope.h"
 #include "state/runs/restricted.h"
 
@@ -85,6 +88,65 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
     return STATUS_OK;
 }
 
+/* What others than administrators may change in a protected job. A field that is missing here is protected. */
+static const char *const open_fields[] = {
+    "name", "description", "tags", "enabled", "watched", "cron_entry",
+    /* When it runs: */
+    "schedule", "timezone", "dst_gap", "dst_overlap", "day_match", "start_at", "end_at", "max_runs", "after_last",
+    "jitter", "exclude", "only", "missed_run_policy", "catchup_window", "catchup_limit", "autonomous", "ping",
+    /* Overlaps and pipelines; protection.h has further rules for some of them: */
+    "concurrency", "max_concurrent", "locks", "rollout", "calls", "depends_on", "depends_match", "outputs", "approval",
+    "one_round_at_a_time",
+    /* Failures and alerts: */
+    "timeout", "retry_policy", "on_node_loss", "on_lease_loss", "disable_on_failure", "every_run_counts", "deadline",
+    "notify", "warn_after", "max_silence", "notify_after_failures", "notify_after", "ignore_advice", "preflight"};
+
+static bool is_open_field(const char *name)
+{
+    for (size_t i = 0; i < sizeof open_fields / sizeof *open_fields; i++)
+        if (strcmp(open_fields[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* Returns true if the two hooks differ at most in `in_order`, which follows from the open field `concurrency`. */
+static bool keeps_hook(const cJSON *document, const cJSON *stored)
+{
+    const cJSON *hook = json_get(document, "hook");
+    const cJSON *stored_hook = json_get(stored, "hook");
+    const bool keeps_overlap =
+        json_members_equal(document, stored, "concurrency") && json_members_equal(document, stored, "max_concurrent");
+    if (keeps_overlap || !cJSON_IsObject(hook) || !cJSON_IsObject(stored_hook))
+        return json_members_equal(document, stored, "hook");
+
+    for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++) {
+        const bool must_stay = job_field_is_in(field, "/hook") && strcmp(field->name, "in_order") != 0;
+        if (must_stay && !json_members_equal(hook, stored_hook, field->name))
+            return false;
+    }
+    return true;
+}
+
+/* Refuses a change of each field that is not open. `option` protects the job. */
+static enum status check_protected_fields(const char *option, const cJSON *document, const cJSON *stored,
+                                          struct error *err)
+{
+    for (const char *const *name = job_field_names(JOB_NAMES_WRITABLE); *name != NULL; name++) {
+        if (is_open_field(*name))
+            continue;
+        const bool is_kept =
+            strcmp(*name, "hook") == 0 ? keeps_hook(document, stored) : json_members_equal(document, stored, *name);
+        if (is_kept)
+            continue;
+
+        char field[ERROR_FIELD_SIZE];
+        (void)snprintf(field, sizeof field, "/%s", *name);
+        return error_set_field(err, STATUS_FORBIDDEN, field,
+                               "only an administrator may change %s of a job that has \"%s\"", *name, option);
+    }
+    return STATUS_OK;
+}
+
 static enum status check_scope(const struct caller *caller, const cJSON *document, const char *what, struct error *err)
 {
     char scope[SCOPE_TEXT_SIZE];
@@ -107,20 +169,37 @@ static enum status check_new_scope(const struct caller *caller, const cJSON *doc
                      scope_text(&caller->scope, text), scope_tag_flags(&caller->scope, flags));
 }
 
+/* Returns the option that protects the job before or after a change, or NULL. */
+static const char *protecting_option(const struct api *api, const cJSON *document, const cJSON *stored)
+{
+    const char *option = job_restricted_option(api, document);
+    return option != NULL ? option : job_restricted_option(api, stored);
+}
+
+enum status notifier_rights_check(const struct api *api, const struct caller *caller, const cJSON *document,
+                                  const cJSON *stored, struct error *err)
+{
+    if (caller->role == ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    return check_unchanged(protecting_option(api, document, stored), document, stored, err);
+}
+
 enum status job_rights_check_parsed(const struct api *api, const struct caller *caller, const cJSON *document,
                                     const cJSON *stored, struct error *err)
 {
     if (caller->role == ROLE_ADMINISTRATOR)
         return STATUS_OK;
-    const char *option = job_restricted_option(api, document);
-    enum status status = check_new_scope(caller, document, err);
-    if (status == STATUS_OK)
-        status = host_rights_check(caller, stored, err);
-    if (status == STATUS_OK)
-        status = host_rights_check(caller, document, err);
-    if (status == STATUS_OK)
-        status = check_unchanged(option != NULL ? option : job_restricted_option(api, stored), document, stored, err);
-    return status;
+
+    TRY(check_new_scope(caller, document, err));
+    TRY(host_rights_check(caller, stored, err));
+    TRY(host_rights_check(caller, document, err));
+
+    const char *option = protecting_option(api, document, stored);
+    if (option == NULL)
+        return STATUS_OK;
+
+    TRY(check_unchanged(option, document, stored, err));
+    return check_protected_fields(option, document, stored, err);
 }
 
 enum status job_rights_check(const struct api *api, const struct caller *caller, struct bytes text, const cJSON *stored,

@@ -9,14 +9,15 @@ const char *job_restricted_option(const struct api *api, const cJSON *document);
 /* Adds the options for administrators of all executors to a JOB_PUT (state/runs/restricted.h). */
 void job_rights_add_restricted(const struct api *api, struct buffer *command);
 /* The job stays in the caller's scope. If its old or new config has an option for administrators, such as the `user` of
- * a shell job, all others must keep config and placement: a new command would have that user's rights, on machines that
- * they choose. Both documents pass host_rights_check. `text`: the normalised document; `stored`: the one that it
- * replaces, or NULL. FORBIDDEN with a message.
- */
+ * a shell job, all others may change only the fields that job_rights.c lists. Both documents pass host_rights_check.
+ * `text`: the normalised document; `stored`: the one that it replaces, or NULL. FORBIDDEN with a message. */
 must_use enum status job_rights_check(const struct api *api, const struct caller *caller, struct bytes text,
                                       const cJSON *stored, struct error *err);
 must_use enum status job_rights_check_parsed(const struct api *api, const struct caller *caller, const cJSON *document,
                                              const cJSON *stored, struct error *err);
+/* If a notifier has an option for administrators, all others must keep its config. It checks no scope. */
+must_use enum status notifier_rights_check(const struct api *api, const struct caller *caller, const cJSON *document,
+                                           const cJSON *stored, struct error *err);
 /* A trigger with a config of its own runs what its caller likes, so it needs the role editor. `config`: the job's;
  * `executor` NULL: this node does not have it, so it cannot tell which options are for administrators. */
 must_use enum status job_rights_check_overrides(const struct caller *caller, const struct plugin_component *executor,

@@ -134,13 +134,11 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
                                 struct notifier_document *document, struct error *err)
 {
     const struct api_config *config = &edit->change.api->config;
-    struct caller caller = *edit->change.caller;
-    caller.scope = (struct scope){.tags_size = 0}; /* resource_check_rights has checked it */
     cJSON *written = NULL;
     enum status status =
         masks_parse(config->registry, buffer_bytes(&document->text), change_is_blind(&edit->change), &written, err);
     if (status == STATUS_OK)
-        status = job_rights_check_parsed(edit->change.api, &caller, written, stored, err);
+        status = notifier_rights_check(edit->change.api, edit->change.caller, written, stored, err);
     cJSON_Delete(written);
     const struct team_entrant entrant = {change_teams(&edit->change),
                                          change_is_blind(&edit->change) ? NULL : &edit->change.caller->scope,
