@@ -223,6 +223,7 @@ static enum status open_runner(struct node *node, struct error *err)
     struct runner_config runner = {
         .loop = &node->loop,
         .scheduler = node->scheduler,
+        .registry = node->plugins.registry,
         .default_timezone = &node->settings.timezone,
         .clock = node->clock,
         .node_id = config->cluster.node_id,

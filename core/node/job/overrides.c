@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "node/job/masks.h"
 #include "exec/attempt/params.h"
@@ -62,24 +63,32 @@ enum status job_overrides_check_visible(const struct plugin_component *executor,
     return errors->count > 0 ? STATUS_INVALID : STATUS_OK;
 }
 
-void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
-                              struct buffer *command)
+void job_overrides_print_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
+                                struct buffer *out)
 {
-    enum { MASKED_BYTES_MAX = 64 * 1024 };
-    struct buffer text;
     struct error ignored;
     cJSON *config = NULL;
     if (overrides.size == 0 || json_parse(overrides.data, overrides.size, &config, &ignored) != STATUS_OK)
         return;
-    cJSON *document = cJSON_CreateObject();
-    buffer_init(&text, MASKED_BYTES_MAX);
-    if (!cJSON_AddItemToObject(document, "config", config))
+
+    auto_json cJSON *document = cJSON_CreateObject();
+    if (!cJSON_AddItemToObject(document, "config", config)) {
         cJSON_Delete(config);
-    else if (cJSON_AddStringToObject(document, "executor", executor) != NULL &&
-             masks_apply(registry, document, PLUGIN_READER_VIEWER))
-        json_print(&text, json_get(document, "config"));
+        return;
+    }
+    if (cJSON_AddStringToObject(document, "executor", executor) == NULL)
+        return;
+
+    if (masks_apply(registry, document, PLUGIN_READER_VIEWER))
+        json_print(out, json_get(document, "config"));
+}
+
+void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
+                              struct buffer *command)
+{
+    enum { MASKED_BYTES_MAX = 64 * 1024 };
+    auto_buffer struct buffer text = {.limit = MASKED_BYTES_MAX};
+    job_overrides_print_masked(registry, executor, overrides, &text);
     if (text.size > 0 && text.failed == STATUS_OK)
         command_add_field(command, COMMAND_FIELD_MASKED, buffer_bytes(&text));
-    buffer_deinit(&text);
-    cJSON_Delete(document);
 }

@@ -18,6 +18,10 @@ must_use enum status job_overrides_check(const struct plugin_component *executor
 must_use enum status job_overrides_check_visible(const struct plugin_component *executor, const cJSON *overrides,
                                                  struct field_errors *errors);
 
+/* Appends the overrides as JSON, with the masks for a viewer. Without overrides or memory it appends nothing. */
+void job_overrides_print_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
+                                struct buffer *out);
+
 /* Feature level 4: adds the overrides with masks to a complete TRIGGER, for the message that asks for its approval.
  * Apply knows no schema. Without overrides, for large ones, and without memory it adds nothing. */
 void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,

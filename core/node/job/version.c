@@ -30,3 +30,10 @@ enum status job_version_get(struct state_view *view, const struct id *job, uint3
                      "the job has no version %u: it is at version %u, and the cluster keeps the %d before", version,
                      newest, JOB_VERSIONS_KEPT);
 }
+
+enum status job_version_read(struct state_view *view, uint64_t serial, uint32_t version, cJSON **ret, struct error *err)
+{
+    struct bytes document;
+    TRY(state_get_version(view, serial, version, &document, err));
+    return json_parse(document.data, document.size, ret, err);
+}

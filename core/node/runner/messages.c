@@ -14,6 +14,7 @@ enum status message_source_attach(struct runner *runner, const struct open_run *
     if (source == NULL)
         return error_no_memory(err);
     source->state = cluster_state(runner->cluster);
+    source->registry = runner->config.registry;
     source->zones = scheduler_zone_loader(runner->config.scheduler);
     source->notifier = run->serial;
     source->now_ms = cluster_wall_ms(runner->cluster);

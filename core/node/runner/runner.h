@@ -47,6 +47,7 @@ struct runner_config {
     uint32_t trace_sample_rate;                  /* see trace_is_sampled; 0: no traces are sent */
     const struct keyring *keys;                  /* of secret variables; borrowed until runner_free; NULL: none */
     struct scheduler *scheduler;                 /* for its time zones; NULL: only UTC is known */
+    const struct plugin_registry *registry;      /* for the advice in messages; needed with `scheduler` */
     const char *_Atomic const *default_timezone; /* of jobs; like `public_url` */
 };
 

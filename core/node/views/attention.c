@@ -25,7 +25,7 @@ bool attention_reader_init(struct attention_reader *reader, const struct plugin_
 {
     reader->registry = registry;
     reader->reader = job_reader(caller);
-    return health_reader_init(&reader->health, scheduler, now_ms, &caller->scope);
+    return health_reader_init(&reader->health, registry, scheduler, now_ms, &caller->scope);
 }
 
 uint32_t attention_urgency(const struct job_health *health)

@@ -49,13 +49,14 @@ enum status health_list_parse(const char *text, uint32_t *ret, struct error *err
 
 /* --- pauses --- */
 
-bool health_reader_init(struct health_reader *reader, const struct scheduler *scheduler, int64_t now_ms,
-                        const struct scope *scope)
+bool health_reader_init(struct health_reader *reader, const struct plugin_registry *registry,
+                        const struct scheduler *scheduler, int64_t now_ms, const struct scope *scope)
 {
     struct pause_table *table = scheduler_pause_table(scheduler);
     const struct pause_list *all = pause_table_list(table);
     *reader = (struct health_reader){.now_ms = now_ms, .scope = scope, .pauses = pause_table_ref(table)};
     reader->zones = scheduler_zone_loader(scheduler);
+    reader->registry = registry;
     const bool can_pause_all = all->count > 0 && !scheduler_has_watched_jobs(scheduler);
     for (uint32_t i = 0; i < all->count; i++) {
         const bool is_in_force = pause_is_in_force(all->items[i], now_ms);

@@ -24,6 +24,8 @@ must_use enum status health_list_parse(const char *text, uint32_t *ret, struct e
 /* A run is slow after this many times the job's usual duration, and not before this time. */
 enum { SLOW_FACTOR = 3, SLOW_MIN_MS = 10000 };
 
+struct plugin_registry;
+
 /* What health needs besides the state. */
 struct health_reader {
     int64_t now_ms;
@@ -32,11 +34,12 @@ struct health_reader {
     bool are_all_paused;
     struct pause_table *pauses;
     struct zone_loader zones;
+    const struct plugin_registry *registry; /* for the plan of a retry */
     uint64_t *advice_work; /* what the advice for one response has cost so far (retry/advice.h); may be NULL */
 };
 /* Loop thread. False: no memory. */
-must_use bool health_reader_init(struct health_reader *reader, const struct scheduler *scheduler, int64_t now_ms,
-                                 const struct scope *scope);
+must_use bool health_reader_init(struct health_reader *reader, const struct plugin_registry *registry,
+                                 const struct scheduler *scheduler, int64_t now_ms, const struct scope *scope);
 void health_reader_deinit(struct health_reader *reader); /* accepts a zeroed one */
 /* Whether a pause in force covers the job with this stored document. `ret` may be NULL. */
 bool health_is_paused(const struct health_reader *reader, struct bytes document, struct pause_found *ret);

@@ -188,6 +188,8 @@ enum rule {
     RULE_LATE_BLOCKS = 7,
 
     RULE_RETURNED_NODE = 8, /* a run of `placement: all` that began without a node says that it left out its own */
+    RULE_OVERRIDES_KEEP_SCOPE = 8, /* a waiting run takes its overrides to the hosts of another scope */
+    8, /* a rollout that has not begun stays due, so the leader proposes steps without end */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -128,7 +128,8 @@ static enum status build_selection(struct change *change, struct state_view *vie
     if (c->job.serial == 0 && called_find(change, view, &c->job, &spec, err) != STATUS_OK)
         return err->code;
     if (c->reader.scope == NULL &&
-        !health_reader_init(&c->reader, change->api->config.scheduler, change->now_ms, &change->caller->scope))
+        !health_reader_init(&c->reader, change->api->config.registry, change->api->config.scheduler, change->now_ms,
+                            &change->caller->scope))
         return error_no_memory(err);
     if (!c->is_listed || (c->listed == 0 && !c->is_complete))
         return change_scan(change, list_failed);

@@ -21,6 +21,7 @@
 #include "node/job/effects/needs.h"
 #include "model/hosts.h"
 #include "node/job/overrides.h"
+#include "node/job/repeats.h"
 #include "model/references.h"
 #include "model/variables.h"
 #include "node/views/private_params.h"
@@ -48,7 +49,9 @@ static enum status read_choices(struct change *change, const struct http_request
 /* A newer version may have an option for administrators, or have lost one. */
 static bool runs_own_config(const struct edit *edit)
 {
-    return edit->change.caller->role != ROLE_ADMINISTRATOR && (edit->overrides.size > 0 || edit->kind == EDIT_REPLAY);
+    if (edit->overrides.size > 0)
+        return true;
+    return edit->change.caller->role != ROLE_ADMINISTRATOR && edit->kind == EDIT_REPLAY;
 }
 
 /* Adds what triggers and replays share. Level 1 has no fields. */
@@ -602,6 +605,10 @@ static enum status write_replay(struct edit *edit, const struct job_replay *old,
         job_rights_check_replay(change->api, change->caller, old->document, old->present, overrides, err);
     if (status == STATUS_OK && (overrides.size > 0 || old->cause.job_version != old->present_version))
         status = team_check_author(change->api, &change->caller->scope, old->present, err);
+    const struct repeated_overrides repeat = {
+        .overrides = overrides, .earlier = old->earlier, .repeated = old->document, .present = old->present};
+    if (status == STATUS_OK)
+        status = repeated_overrides_check(change->api->config.registry, &repeat, err);
     edit->serial = old->serial;
     const scan_read check = produces_otherwise(old, overrides) ? check_producer_and_hosts : check_old_hosts;
     if (status == STATUS_OK)

@@ -174,7 +174,8 @@ static enum status append_health(const struct api *api, const struct caller *cal
 {
     struct state_view own = {.state = NULL};
     struct health_reader reader;
-    if (!health_reader_init(&reader, api->config.scheduler, cluster_wall_ms(api->config.cluster), &caller->scope))
+    if (!health_reader_init(&reader, api->config.registry, api->config.scheduler, cluster_wall_ms(api->config.cluster),
+                            &caller->scope))
         return error_no_memory(err);
     bool needs_view = view == NULL && (!is_enabled || reader.pause_count > 0);
     enum status status = needs_view ? state_view_begin(cluster_state(api->config.cluster), &own, err) : STATUS_OK;

@@ -587,7 +587,7 @@ static enum status read_health(const struct http_request *request, struct list *
     if (status == STATUS_OK && text[0] != '\0')
         status = health_list_parse(text, &list->wanted_health, err);
     list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
-    if (status == STATUS_OK && !health_reader_init(&list->health, api->config.scheduler,
+    if (status == STATUS_OK && !health_reader_init(&list->health, api->config.registry, api->config.scheduler,
                                                    cluster_wall_ms(api->config.cluster), &list->filter.scope))
         return error_no_memory(err);
     return status;

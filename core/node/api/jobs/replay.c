@@ -8,6 +8,7 @@
 #include "node/views/run_json.h"
 #include "model/hosts.h"
 #include "node/job/masks.h"
+#include "node/job/version.h"
 #include "model/tags.h"
 #include "state/restore/strays.h"
 #include "state/hosts/read.h"
@@ -132,6 +133,8 @@ enum status job_replay_read(struct state_view *view, const struct id *run, bool 
         ret->cause.job_version = ret->present_version;
     if (status == STATUS_OK)
         status = read_version(view, ret, err);
+    if (status == STATUS_OK && overrides->size > 0)
+        status = or_absent(job_version_read(view, ret->serial, ret->old_version, &ret->earlier, err));
     if (status == STATUS_OK && job_has_hosts(ret->document) != job_has_hosts(ret->present))
         status = error_set(err, STATUS_CONFLICT,
                            "the job has moved between nodes and hosts since this run; trigger it instead");
@@ -233,9 +236,10 @@ void job_replay_deinit(struct job_replay *replay)
 {
     cJSON_Delete(replay->document);
     cJSON_Delete(replay->present);
+    cJSON_Delete(replay->earlier);
     buffer_deinit(&replay->params);
     buffer_deinit(&replay->only_hosts);
-    replay->document = replay->present = NULL;
+    replay->document = replay->present = replay->earlier = NULL;
 }
 
 void job_replay_preview(const struct job_replay *replay, struct bytes overrides, struct buffer *out)

@@ -15,6 +15,7 @@ struct job_replay {
     bool is_on_all_hosts;     /* likewise */
     char job_name[JOB_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
     cJSON *document, *present;             /* the job as it was, and as it is */
+    cJSON *earlier;                        /* the version of a run with overrides; NULL: it is deleted */
     uint32_t present_version, old_version; /* the second: of the run */
     bool has_succeeded;
     struct buffer params;     /* of the run; `cause` borrows them */

@@ -362,7 +362,8 @@ static bool write_job_health(struct api *api, struct job_metrics_place *at, stru
     struct health_reader reader;
     struct error ignored; /* select_jobs has logged it */
     bool is_last = true;
-    if (health_reader_init(&reader, api->config.scheduler, cluster_wall_ms(api->config.cluster), &all) &&
+    if (health_reader_init(&reader, api->config.registry, api->config.scheduler, cluster_wall_ms(api->config.cluster),
+                           &all) &&
         state_view_begin(cluster_state(api->config.cluster), &view, &ignored) == STATUS_OK)
         is_last = job_metrics_write_health(api->indexes.job_metrics, &reader, &view, at, METRICS_PIECE_MAX, out);
     state_view_end(&view);

@@ -73,8 +73,8 @@ static void describe(struct change *change, struct state_view *view, const struc
 static enum status begin_reading(const struct change *change, struct health_reader *ret, struct error *err)
 {
     const struct api *api = change->api;
-    const bool is_good =
-        health_reader_init(ret, api->config.scheduler, cluster_wall_ms(api->config.cluster), &change->caller->scope);
+    const bool is_good = health_reader_init(ret, api->config.registry, api->config.scheduler,
+                                            cluster_wall_ms(api->config.cluster), &change->caller->scope);
     return is_good ? STATUS_OK : error_no_memory(err);
 }
 

@@ -122,7 +122,7 @@ static enum status begin(struct api *api, struct bytes operand, struct listing *
         return attention_scan_begin(scan, &api->indexes, &api->caller, false) ? STATUS_OK : error_no_memory(err);
     memcpy(listing->operand, operand.data, operand.size < JOB_NAME_TEXT_SIZE ? operand.size : JOB_NAME_TEXT_SIZE);
     scan->caller = api->caller;
-    const bool is_good = health_reader_init(&scan->reader.health, api->config.scheduler,
+    const bool is_good = health_reader_init(&scan->reader.health, api->config.registry, api->config.scheduler,
                                             cluster_wall_ms(api->config.cluster), &scan->caller.scope);
     return is_good ? STATUS_OK : error_no_memory(err);
 }

@@ -101,7 +101,8 @@ static enum status begin_planning(struct retrying *r, struct error *err)
 {
     struct change *change = &r->change;
     health_reader_deinit(&r->reader);
-    if (!health_reader_init(&r->reader, change->api->config.scheduler, change->now_ms, &change->caller->scope))
+    if (!health_reader_init(&r->reader, change->api->config.registry, change->api->config.scheduler, change->now_ms,
+                            &change->caller->scope))
         return error_no_memory(err);
     return change_scan(change, make_plan);
 }

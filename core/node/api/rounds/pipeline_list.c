@@ -262,7 +262,7 @@ static void start(struct api *api, const struct http_request *request, const str
     listing->scope = api->caller.scope;
     buffer_init(&listing->scheduled, SCHEDULED_BYTES_MAX);
     enum status status = job != NULL ? parse_one(request, *job, listing, &err) : parse_list(request, listing, &err);
-    if (status == STATUS_OK && !health_reader_init(&listing->health, api->config.scheduler,
+    if (status == STATUS_OK && !health_reader_init(&listing->health, api->config.registry, api->config.scheduler,
                                                    cluster_wall_ms(api->config.cluster), &listing->scope))
         status = error_no_memory(&err);
     if (status == STATUS_OK) {

@@ -284,8 +284,11 @@ static enum status complete_in(const struct message_source *source, struct state
 
     notifier_scope_of(&r.notifier, &scope);
     uint64_t advice_work = 0;
-    r.health = (struct health_reader){
-        .now_ms = source->now_ms, .scope = &scope, .zones = source->zones, .advice_work = &advice_work};
+    r.health = (struct health_reader){.now_ms = source->now_ms,
+                                      .scope = &scope,
+                                      .zones = source->zones,
+                                      .registry = source->registry,
+                                      .advice_work = &advice_work};
 
     TRY(zone_table_new(source->zones, &r.zones, err));
     const enum status status = complete_events(&r, events);

@@ -8,6 +8,7 @@
 
 struct message_source {
     const struct state *state;
+    const struct plugin_registry *registry;
     struct zone_loader zones;
     uint64_t notifier;
     int64_t now_ms;

@@ -129,7 +129,7 @@ static enum status ask_planner(const struct health_reader *reader, struct state_
     }
 
     const struct message_cause *cause = &advice->refusal.cause;
-    if (cause_is(cause, "cannot_repeat"))
+    if (cause_is(cause, "cannot_repeat") && plan.remedy[0] == '\0')
         advise_dismissal(problem, &plan, advice);
     if (cause_is(cause, "job_quarantined"))
         (void)snprintf(advice->command, sizeof advice->command, "chronosctl job enable %.*s", JOB_NAME_TEXT_SIZE,

@@ -4,8 +4,11 @@
 #include "lib/base/array.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/messages/cause.h"
 #include "model/scope.h"
+#include "node/job/repeats.h"
+#include "node/job/version.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
 #include "state/problems/classes.h"
@@ -295,7 +298,8 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
 
 struct earlier {
     struct buffer params, overrides, only_hosts, outputs;
-    uint32_t version; /* 0: it had no run */
+    uint32_t version;           /* 0: it had no run */
+    uint32_t overrides_version; /* of the run that had `overrides` */
     struct round_reader reader;
     bool has_step; /* the next one, in the reader's round */
     struct step_row step;
@@ -367,6 +371,8 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
         return or_absent(status);
     buffer_append(&e->params, run.params.data, run.params.size);
     buffer_append(&e->overrides, run.overrides.data, run.overrides.size);
+    if (run.overrides.size > 0)
+        e->overrides_version = ended_job_version(&run);
     return e->params.failed || e->overrides.failed || e->only_hosts.failed ? error_no_memory(p->err) : STATUS_OK;
 }
 
@@ -442,6 +448,27 @@ static void take_round(const struct earlier *e, const struct job_spec *spec, str
         cause->replayed = round->id;
     else
         cause->given_in = round->id;
+}
+
+/* A new run gets the present version of its job, so the overrides of the earlier run must still fit that version. */
+static enum status check_overrides(struct retry_planner *p, uint64_t serial, const struct earlier *e)
+{
+    if (e->overrides.size == 0)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    auto_json cJSON *present = NULL;
+    auto_json cJSON *earlier = NULL;
+    TRY(state_get_spec(p->view, serial, &spec, p->err));
+    TRY(job_version_read(p->view, serial, spec.version, &present, p->err));
+    TRY(or_absent(job_version_read(p->view, serial, e->overrides_version, &earlier, p->err)));
+
+    const struct repeated_overrides repeat = {
+        .overrides = buffer_bytes(&e->overrides), .earlier = earlier, .repeated = present, .present = present};
+    const enum status status = repeated_overrides_check(p->request->reader->registry, &repeat, p->err);
+    if (status == STATUS_CONFLICT && e->params.size == 0) /* Only a success with the same values closes the problem. */
+        plan_suggest(p, "job trigger %s", json_get_text(present, "name"));
+    return status;
 }
 
 static enum status add_run(struct retry_planner *p, const struct job_spec *spec, const struct earlier *e,
@@ -607,6 +634,7 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
                          "values, and dismiss the problem",
                          e->overrides.size > 0 ? "its trigger had a config of its own" : "it has no run to resume");
     TRY(check_old_values(p, work->serial, buffer_bytes(&e->params)));
+    TRY(check_overrides(p, work->serial, e));
     status = plan_run(p, work, e);
     return status || !e->has_step ? status : plan_words_add_joins(&p->plan->words, &e->reader);
 }

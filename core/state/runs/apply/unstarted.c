@@ -34,11 +34,17 @@ static uint64_t hash_rights(const struct following *f, struct bytes config)
     return hash64(0, config.data, config.size);
 }
 
+/* Hashes what only an administrator may choose in one version of the job. For a run with overrides that includes the
+ * scope of the hosts, because an editor of that scope may have given the overrides. */
 static enum status hash_rights_of(const struct following *f, const struct row_key *key, uint64_t *ret)
 {
     struct job_row job;
     TRY(apply_need(f->a, key, &job));
     *ret = hash_rights(f, document_member(job.document, "config"));
+
+    const struct bytes scope = document_member(document_member(job.document, "placement"), "for");
+    if (f->run.overrides.size > 0 && scope.size > 0 && has_rule(f->a, RULE_OVERRIDES_KEEP_SCOPE))
+        *ret = hash64(*ret, scope.data, scope.size);
     return STATUS_OK;
 }
 
