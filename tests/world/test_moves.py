@@ -63,6 +63,20 @@ class Unstarted(MovesCase):
             self.assertEqual(self.starts(name), [("new", {"node": "node-1", "same": "db-1"}.get(name, "db-2"))] * 2, name)
             self.assertEqual({(run["status"], run["job_version"]) for run in self.node.executions(name)}, {("success", 2)})
 
+    def test_a_queued_run_that_cannot_move_leaves_the_log_quiet(self):
+        self.job("job", rest="sleep 60", placement="any", concurrency="queue_all")
+        self.node.trigger("job")
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["db-1"]}})
+        queued = self.node.trigger("job")["id"]
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["db-*"], "all": True}})
+        self.api("PATCH", "/jobs/job", {"placement": "all"})
+
+        before = self.node.status()["applied_index"]
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["db-1"], "all": True}})
+        self.step(10)
+        self.assertLess(self.node.status()["applied_index"] - before, 10)
+        self.assertEqual((self.node.ended(queued)["reason"], len(self.problems())), ("no_host", 1))
+
     def test_a_run_for_some_hosts_follows_and_never_widens(self):
         some, all = {"hosts": ["db-1", "db-2"]}, {"hosts": ["db-1", "db-2"], "all": True}
         cases = {"same": (all, all, ["db-1"]), "wider": (all, {"hosts": ["db-*"], "all": True}, ["db-1", "db-3"]), "one": (all, {"hosts": ["db-3"]}, ["db-3"]),

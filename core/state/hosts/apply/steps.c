@@ -69,10 +69,22 @@ static int64_t limit_budget(const struct rollout *r, int64_t budget)
     return assigns_all && has_rule(r->a, RULE_SHORT_STEPS) && most < budget ? most : budget;
 }
 
+/* An edit can make a rollout due before its run has left the queue. No step has work then, and rollout_begin sets the
+ * due time again. */
+static enum status clear_due_time(const struct rollout *r)
+{
+    struct rollout_row row = r->stored;
+    row.due_ms = 0;
+    return write_head(r->a, &r->id, &r->stored, &row);
+}
+
 static enum status step_rollout(struct apply *a, const struct rollout_step *step, int64_t budget)
 {
     struct rollout r;
     enum status status = rollout_open(a, &step->execution, &r);
+    const bool is_due_early = !status && r.row.stage == ROLLOUT_PENDING && r.row.due_ms != 0;
+    if (is_due_early && has_rule(a, RULE_PENDING_ROLLOUTS_REST))
+        return clear_due_time(&r);
     if (status || r.row.stage == ROLLOUT_PENDING) {
         apply_void_item(a, STATUS_STALE);
         return or_absent(status);
