@@ -179,7 +179,8 @@ part_patch_day() { # three installed nodes with the everyday jobs: each reboots 
     counted sh packaging/tests/run.sh patch_day
 }
 
-part_upgrade_older() { # one node from the packages of 0.3.0, of 0.4.0, and of 0.5.0
+part_upgrade_older() { # one node from the packages of each version from 0.3.0 to 0.6.0
+    counted env CHRONOS_TEST_RELEASED=d3c5616 sh packaging/tests/run.sh upgrade
     counted env CHRONOS_TEST_RELEASED=5e015ff sh packaging/tests/run.sh upgrade
     counted env CHRONOS_TEST_RELEASED=9f311b7 sh packaging/tests/run.sh upgrade
     counted env CHRONOS_TEST_RELEASED=5c9da8c sh packaging/tests/run.sh upgrade
