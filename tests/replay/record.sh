@@ -25,7 +25,7 @@ keep() {
 
 compile -DTAP_FOLDER="\"$work/tap\"" -c "$here/tap.c" -o "$work/tap.o"
 compile -DABI_FIXTURE_DIR="\"$(dirname "$(find "$PWD" -name storage_memory.so | head -1)")\"" "$here/replay.c" -o "$work/replay" \
-    core/state/libchronos_state.a core/lib/plugin/*.a core/lib/options/*.a core/lib/base/*.a -lcrypto -lzstd -lcjson -luv -lm
+    core/state/libchronos_state.a core/lib/schedule/*.a core/lib/plugin/*.a core/lib/options/*.a core/lib/base/*.a -lcrypto -lzstd -lcjson -luv -lm
 
 tap chronos-sim
 for seed in $(seq 1 20) $(seq 2000000000001 2000000000008); do
