@@ -13,6 +13,7 @@
 #include <chronos/plugin_log.h>
 
 #include "../as_cron/as_cron_marks.h"
+#include "../as_cron/consent_names.h"
 #include "common/capabilities.h"
 #include "common/guardian_protocol.h"
 #include "common/jobs_user.h"
@@ -273,9 +274,8 @@ void run_as_describe_missing_consent(const char *user, bool is_inherited, char *
     host[strcspn(host, ".")] = '\0';
 
     /* Somebody will paste the command into a shell, so it has the name only as a whole and as plain text. */
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
-    const bool needs_flag = is_inherited && strcmp(user, "chronos-jobs") != 0; /* chronos-setup implies it */
-    const bool is_plain = user[strspn(user, plain)] == '\0' && user[0] != '-';
+    const bool is_plain = consent_name_is_plain(user);
+    const bool needs_flag = is_inherited && !consent_is_for_jobs_user(user, getenv("JOBS_USER"));
     (void)snprintf(out, size,
                    "user: \"%.40s\" is not allowed on %.48s; run there: sudo chronos-setup allow-user %s%.63s", user,
                    host, needs_flag ? "--inherited " : "", is_plain ? user : "USER");

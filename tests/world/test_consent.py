@@ -178,15 +178,12 @@ class Return(Case):
         self.assertEqual(self.run_job("dump"), "db")
 
     def test_the_jobs_user_needs_no_flag(self):
-        self.node.stop()
-        self.node.kill9()
-        self.node.environment["JOBS_USER"] = "chronos-jobs"
-        self.node.start()
-        self.list.write("chronos-jobs inherited")
+        """It need not be called chronos-jobs."""
+        self.list.write("jobs inherited")
         self.create("plain")
         self.run_job("plain")
         self.list.write()
-        self.assertIn("allow-user chronos-jobs;", self.run_job("plain"))
+        self.assertIn("allow-user jobs;", self.run_job("plain"))
 
     def test_a_revocation_is_an_early_warning(self):
         def warnings(seconds):

@@ -3,14 +3,11 @@
 
 #include <string.h>
 
+#include <consent_names.h>
+
 bool remedy_can_name(const char *name)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@";
-    if (name == NULL)
-        return false;
-    if (name[0] == '\0' || name[0] == '-')
-        return false;
-    return name[strspn(name, plain)] == '\0';
+    return name != NULL && consent_name_is_plain(name);
 }
 
 /* NULL: the job stands for no notifier. */
@@ -25,8 +22,8 @@ static const char *notifier_of(const char *job)
 static void append_purpose(const struct remedy *remedy, struct buffer *out)
 {
     const char *subject = notifier_of(remedy->job) != NULL ? "the notifier" : "the job";
-    const bool covers_all = remedy->is_jobs_user || (!remedy->is_allowed && strcmp(remedy->user, "chronos-jobs") == 0);
-    if (covers_all)
+    const bool allows_jobs_user = !remedy->is_allowed && consent_is_for_jobs_user(remedy->user, remedy->jobs_user);
+    if (remedy->is_jobs_user || allows_jobs_user)
         buffer_appendf(
             out, "; to run %s and all jobs without a user outside the sandbox, which gives each editor the account %s",
             subject, remedy->user);

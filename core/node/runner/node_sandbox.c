@@ -7,6 +7,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include <consent_names.h>
+
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
@@ -216,8 +218,7 @@ static const char *propose_user(const struct node_sandbox *node, const struct su
         return "nobody";
 
     /* The daemon's own user never leaves the sandbox. chronos-setup says how to get a separate one. */
-    const char *separate = getenv("JOBS_USER");
-    return separate != NULL && separate[0] != '\0' ? separate : "chronos-jobs";
+    return consent_jobs_user(getenv("JOBS_USER"));
 }
 
 static void find_remedy(const struct node_sandbox *node, const struct subject *subject, struct obstacles *obstacles)
@@ -229,7 +230,7 @@ static void find_remedy(const struct node_sandbox *node, const struct subject *s
     const bool is_owner_known = owner[0] != '\0' && !obstacles->needs.has_unknown;
 
     struct remedy *remedy = &obstacles->remedy;
-    *remedy = (struct remedy){.job = subject->job};
+    *remedy = (struct remedy){.job = subject->job, .jobs_user = getenv("JOBS_USER")};
     (void)snprintf(remedy->user, sizeof remedy->user, "%s", user);
     if (runner_takes_consent(node->runner))
         remedy->machine = subject->is_on_all_nodes ? "each node" : node->host;

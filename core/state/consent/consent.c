@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <consent_names.h>
+
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
 #include "state/state_internal.h"
@@ -73,11 +75,16 @@ void consent_describe_return(const char *job, struct buffer *out)
 }
 
 /* The same words as the shell executor's refusal. Root will paste the command, so it has only a plain name. */
-static void append_remedy(const char *user, bool is_inherited, const char *machine, struct buffer *out)
+static void append_remedy(const char *users, const char *user, bool is_inherited, const char *machine,
+                          struct buffer *out)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
-    const bool needs_flag = is_inherited && strcmp(user, "chronos-jobs") != 0; /* chronos-setup implies it */
-    const bool is_plain = user[0] != '\0' && user[0] != '-' && user[strspn(user, plain)] == '\0';
+    char jobs_user[JOB_USER_SIZE] = "";
+    const char *entry = strstr(users, (const char[]){' ', USER_IN_SANDBOX, '\0'});
+    if (entry != NULL)
+        (void)snprintf(jobs_user, sizeof jobs_user, "%.*s", (int)strcspn(entry + 2, " "), entry + 2);
+
+    const bool needs_flag = is_inherited && !consent_is_for_jobs_user(user, jobs_user);
+    const bool is_plain = consent_name_is_plain(user);
     buffer_appendf(out, "user: \"%.40s\" is not allowed on %.*s; run there: sudo chronos-setup allow-user %s%s", user,
                    (int)strcspn(machine, "."), machine, needs_flag ? "--inherited " : "", is_plain ? user : "USER");
 }
@@ -95,7 +102,7 @@ void consent_describe_lack(const char *users, const char *machine, const struct 
     else if (account->own[0] == '\0' && strcmp(user, "root") == 0)
         buffer_append_string(out, "user: no job inherits root outside the sandbox; an administrator must set its user");
     else
-        append_remedy(user, account->own[0] == '\0', machine, out);
+        append_remedy(users, user, account->own[0] == '\0', machine, out);
 }
 
 enum status state_find_consent(struct state_view *view, const char *user, bool *ret, struct error *err)

@@ -15,7 +15,7 @@
 enum user_sign {                         /* on disk */
                  USER_NAMED = '+',       /* a job that names the user leaves the sandbox */
                  USER_INHERITED = '~',   /* so does a job that gets it from its team or the node */
-                 USER_IN_SANDBOX = '-',  /* a job may name the user without a consent */
+                 USER_IN_SANDBOX = '-',  /* a job may name the user without a consent; the first is the jobs' user */
                  USER_DEFAULT = '=',     /* of jobs without a user; only the first entry */
                  USERS_UNREADABLE = '!', /* without a name: the node cannot use its list */
                  USERS_INCOMPLETE = '*', /* without a name: the row has no room for further entries */

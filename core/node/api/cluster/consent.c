@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <as_cron_marks.h>
+#include <consent_names.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/sandbox/remedy.h"
@@ -313,11 +314,12 @@ static enum status warn_of_job(const struct api *api, struct state_view *view, c
     const char *user = spec->rules.user;
     if (is_inherited)
         user = runner_job_user(api->config.runner, NULL, teams_of_job(&api->indexes.teams, view, spec->serial)).name;
+    const bool needs_flag = is_inherited && !consent_is_for_jobs_user(user, getenv("JOBS_USER"));
     if (remedy_can_name(user))
         warnings_add(warnings, "user_not_allowed", "",
                      "the new node can take the jobs of \"%s\" only if you run there after the join: " REMEDY_COMMAND
                      " %s%s",
-                     user, is_inherited && strcmp(user, "chronos-jobs") != 0 ? "--inherited " : "", user);
+                     user, needs_flag ? "--inherited " : "", user);
     return STATUS_OK;
 }
 
