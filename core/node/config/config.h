@@ -202,6 +202,8 @@ bool config_http_is_loopback(const struct config *config);
 bool config_http_is_open(const struct config *config);
 /* True if tokens are sent to other machines, and this node does not encrypt them. A proxy may do it. */
 bool config_http_is_plain(const struct config *config);
+/* True if the node starts with a port for node links that has no TLS. A join token can add TLS later. */
+bool config_raft_is_plain(const struct config *config);
 /* True if other machines can reach the node links and these are not encrypted. */
 bool config_raft_is_open(const struct config *config);
 

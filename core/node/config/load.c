@@ -410,11 +410,15 @@ bool config_http_is_plain(const struct config *config)
     return config->auth.enabled && config->server.tls_cert_file == NULL && !config_http_is_loopback(config);
 }
 
+bool config_raft_is_plain(const struct config *config)
+{
+    const bool has_tls = config->cluster_raft.tls_cert_file != NULL || config->cluster_raft.is_pinned;
+    return config->cluster_raft.address != NULL && !has_tls;
+}
+
 bool config_raft_is_open(const struct config *config)
 {
-    const char *address = config->cluster_raft.address;
-    const bool has_tls = config->cluster_raft.tls_cert_file != NULL || config->cluster_raft.is_pinned;
-    return address != NULL && !has_tls && !is_loopback(address);
+    return config_raft_is_plain(config) && !is_loopback(config->cluster_raft.address);
 }
 
 struct bytes config_public_url(const struct config *config)

@@ -23,11 +23,13 @@
 #include "node/daemon/references.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
+#include "node/daemon/tokens_mark.h"
 #include "node/daemon/warnings.h"
 #include "node/runner/jobs_file/hooks.h"
 #include "node/runner/runner.h"
 #include "node/web/web.h"
 #include "replication/cluster/cluster.h"
+#include "replication/cluster/pinning.h"
 #include "replication/cluster/members.h"
 #include "state/scheduler/messages/flush.h"
 
@@ -193,6 +195,8 @@ static void on_trust(void *arg, enum trust_event event)
         api_copy_tokens(node->api);
         agent_server_follow_address(node->agent_server);
         member_mark_follow(&node->member_mark, node->cluster, trust_roster(node->trust) != NULL);
+        if (config_raft_is_plain(node->config) && cluster_links_are_secure(node->cluster)) /* by the first join token */
+            (void)tokens_mark_update(node->config->auth.enabled, false); /* after a failure, commands stay refused */
     } else if (event == TRUST_JOINED) {
         begin_anew(node, NULL); /* the next start moves the data aside, as it does after a crash */
     }

@@ -274,6 +274,10 @@ static bool print_option(const struct config *config, const char *key)
 
 static int print(const struct config *config, const char *key)
 {
+    if (strcmp(key, "has-plain-port") == 0) { /* packaging/consent-setup asks before an upgrade restarts the node */
+        (void)puts(config_raft_is_plain(config) ? "yes" : "no");
+        return EXIT_SUCCESS;
+    }
     if (print_option(config, key))
         return EXIT_SUCCESS;
     (void)fprintf(stderr,
@@ -293,7 +297,7 @@ static int run(const struct options *options, const struct config *config, char 
             : (struct daemon_restore){.file = options->restore_file, .catch_up = options->restore_catch_up};
     const struct config_sources sources = sources_of(options);
     if (options->drill_file == NULL) {
-        if (!tokens_mark_update(config->auth.enabled))
+        if (!tokens_mark_update(config->auth.enabled, config_raft_is_plain(config)))
             return EXIT_FAILURE;
     }
     if (daemon_run(config, &sources, &options->jobs, &restore, print_problem, &count, &end, &err) == STATUS_OK)

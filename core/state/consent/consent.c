@@ -35,6 +35,12 @@ bool node_users_have(const char *users, enum user_sign sign, const char *name)
     return node_names_have(users, entry);
 }
 
+bool node_users_have_consent(const char *users)
+{
+    static const char named[] = {' ', USER_NAMED, '\0'};
+    return strstr(users, named) != NULL || node_users_have(users, USERS_INCOMPLETE, "");
+}
+
 /* "": the node has not announced its default. */
 static void choose_user(const char *users, const struct job_account *account, char ret[JOB_USER_SIZE])
 {
@@ -121,12 +127,11 @@ enum status state_find_consent(struct state_view *view, const char *user, bool *
 
 enum status state_find_any_consent(struct state_view *view, bool *ret, struct error *err)
 {
-    static const char named[] = {' ', USER_NAMED, '\0'};
     struct node_row node;
     struct rows rows = rows_of(view, KEY(&nodes_table), err);
     *ret = false;
     while (rows_next(&rows, &node))
-        *ret |= strstr(node.users, named) != NULL || node_users_have(node.users, USERS_INCOMPLETE, "");
+        *ret |= node_users_have_consent(node.users);
     return rows_end(&rows, STATUS_OK);
 }
 

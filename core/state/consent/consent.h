@@ -22,6 +22,7 @@ enum user_sign {                         /* on disk */
 };
 void node_users_add(char users[NODE_USERS_SIZE], enum user_sign sign, const char *name);
 bool node_users_have(const char *users, enum user_sign sign, const char *name);
+bool node_users_have_consent(const char *users); /* for any user */
 
 struct job_account {
     const char *own, *of_team; /* users; "": none */

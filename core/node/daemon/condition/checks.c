@@ -91,6 +91,18 @@ static void check_certificates(const struct condition_facts *facts, struct findi
         time + strlen("2000-01-01T"));
 }
 
+/* Nodes of version 0.7 know this kind of problem, so it opens even while an upgrade keeps the feature level low. */
+static void report_plain_port(const struct condition_facts *facts, struct findings *findings)
+{
+    struct finding *finding = add(findings, SYSTEM_CERTIFICATE, facts->node);
+    finding->patience = 0;
+    say(finding, "its port for other nodes has no TLS, so everybody who reaches it would gain the users of "
+                 "chronos-setup allow-user, and their commands cannot start; see "
+                 "docs/operation/security.md#add-tls-to-a-running-cluster");
+    if (facts->cluster->member_count == 1)
+        (void)stpcpy(finding->command, "chronosctl node token create");
+}
+
 /* After a restart, the problem stays open until the disk has room again. */
 static void check_output(const struct condition_facts *facts, struct findings *findings)
 {
@@ -435,7 +447,10 @@ static enum status check_backup(const struct condition_facts *facts, struct find
 enum status condition_check(const struct condition_facts *facts, struct findings *ret, struct error *err)
 {
     ret->count = 0;
-    check_certificates(facts, ret);
+    if (facts->blocks_consent) /* both have the same kind and subject */
+        report_plain_port(facts, ret);
+    else
+        check_certificates(facts, ret);
     check_output(facts, ret);
     check_returned(facts, ret);
     for (uint32_t i = 0; i < facts->cluster->member_count; i++) {

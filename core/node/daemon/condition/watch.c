@@ -9,8 +9,12 @@
 #include "lib/base/timer.h"
 #include "node/daemon/condition/settings.h"
 #include "node/daemon/node_internal.h"
+#include "node/runner/consent/job_user.h"
 #include "replication/cluster/members.h"
+#include "replication/cluster/pinning.h"
 #include "state/level.h"
+
+enum { EARLY_LOOK_MS = 200 }; /* the first look, if the start itself has caused a problem */
 
 struct look {
     struct condition_watch *watch;
@@ -176,6 +180,12 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     return follow_problems(&look, err);
 }
 
+static bool blocks_consent(const struct node *node)
+{
+    const bool has_plain_port = config_raft_is_plain(node->config) && !cluster_links_are_secure(node->cluster);
+    return has_plain_port && runner_has_consent(node->runner);
+}
+
 static enum status gather_and_look(struct condition_watch *watch, struct error *err)
 {
     const struct node *node = watch->node;
@@ -199,6 +209,7 @@ static enum status gather_and_look(struct condition_watch *watch, struct error *
         .link_certificate = {tls_context_begins_s(cluster_tls(node->cluster)), cluster_tls_expires_s(node->cluster)},
         .link_ca = tls_context_ca_life(cluster_tls(node->cluster)),
         .http_certificate = {http.certificate_begins_s, http.certificate_expires_s},
+        .blocks_consent = blocks_consent(node),
     };
     const enum status status = look_at(watch, &facts, err);
     state_view_end(&view);
@@ -234,7 +245,7 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
 
     (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
     watch->timer.data = watch;
-    timer_start(&watch->timer, on_timer, CONDITION_LOOK_MS, CONDITION_LOOK_MS);
+    timer_start(&watch->timer, on_timer, blocks_consent(node) ? EARLY_LOOK_MS : CONDITION_LOOK_MS, CONDITION_LOOK_MS);
 }
 
 void condition_watch_close(struct condition_watch *watch)

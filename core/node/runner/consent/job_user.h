@@ -21,5 +21,6 @@ must_use enum status runner_check_consent_works(const struct runner *runner, con
                                                 struct error *err);
 bool sandbox_has_user(const struct runner *runner, const char *user); /* its jobs can run here without a consent */
 bool runner_takes_consent(const struct runner *runner); /* the node is an installed service; accepts NULL */
+bool runner_has_consent(const struct runner *runner);   /* root has allowed a user here; accepts NULL */
 
 #endif

@@ -96,6 +96,11 @@ bool runner_takes_consent(const struct runner *runner)
     return runner != NULL && runner->consent != NULL;
 }
 
+bool runner_has_consent(const struct runner *runner)
+{
+    return runner_takes_consent(runner) && node_users_have_consent(runner->consent->users);
+}
+
 /* Below that level, the cluster could not remember that a job has left the sandbox. A new cluster reaches it just
  * after its start, and a first start waits for that (first_starts.c). */
 static bool has_level(const struct runner *runner)
