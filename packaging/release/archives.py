@@ -102,7 +102,7 @@ def node_files(build: Path, agent: Files) -> Files:
         f"{SETUP}/sysusers/chronos.conf": template("packaging/systemd/sysusers.conf"),
         f"{SETUP}/chronos.yaml": template("configs/chronos.yaml"),
         **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}") for name in ("chronos-tmp.service", "chronos-cleanup.service")},
-        **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("after-stop", "before-removal")},
+        **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("before-start", "after-stop", "before-removal")},
         "libexec/chronos/consent-setup": template("packaging/consent-setup", 0o755),
         "lib/chronos/chronos-supervisor": program(build / "lib/chronos/chronos-supervisor"),
         f"{SETUP}/chronos-setup": template("packaging/setup.in"),

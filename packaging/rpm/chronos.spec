@@ -221,6 +221,7 @@ fi
 %dir /etc/chronos
 %{_bindir}/chronos-setup
 /usr/lib/chronos/setup
+%{helpers}/before-start
 %{helpers}/after-stop
 %{helpers}/before-removal
 %{helpers}/consent-setup

@@ -42,7 +42,7 @@ def install(usr):
                            ("systemd/sysusers.conf", "lib/sysusers.d/chronos.conf"), ("systemd/run-as.conf.in", "share/chronos/systemd/run-as.conf")):
         (usr / target).write_text(re.sub(r"@CMAKE_\w+@", lambda found: PLACES[found[0]], (ROOT / "packaging" / source).read_text()))
     (usr / "bin/chronos-setup").chmod(0o755)
-    for name in ("systemd/after-stop", "consent-setup"):
+    for name in ("systemd/before-start", "systemd/after-stop", "consent-setup"):
         shutil.copy(ROOT / "packaging" / name, usr / "libexec/chronos")
     for source in (ROOT / "packaging/systemd").glob("*.service"):
         shutil.copy(source, usr / "lib/systemd/system")

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "../common/capabilities.h"
+#include "loader_variables.h"
 
 static _Noreturn void ask(char *const *command, int output)
 {
@@ -25,6 +26,7 @@ static _Noreturn void ask(char *const *command, int output)
         capabilities_clear() != 0) {
         _exit(1);
     }
+    (void)loader_variables_restore(); /* the launcher reports a failure */
     memcpy(argv, command, count * sizeof(*argv));
     argv[count] = option;
     argv[count + 1] = key;

@@ -14,6 +14,7 @@
 #include "../common/jobs_user.h"
 #include "../common/keeper_protocol.h"
 #include "allowed_users.h"
+#include "loader_variables.h"
 
 enum { EXIT_CONFIG = 78 /* with this exit code systemd does not restart the service */, TEXT_SIZE = 160 };
 
@@ -80,6 +81,9 @@ int launcher_run(const char *user_name, char **command)
     }
     if (failed == 0 && setenv("JOBS_USER", has_keeper ? user_name : "", 1) != 0) { /* for the node's messages */
         failed = errno;
+    }
+    if (failed == 0) {
+        failed = loader_variables_restore();
     }
     if (failed == 0) {
         (void)execv(command[0], command); /* returns only if it fails */
