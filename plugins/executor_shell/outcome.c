@@ -171,8 +171,8 @@ static void describe_folder(const struct run *run, const char *why, char message
         (void)snprintf(message, MESSAGE_SIZE, "cannot enter the directory \"%.200s\": %s", job_cwd(run), why);
     } else if (run->job.is_as_cron || run->job.home[0] == '\0') { /* only the guardian looks this user up */
         (void)snprintf(message, MESSAGE_SIZE,
-                       "cannot enter the home directory of \"%s\": %s; a job with cwd starts elsewhere", run->job.user,
-                       why);
+                       "cannot enter the home directory of \"%s\": %s; repair it, or give the job --cwd /",
+                       run->job.user, why);
     } else {
         (void)snprintf(message, MESSAGE_SIZE,
                        "cannot enter \"%.200s\", the home of the user: %s; a job with cwd starts elsewhere",

@@ -148,12 +148,20 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
     buffer_append_string(out, subject->wants_script_time ? probe_stamp_functions : "");
     if (subject->wants_script_time && subject->env_file != NULL)
         stamp_env_file(subject, out);
+    if (subject->lesser_user != NULL) {
+        buffer_append_string(out, "lesser=");
+        command_append_quoted(out, subject->lesser_user);
+        buffer_appendf(out, "\n%s", probe_rewrite_functions);
+    }
     write_calls(subject, false, out);
     if (subject->remark != NULL) {
         buffer_append_string(out, "first=");
         command_append_quoted(out, subject->remark);
         buffer_append_string(out, "${first:+\"; also, $first\"}\n");
     }
+    if (subject->lesser_user != NULL)
+        buffer_appendf(out, "code=%d; [ -z \"$open\" ] || report \"$open${first:+; also, $first}\"\n",
+                       PROBE_EXIT_REWRITABLE);
     if (!subject->wants_script_time)
         buffer_append_string(out, "code=11; first=${first:-$unchecked}; [ -z \"$first\" ] || report \"$first\"\n");
     buffer_append_string(out, "exit 0\n");

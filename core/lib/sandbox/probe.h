@@ -11,15 +11,17 @@ enum {
     /* A program is missing that an earlier step or command could supply. This outranks an earlier unsure finding, so
      * the codes 0 and PROBE_EXIT_UNSURE prove that all such programs exist. */
     PROBE_EXIT_NOT_SUPPLIED = 12,
+    PROBE_EXIT_REWRITABLE = 13,   /* as PROBE_EXIT_UNSURE, and `lesser_user` can rewrite a program or script */
     PROBE_BYTES_MAX = 120 * 1024, /* of a script; it must fit into one argument */
 };
 
 struct probe_subject {
     const char *command;
-    const char *shell;    /* that gets the command with -c; NULL: /bin/sh, or the interpreter in its "#!" line */
-    const char *cwd;      /* that the probe must enter; NULL: it starts in the right directory */
-    const char *remark;   /* a further unsure finding; or NULL */
-    const char *env_file; /* for wants_script_time; or NULL */
+    const char *shell;       /* that gets the command with -c; NULL: /bin/sh, or the interpreter in its "#!" line */
+    const char *cwd;         /* that the probe must enter; NULL: it starts in the right directory */
+    const char *remark;      /* a further unsure finding; or NULL */
+    const char *env_file;    /* for wants_script_time; or NULL */
+    const char *lesser_user; /* who must not be able to rewrite the programs and scripts; or NULL */
     bool is_strict;
     bool files_may_appear; /* before the command starts */
     bool is_early;         /* the run is not due yet, so a file of data for its input may still arrive */

@@ -390,7 +390,7 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
         code = show_job_with_schedule(invocation, NULL, answer, what, NULL);
     else if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, answer, what);
-    if (arguments_has(&invocation->arguments, "command"))
+    if (arguments_has(&invocation->arguments, "command") || arguments_has(&invocation->arguments, "user"))
         job_view_check_start(invocation, answer);
     if (cJSON_HasObjectItem(answer, "handover"))
         complain(

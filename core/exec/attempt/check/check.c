@@ -44,6 +44,9 @@ struct check_result check_result_of(const struct run_report *report)
     struct check_result result = {.verdict = CHECK_OK};
     if (report->outcome == RUN_FAILED)
         result.verdict = report->retry == CHRONOS_RETRY_NO ? CHECK_CANNOT_START : CHECK_UNKNOWN;
+    result.is_rewritable = result.verdict == CHECK_UNKNOWN && report->exit_code == PROBE_EXIT_REWRITABLE;
+    if (result.is_rewritable)
+        result.verdict = CHECK_HAS_PROGRAMS;
     if (result.verdict == CHECK_UNKNOWN && report->exit_code == PROBE_EXIT_UNSURE)
         result.verdict = CHECK_HAS_PROGRAMS;
     if (result.verdict == CHECK_UNKNOWN && report->exit_code == PROBE_EXIT_NOT_SUPPLIED)
@@ -193,6 +196,16 @@ bool check_lacks_shell(const struct chronos_run *run)
     return false;
 }
 
+/* Returns the jobs' user if a person checks a command that runs outside the sandbox as another user; otherwise NULL. */
+static const char *find_lesser_user(const struct attempt *attempt)
+{
+    const char *jobs_user = getenv("JOBS_USER");
+    const bool is_wanted = (attempt->check & CHECK_EXPLICIT) != 0 && attempt->outside_user[0] != '\0';
+    if (!is_wanted || jobs_user == NULL)
+        return NULL;
+    return strcmp(jobs_user, attempt->outside_user) != 0 ? jobs_user : NULL;
+}
+
 bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, struct chronos_run *run)
 {
     probe->params = calloc((size_t)run->n_params + PROBE_ARGUMENTS + 1, sizeof *probe->params);
@@ -204,6 +217,7 @@ bool check_probe_give(struct check_probe *probe, const struct attempt *attempt, 
                                     .wants_script_time = (attempt->check & CHECK_SCRIPT_TIME) != 0,
                                     .is_early = (attempt->check & CHECK_EXPLICIT) == 0,
                                     .remark = probe->remark,
+                                    .lesser_user = find_lesser_user(attempt),
                                     .env_file = json_get_string(attempt->job->config, "env_file"),
                                     .accepts_errors = values.is_guarded};
     for (size_t i = 0; i < values.skip_exit_codes.size; i++)

@@ -35,6 +35,7 @@ enum { CHECK_TIMEOUT_MS = 10 * 1000 };
 struct check_result {
     uint32_t verdict;           /* enum check_verdict */
     char text[ERROR_TEXT_SIZE]; /* masked; with the fix */
+    bool is_rewritable;         /* only on a node: the text says that the jobs' user can rewrite a script */
 };
 typedef void (*check_done)(void *arg, const struct check_result *result);
 struct check_result check_result_make(enum check_verdict verdict, const char *text);

@@ -31,6 +31,7 @@ const char probe_functions[] =
     "}\n"
     "has_fallback() { code=11; doubt=' (unless the command after || does its work)'; }\n"
     "stamp() { :; }\n"
+    "guard() { :; }\n"
     "enter() { whole \"$1\"; cd $2 \"$path\" 2>/dev/null && return\n"
     "  exists \"$1\"; say \"the user $USER cannot enter $path; change its permissions\"; PWD=$path\n"
     "}\n"
@@ -42,7 +43,7 @@ const char probe_functions[] =
     "  code=11; doubt=; say \"the check runs as $USER, who cannot see $path\"\n"
     "}\n"
     "input() { exists \"$1\"; [ -r \"$path\" ] || say \"the user $USER may not read $path; change its permissions\"; }\n"
-    "script() { input \"$1\"; stamp \"$path\"; }\n"
+    "script() { input \"$1\"; guard \"$path\"; stamp \"$path\"; }\n"
     "shell_script() { [ ! -e \"$1\" ] && search -r \"$1\" || script \"$1\"\n"
     /* Such a script does start, and some of its commands may work. */
     "  line=; [ -f \"$path\" ] && [ -r \"$path\" ] && IFS= read -r line <\"$path\"\n"
@@ -70,7 +71,7 @@ const char probe_functions[] =
     "  */*) exists \"$1\"; [ -f \"$path\" ] || say \"$path is not a file; correct the path\"\n"
     "    [ -x \"$path\" ] || say \"$path is not executable for the user $USER; use chmod +x, on a mount without noexec\" ;;\n"
     "  *) search -x \"$1\" || say \"$1 is not in PATH; install it, or write its full path\" ;;\n"
-    "  esac; interpreter \"$path\"\n"
+    "  esac; guard \"$path\"; interpreter \"$path\"\n"
     "}\n"
     "has_source() { command -v source >/dev/null || say \"$1 has no command source; write . instead, or use bash\"; }\n"
     "syntax() {\n"
@@ -92,6 +93,27 @@ const char probe_argument_functions[] =
 const char probe_stamp_functions[] =
     "stamp() { printf %s \"$(command -p stat -L -c '%.3Y %n // -%.3Z %n // ' \"$1\" 2>/dev/null)\"; }\n"
     "say() { exit 0; }\n";
+
+/* `guard` walks down the path of a file, as written and without links. It notes in `open` the first part that the user
+ * `lesser` owns or may write to. In a sticky directory, that user can replace only its own files. */
+const char probe_rewrite_functions[] =
+    "open=; groups=\" $(command -p id -G -- \"$lesser\") \"; uid=$(command -p id -u -- \"$lesser\")\n"
+    "rights() { set -- $(command -p stat -L -c '%u %g %A' \"$part\" 2>/dev/null); mode=; [ $# = 3 ] || return\n"
+    "  case $groups in *\" $2 \"*) mode=${3#????}; mode=${mode%???} ;; *) mode=${3#???????} ;; esac\n"
+    "  case $3 in ?????w*) acl=$(command -p getfacl -acpn \"$part\" 2>/dev/null)\n"
+    "    case $acl in *user:$uid:?w*) mode=wx ;; esac ;; esac\n"
+    "  case $3 in d*[tT]) mode=x ;; esac; [ \"$1\" != \"$uid\" ] || mode=wx\n"
+    "}\n"
+    "guard() { [ -z \"$open\" ] && [ -e \"$1\" ] || return 0\n"
+    "  case $1 in /*) ;; *) set -- \"${PWD%/}/$1\" ;; esac\n"
+    "  for left in \"$1/\" \"$(command -p readlink -f \"$1\")/\"; do part=; left=${left#/}\n"
+    "    while [ -n \"$left\" ]; do part=$part/${left%%/*}; left=${left#*/}; rights\n"
+    "      case $mode in *w*) open=\"the user $lesser can change $part, so each editor can make $1 run other commands as "
+    "$USER; move the file to a directory of root, such as /usr/local/bin, and let only root write to it\"; return ;;\n"
+    "      *[xst]) ;; *) break ;; esac\n"
+    "    done\n"
+    "  done\n"
+    "}\n";
 
 const char probe_screening_functions[] = "report() { printf %s \"$number\"; number=; }\n"
                                          "start=$PWD\n";

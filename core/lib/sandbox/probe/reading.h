@@ -50,7 +50,8 @@ static inline bool begins_with(const char *text, const char *prefix)
 
 /* --- functions.c --- */
 
-extern const char probe_functions[], probe_argument_functions[], probe_stamp_functions[], probe_screening_functions[];
+extern const char probe_functions[], probe_argument_functions[], probe_stamp_functions[], probe_screening_functions[],
+    probe_rewrite_functions[];
 
 /* --- findings.c; `function` is one of functions.c --- */
 

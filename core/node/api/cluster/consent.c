@@ -340,6 +340,58 @@ enum status consent_warn_of_new_node(const struct api *api, struct state_view *v
     return rows_end(&rows, status);
 }
 
+/* --- ways from a lesser account to an allowed one --- */
+
+/* Jobs of the same user can take over each other through /proc. With USER_INHERITED, none stays in the sandbox. */
+static void warn_of_shared_users(const struct node_row *node, struct warnings *warnings)
+{
+    char users[NODE_USERS_SIZE], *rest = NULL;
+    memcpy(users, node->users, sizeof users);
+    for (const char *entry = strtok_r(users, " ", &rest); entry != NULL; entry = strtok_r(NULL, " ", &rest)) {
+        const char *user = entry + 1;
+        const bool is_only_named = entry[0] == USER_NAMED && !node_users_have(node->users, USER_INHERITED, user);
+        if (is_only_named && node_users_have(node->users, USER_IN_SANDBOX, user))
+            warnings_add_about(warnings, "user_also_in_sandbox", "", SUBJECT("node", node->name),
+                               "node %s runs \"%s\" both outside its sandbox and inside, where the jobs of editors can "
+                               "take over the commands outside; remove the user from executors.shell.allowed_users "
+                               "and restart the node, or give those commands another user",
+                               node->name, user);
+    }
+}
+
+/* Only an installed service announces its users. It runs as "chronos", and has "" for a missing jobs' user. */
+static bool may_show_key_to_jobs(const struct node_row *node)
+{
+    bool runs_commands = false;
+    for (uint32_t i = 0; i < node->executor_count; i++)
+        runs_commands |= strcmp(node->executors[i], "shell") == 0;
+
+    const bool lacks_jobs_user = node->users[0] == '\0' || node_users_have(node->users, USER_IN_SANDBOX, "");
+    return runs_commands && (lacks_jobs_user || node_users_have(node->users, USER_IN_SANDBOX, "chronos"));
+}
+
+void consent_warn_of_members(struct state_view *view, const struct cluster_status *status, struct warnings *warnings)
+{
+    struct error ignored; /* a member that has never started has no row */
+    bool has_consent = false;
+    if (state_find_any_consent(view, &has_consent, &ignored) != STATUS_OK || !has_consent)
+        return;
+
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        struct node_row node;
+        if (state_get_node(view, status->members[i].name, &node, &ignored) != STATUS_OK)
+            continue;
+
+        warn_of_shared_users(&node, warnings);
+        if (status->member_count > 1 && may_show_key_to_jobs(&node))
+            warnings_add_about(warnings, "jobs_can_read_key", "", SUBJECT("node", node.name),
+                               "jobs on node %s can run as the node's own user and read its key, which gives editors "
+                               "the allowed users of all nodes; run that node as a service with a jobs' user, or set "
+                               "executors.shell: false there",
+                               node.name);
+    }
+}
+
 /* --- rights --- */
 
 enum status consent_guards_home(struct state_view *view, uint64_t job, bool *ret, struct error *err)

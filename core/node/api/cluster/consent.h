@@ -29,6 +29,8 @@ must_use enum status consent_check_return(const struct api *api, struct state_vi
 /* Names the consents that the oldest SCAN_ROWS_MAX jobs need. Only a replacement can get pinned jobs. */
 must_use enum status consent_warn_of_new_node(const struct api *api, struct state_view *view, bool is_replacement,
                                               struct warnings *warnings, struct error *err);
+/* Names the members on which a sandboxed job can reach an allowed account. */
+void consent_warn_of_members(struct state_view *view, const struct cluster_status *status, struct warnings *warnings);
 /* Whether the stored job names a user with a consent, and its placement leaves the choice of its home open. */
 must_use enum status consent_guards_home(struct state_view *view, uint64_t job, bool *ret, struct error *err);
 

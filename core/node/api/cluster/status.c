@@ -6,6 +6,7 @@
 #include "lib/base/address.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/limits.h"
+#include "node/api/cluster/consent.h"
 #include "node/api/cluster/drain.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/cluster/warnings.h"
@@ -114,6 +115,7 @@ static void write_warnings(const struct api *api, struct json_writer *w, const s
     struct warnings warnings = {.count = 0};
     cluster_warnings_write(api, status, &warnings);
     warn_of_drained_nodes(status, view, &warnings);
+    consent_warn_of_members(view, status, &warnings);
     warn_of_pauses(&warnings, pauses, pause_count);
     if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
         warnings_add(&warnings, "cron_keeps_running", "", "no pause stops the watched lines of cron");

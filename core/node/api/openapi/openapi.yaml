@@ -3047,6 +3047,7 @@ types:
     result: ok|cannot_start|unknown
     message?: text - the cause, and the fix
     avoided?: boolean - the node does not allow the job's user, so runs go to a node that does
+    rewritable?: boolean - the command runs outside the sandbox, and the jobs' user can rewrite its program or script
   TrialPreview:
     summary: text - where and how the trial would run
     runs: integer - on how many machines

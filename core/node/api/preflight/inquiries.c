@@ -86,10 +86,9 @@ static void list_place(struct inquiry *inquiry, uint32_t verdict, cJSON *item)
         cJSON_Delete(item);
 }
 
-static void add_result(struct inquiry *inquiry, const struct job_place *place, uint32_t verdict, const char *text)
+static void add_result(struct inquiry *inquiry, const struct job_place *place, struct check_result result)
 {
-    if (verdict == CHECK_UNANSWERED)
-        verdict = CHECK_UNKNOWN;
+    const uint32_t verdict = result.verdict == CHECK_UNANSWERED ? CHECK_UNKNOWN : result.verdict;
     inquiry->counts[verdict]++;
 
     cJSON *item = cJSON_CreateObject();
@@ -97,7 +96,9 @@ static void add_result(struct inquiry *inquiry, const struct job_place *place, u
     (void)cJSON_AddStringToObject(item, "name", place->name);
     (void)cJSON_AddStringToObject(item, "result", result_names[verdict]);
     if (verdict != CHECK_OK)
-        (void)cJSON_AddStringToObject(item, "message", text);
+        (void)cJSON_AddStringToObject(item, "message", result.text);
+    if (result.is_rewritable)
+        (void)cJSON_AddTrueToObject(item, "rewritable");
     list_place(inquiry, verdict, item);
 }
 
@@ -227,7 +228,7 @@ static void on_checked(void *arg, const struct check_result *result)
     struct check_result judged = *result;
     sightings_judge(patrol_sightings(inquiry->owner->api->patrol), inquiry->checked.command_hash + question->place.host,
                     &judged);
-    add_result(inquiry, &question->place, judged.verdict, judged.text);
+    add_result(inquiry, &question->place, judged);
     close_question(question);
 }
 
@@ -328,8 +329,9 @@ static enum status walk(struct inquiry *inquiry, struct error *err)
         else if (inquiry->asker == 0 && place->node[0] != '\0')
             ask_node(inquiry, place->node);
         else if (inquiry->asker == 0)
-            add_result(inquiry, place, CHECK_UNKNOWN,
-                       place->host != 0 ? "the host is not connected" : "the node is not reachable");
+            add_result(inquiry, place,
+                       check_result_make(CHECK_UNKNOWN,
+                                         place->host != 0 ? "the host is not connected" : "the node is not reachable"));
     }
     wake(inquiry->owner, 1);
     return STATUS_OK;
@@ -358,7 +360,7 @@ static void on_timer(uv_timer_t *timer)
             const enum status status = walk(inquiry, &err);
             inquiry->is_walked = status != STATUS_OK;
             if (or_absent(status) != STATUS_OK)
-                add_result(inquiry, &inquiry->cursor, CHECK_UNKNOWN, err.message);
+                add_result(inquiry, &inquiry->cursor, check_result_make(CHECK_UNKNOWN, err.message));
         }
         if (!inquiry->is_walked || inquiry->open_count > 0) {
             link = &inquiry->next;
