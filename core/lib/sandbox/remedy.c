@@ -28,7 +28,8 @@ static void append_purpose(const struct remedy *remedy, struct buffer *out)
             out, "; to run %s and all jobs without a user outside the sandbox, which gives each editor the account %s",
             subject, remedy->user);
     else
-        buffer_appendf(out, "; to run %s as %s outside the sandbox", subject, remedy->user);
+        buffer_appendf(out, "; to run %s as %s%s", subject, remedy->user,
+                       remedy->has_left_sandbox ? "" : " outside the sandbox");
 }
 
 static void append_update(const struct remedy *remedy, struct buffer *out)

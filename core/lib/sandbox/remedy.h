@@ -21,6 +21,7 @@ struct remedy {
     bool is_jobs_user;     /* jobs without a user get it */
     bool needs_cwd;        /* the job could not start in the home of the user */
     bool lacks_permission; /* the job keeps its user, although a file belongs to another user */
+    bool has_left_sandbox; /* so the job only needs another user */
     const char *jobs_user; /* as JOBS_USER of the node; may be NULL */
 };
 

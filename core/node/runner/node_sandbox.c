@@ -513,15 +513,6 @@ static void append_fitting_remedy(struct remedy *remedy, struct buffer *text)
     remedy_append(remedy, text);
 }
 
-/* A job that has left the sandbox only needs another user. */
-static void drop_place(char *remedy)
-{
-    static const char place[] = " outside the sandbox";
-    char *found = strstr(remedy, place);
-    if (found != NULL && strstr(remedy, "all jobs") == NULL)
-        memmove(found, found + strlen(place), strlen(found + strlen(place)) + 1);
-}
-
 /* `lead` takes the place of an empty message. */
 static void explain(const struct node_sandbox *node, struct attempt *attempt, const char *lead, struct bytes lines)
 {
@@ -543,18 +534,14 @@ static void explain(const struct node_sandbox *node, struct attempt *attempt, co
     auto_buffer struct buffer text = {.limit = (size_t)8 * ERROR_TEXT_SIZE};
     buffer_append_string(&text, attempt->message[0] != '\0' ? attempt->message : lead);
     const bool has_remedy = describe_cause(&node->sandbox, &obstacles, subject.user.name, &text);
-    const size_t cause_size = text.size;
     if (has_remedy && strcmp(attempt->outside_user, "root") != 0) {
         if (knows_user)
             find_remedy(node, &subject, &obstacles);
+        obstacles.remedy.has_left_sandbox = attempt->outside_user[0] != '\0';
         append_fitting_remedy(&obstacles.remedy, &text);
     }
-    if (text.size == 0 || text.failed != STATUS_OK)
-        return;
-
-    if (attempt->outside_user[0] != '\0')
-        drop_place(text.data + cause_size);
-    verdict_set_error(attempt, text.data);
+    if (text.size > 0 && text.failed == STATUS_OK)
+        verdict_set_error(attempt, text.data);
 }
 
 /* The daemon reads env_file and ${file:...} before the command starts, so no other user for the job would help. True:
