@@ -61,7 +61,8 @@ replace_and_remove() {
     before=$(main_pid)
     inside sh -c 'echo "# edited by hand" >>/etc/chronos/chronos.yaml && rpm -U --force --excludedocs /packages/chronos-[0-9]*.rpm' &&
         another_pid "$before" && says "# edited by hand" inside cat /etc/chronos/chronos.yaml && until_true 10 says all ctl job list -o name &&
-        says root inside chronos-setup allow-user && inside systemctl is-active -q chronos-commands.socket &&
+        says root inside chronos-setup allow-user && says "has no TLS" inside chronos-setup allow-user &&
+        inside systemctl is-active -q chronos-commands.socket &&
         inside rpm -e chronos chronos-common && ! inside test -e /etc/chronos/users && ! inside test -e /run/chronos-commands/socket &&
         ! inside test -L /etc/systemd/system/sockets.target.wants/chronos-commands.socket &&
         ! inside test -e /usr/bin/chronos && inside test -d /var/lib/chronos/log &&

@@ -184,6 +184,19 @@ class NewNodeTest(JoinCase):
         machine.join(said.split("chronosctl node join ")[1].split()[0])
         return machine
 
+    def test_the_status_names_a_node_whose_jobs_can_read_its_key(self):
+        def named():
+            details = first.get("/api/v1/cluster/status").json.get("warning_details", [])
+            return [one["subject"]["name"] for one in details if one["code"] == "jobs_can_read_key"]
+        first, by_hand = self.installed(), self.machine().start()
+        said = first.ctl("node", "token", "create", "--address", first.link)
+        service = self.join(said)
+        by_hand.join(said.split("chronosctl node join ")[1].split()[0])
+        self.settle(first, service, by_hand)
+        self.assertEqual(named(), [])
+        first.consent.write("root")
+        wait_for(lambda: named() == [by_hand.get("/api/v1/cluster/status").json["node_id"]], "the warning")
+
     def test_a_token_names_the_users_that_jobs_need(self):
         def summary():
             return next((one["summary"] for one in second.get("/api/v1/cluster/failover").json["obstacles"] if one["name"] == "night"), "")

@@ -1,6 +1,7 @@
 """The node's units and `chronos-setup allow-user`, on a guest with systemd. as_cron_guests.py has the cases that need packages. Needs root."""
 # ctest: once release timeout=300
 import re
+import subprocess
 
 from guests import main
 from installed import CRASH, InstalledCase
@@ -10,6 +11,16 @@ WAITS = f"echo kept >/tmp/mine; echo $$ >>{HOME}/starts; until [ -e {HOME}/go ];
 FAILED_RESTART = "echo 'loging: {}' >>/etc/chronos/chronos.yaml; if systemctl restart chronos; then exit 1; fi; sed -i /^loging/d /etc/chronos/chronos.yaml"
 SOCKET_IS_ON = "systemctl is-active chronos-commands.socket && systemctl is-enabled chronos-commands.socket"
 SOCKET_IS_OFF = "test ! -e /run/chronos-commands/socket && ! systemctl is-enabled chronos-commands.socket"
+TELLS_CAPABILITIES = r"""#include <stdio.h>
+#include <string.h>
+__attribute__((constructor)) static void tell(void) {
+    char line[256];
+    FILE *status = fopen("/proc/self/status", "re");
+    while (fgets(line, sizeof line, status))
+        if (strstr(line, "CapPrm"))
+            fprintf(stderr, "preloaded with %s", line);
+    fclose(status);
+}"""
 
 
 class ServiceCase(InstalledCase):
@@ -121,6 +132,53 @@ class Consent(ServiceCase):
         self.shell("chronos-setup allow-user root")
         self.node.await_ready()
         self.assertEqual(self.node.output_of("who", "touch /etc/written && id -un", "--user root"), "root\n")
+
+    def test_warnings_of_lesser_accounts_and_missing_homes(self):
+        def saved(name, command, user="root"):
+            return self.node.create(name, command, f"--user {user}")
+
+        self.shell(f"""useradd --system reports; useradd -m -G chronos-admin anna; useradd -m web
+            for folder in /usr/local/bin {HOME} /srv/group /srv/all /srv/sticky /root/all; do install -D /bin/true $folder/work; done
+            chgrp chronos-jobs /srv/group; chmod g+w /srv/group; chmod 777 /srv/all /root/all; chmod 1777 /srv/sticky; chmod 700 /root
+            ln -s {HOME}/work /usr/local/bin/link; install -o chronos-jobs /dev/null /srv/own.sh""")
+        self.assertNotIn("warning", self.shell("chronos-setup allow-user root anna web nobody"))
+        self.assertNotIn("warning", saved("safe", "work && /srv/sticky/work && /root/all/work"))
+        self.assertIn("can start", self.shell("chronosctl job check safe"))
+        for number, (command, part) in enumerate(((f"{HOME}/work", HOME), ("link", HOME), ("/srv/group/work", "/srv/group"),
+                                                  ("cd /srv/all && ./work", "/srv/all"), ("true; sh /srv/own.sh", "/srv/own.sh"))):
+            self.assertIn(f"chronos-jobs can change {part},", saved(f"open-{number}", command))
+        self.assertIn(f"can change {HOME},", self.shell("chronosctl job check open-0"))
+        self.assertNotIn("can change", self.node.create("inside", f"{HOME}/work"))
+        self.assertIn("can change", self.shell("chronosctl job update inside --user root"))
+
+        self.assertIn("--cwd /", self.shell("chronos-setup allow-user reports"))
+        advice = re.search("--cwd /", saved("report", "pwd", "reports"))[0]
+        self.shell("chronosctl job trigger report --wait", 4)
+        self.shell(f"chronosctl job update report {advice}; chronosctl job trigger report --wait")
+
+        self.follow(self.shell("chronos-setup allow-user --inherited anna 2>&1 | grep 'group chronos-admin'"))
+        self.assertNotIn("warning", self.shell("chronos-setup allow-user anna"))
+
+        self.assertNotIn("Warning", self.shell("chronosctl status"))
+        self.shell("sed -i 's/^  #shell:$/  shell: {allowed_users: [web, anna]}/' /etc/chronos/chronos.yaml; systemctl restart chronos")
+        self.node.wait_until("chronosctl status | grep 'runs .web. both outside'")
+        self.assertNotIn('runs "anna"', self.shell("chronosctl status"))
+        self.assertIn("web is also in executors.shell.allowed_users", self.shell("chronos-setup allow-user $(id -u web)"))
+
+    def test_privileged_programs_ignore_the_paths_of_service_env(self):
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", self.node.path("/srv/tell.so"), "-x", "c", "-"], input=TELLS_CAPABILITIES, text=True, check=True)
+        self.shell("""install -d -m 777 /srv/tools
+            for tool in sed tr grep cat find systemctl; do printf '#!/bin/sh\\ntouch /srv/tools/used\\n' | install /dev/stdin /srv/tools/$tool; done
+            printf 'PATH=/srv/tools:/usr/bin\\n LD_PRELOAD = "/srv/tell.so"\\n' >>/etc/chronos/service.env; chmod 600 /etc/chronos/service.env
+            echo 'secrets: {references: [PATH, LD_PRELOAD, LD_LIBRARY_PATH]}' >>/etc/chronos/chronos.yaml; chronos-setup allow-user root""")
+        self.node.drop_in("library.conf", "Environment=LD_LIBRARY_PATH=/srv/lib")
+        self.shell("systemctl restart chronos; systemctl reload chronos")
+        self.node.await_ready()
+        self.assertEqual(self.node.output_of("who", "id -un", "--user root"), "root\n")
+        self.node.output_of("sees", 'test "$SEEN" = "/srv/tools:/usr/bin /srv/tell.so /srv/lib"', "--env 'SEEN=${env:PATH} ${env:LD_PRELOAD} ${env:LD_LIBRARY_PATH}'")
+
+        self.shell("journalctl --sync; test ! -e /srv/tools/used")
+        self.assertEqual(set(re.findall(r"preloaded with CapPrm:\s*(\w+)", self.shell("journalctl -o cat"))), {"0" * 16})
 
 
 if __name__ == "__main__":
