@@ -151,6 +151,9 @@ class Consent(ServiceCase):
         self.assertNotIn("can change", self.node.create("inside", f"{HOME}/work"))
         self.assertIn("can change", self.shell("chronosctl job update inside --user root"))
 
+        self.node.create("blocked", "true >/etc/x")  # no permission would help
+        self.assertIn("cannot write to /etc/x; the sandbox of", self.shell("chronosctl job check blocked", 1))
+
         self.assertIn("--cwd /", self.shell("chronos-setup allow-user reports"))
         advice = re.search("--cwd /", saved("report", "pwd", "reports"))[0]
         self.shell("chronosctl job trigger report --wait", 4)

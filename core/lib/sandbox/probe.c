@@ -155,9 +155,9 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
     }
     write_calls(subject, false, out);
     if (subject->remark != NULL) {
-        buffer_append_string(out, "first=");
+        buffer_append_string(out, "remark=");
         command_append_quoted(out, subject->remark);
-        buffer_append_string(out, "${first:+\"; also, $first\"}\n");
+        buffer_append_string(out, "; first=$remark${first:+\"; also, $first\"}; fact=\"$remark; also, $fact\"\n");
     }
     if (subject->lesser_user != NULL)
         buffer_appendf(out, "code=%d; [ -z \"$open\" ] || report \"$open${first:+; also, $first}\"\n",

@@ -15,6 +15,9 @@ enum {
     PROBE_BYTES_MAX = 120 * 1024, /* of a script; it must fit into one argument */
 };
 
+/* If the finding advises to change permissions, its line continues with NUL, this kind, and the finding alone. */
+enum probe_denial { PROBE_CANNOT_ENTER = 'e', PROBE_CANNOT_WRITE = 'w' };
+
 struct probe_subject {
     const char *command;
     const char *shell;       /* that gets the command with -c; NULL: /bin/sh, or the interpreter in its "#!" line */

@@ -13,6 +13,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
+#include "lib/sandbox/probe.h"
 #include "lib/shell/command_uses.h"
 #include "node/runner/consent/consent.h"
 #include "node/runner/fitting_user.h"
@@ -388,19 +389,20 @@ static void look_at_command(const struct sandbox *sandbox, const cJSON *command,
         obstacles_in_command(sandbox, text, NULL, cwd != NULL && strstr(cwd, "${") == NULL ? cwd : NULL, written);
 }
 
-/* A probe advises to change permissions (lib/sandbox/probe/functions.c), which does not open the sandbox. So this
- * removes that advice from `finding`. A doubt in parentheses stays. */
-static void look_at_finding(const struct obstacles *written, char *finding, struct obstacles *found)
+/* Takes the probe's finding without its advice on permissions, if the sandbox is what denies the access. */
+static void look_at_finding(const struct obstacles *written, struct bytes output, struct attempt *attempt,
+                            struct obstacles *found)
 {
-    const enum obstacle_kind kind = strstr(finding, " enter /") != NULL ? OBSTACLE_HIDDEN : OBSTACLE_READ_ONLY;
-    char *advice = strstr(finding, kind == OBSTACLE_HIDDEN ? "; change its permissions" : "; make /");
-    if (advice == NULL || !written->of[kind].is_found)
+    const char *denial = output.size > 2 ? memchr(output.data, '\0', output.size - 2) : NULL;
+    if (denial == NULL)
+        return;
+    const enum obstacle_kind kind = denial[1] == PROBE_CANNOT_ENTER ? OBSTACLE_HIDDEN : OBSTACLE_READ_ONLY;
+    if (!written->of[kind].is_found)
         return;
 
-    const char *doubt = strstr(advice, " (");
-    if (doubt == NULL)
-        doubt = "";
-    memmove(advice, doubt, strlen(doubt) + 1);
+    const char *fact = denial + 2, *newline = (const char *)output.data + output.size - 1;
+    const size_t size = utf8_cut(fact, (size_t)(newline - fact), sizeof attempt->message - 1);
+    *(char *)mempcpy(attempt->message, fact, size) = '\0';
     found->of[kind] = written->of[kind];
 }
 
@@ -423,7 +425,7 @@ static void look_at_attempt(const struct sandbox *sandbox, struct attempt *attem
 
     conceal(sandbox, json_get_string(attempt->command, "command"), attempt->message, found);
     if (attempt->check != 0)
-        look_at_finding(&written, attempt->message, found);
+        look_at_finding(&written, lines, attempt, found);
 
     /* A backup may fail at its target before it reads a file, and tar -v buries its errors in other output. */
     if (!json_has_string(attempt->command, "user", "root"))

@@ -4,21 +4,23 @@
 #include "lib/sandbox/probe/reading.h"
 
 /* Only built-in commands, because the job may set PATH. `code` is the exit code for the next finding, and `doubt`
- * says why that finding is not certain. An unsure finding waits in `first`, and after it no finding is certain. */
+ * says why that finding is not certain. An unsure finding waits in `first`, and after it no finding is certain.
+ * `say` takes a fact, and for a denial also the advice and the enum probe_denial. */
 const char probe_functions[] =
     "set -f\n"
-    "first=\n"
-    "report() { printf '%s\\n' \"$1\"; exit $code; }\n"
+    "first=; kind=\n"
+    "report() { printf %s \"$1\"; [ -z \"$kind\" ] || printf '\\0%s' \"$kind$fact\"; echo; exit $code; }\n"
     "say() {\n"
     "  [ -n \"$first\" ] && [ $code = 10 ] && code=$later\n"
-    "  if [ $code = 11 ]; then first=${first:-$*$doubt}; else report \"$*$doubt\"; fi\n"
+    "  [ -n \"$first\" ] && [ $code = 11 ] || { fact=$1$doubt; kind=$3; }\n"
+    "  if [ $code = 11 ]; then first=${first:-$1$2$doubt}; else report \"$1$2$doubt\"; fi\n"
     "}\n"
     "whole() { case $1 in /*) path=$1 ;; *) path=${PWD%/}/${1#./} ;; esac; }\n"
     "exists() {\n"
     "  whole \"$1\"; [ -e \"$path\" ] && return\n"
     "  [ -L \"$path\" ] && say \"$path is a broken link; restore its target\"\n"
     "  up=${path%/*}; while [ -n \"$up\" ] && [ ! -e \"$up\" ]; do up=${up%/*}; done\n"
-    "  [ -d \"$up\" ] && [ ! -x \"$up\" ] && say \"the user $USER may not enter $up; change its permissions\"\n"
+    "  [ -d \"$up\" ] && [ ! -x \"$up\" ] && say \"the user $USER may not enter $up\" '; change its permissions' e\n"
     "  say \"$path does not exist; restore it, or correct the path\"\n"
     "}\n"
     "search() {\n"
@@ -33,7 +35,7 @@ const char probe_functions[] =
     "stamp() { :; }\n"
     "guard() { :; }\n"
     "enter() { whole \"$1\"; cd $2 \"$path\" 2>/dev/null && return\n"
-    "  exists \"$1\"; say \"the user $USER cannot enter $path; change its permissions\"; PWD=$path\n"
+    "  exists \"$1\"; say \"the user $USER cannot enter $path\" '; change its permissions' e; PWD=$path\n"
     "}\n"
     "enter_as_bash() { whole \"$1\"; cd \"$path\" 2>/dev/null || enter \"$1\" -P; }\n"
     "start_in() { exists \"$1\"; enter \"$1\"; }\n"
@@ -53,7 +55,7 @@ const char probe_functions[] =
     "output() {\n"
     "  whole \"$1\"; up=$path; [ -L \"$path\" ] && return; [ -e \"$path\" ] || up=${path%/*}/\n"
     "  [ -e \"$up\" ] || say \"cannot write to $path; create the directory $up for the user $USER\"\n"
-    "  [ -w \"$up\" ] || say \"cannot write to $path; make $up writable for the user $USER\"\n"
+    "  [ -w \"$up\" ] || say \"cannot write to $path\" \"; make $up writable for the user $USER\" w\n"
     "}\n"
     "lacks() {\n"
     "  case $2 in *'\r') say \"$1 has Windows line endings (CRLF); convert it with dos2unix\" ;; esac\n"
