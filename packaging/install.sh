@@ -354,6 +354,7 @@ uninstall() {
         # The unit refuses a stop while it has its file. If a job runs this script, the stop would kill it.
         systemctl daemon-reload
         grep -q /chronos-agent-runs.service /proc/self/cgroup || systemctl stop chronos-agent-runs.service 2>/dev/null || true
+        [ "$stops_later" ] || systemctl stop chronos-tmp.service 2>/dev/null || true
     fi
     : >$record
 }

@@ -166,6 +166,8 @@ if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
   # The daemon hands over leadership, and its commands continue.
   [ "$1" -eq 0 ] || systemctl try-restart chronos.service || :
+  # The unit would stop by itself, but it has lost that setting with its file. A node that one of its jobs removes still needs it.
+  [ "$1" -ne 0 ] || systemctl is-active --quiet chronos.service || systemctl stop chronos-tmp.service 2>/dev/null || :
 fi
 
 %pre agent

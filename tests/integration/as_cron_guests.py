@@ -180,7 +180,7 @@ class Packages(NodeCase):
     def test_removal_and_purge(self):
         self.shell("dpkg --purge chronos-agent; test -s /etc/pam.d/chronos; chronos-setup allow-user root")
         self.node.output_of("who", "id -un", "--user root")
-        self.shell("apt-get remove -y chronos; grep -x root /etc/chronos/users")
+        self.shell("apt-get remove -y chronos; grep -x root /etc/chronos/users; ! systemctl is-active chronos-tmp.service")
         self.check_node_is_gone()
 
         advice = self.shell(REINSTALL)
