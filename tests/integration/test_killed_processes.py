@@ -110,7 +110,7 @@ class Case(InstalledCase):
         """After a timeout, and after a cancellation. The command ignores SIGTERM."""
         self.shell(NOTE_SESSION)
         self.node.create("stubborn", "trap '' TERM; touch /srv/begun; sleep 1000", f"--timeout 1s {flags}")
-        self.shell("chronosctl job trigger stubborn")
+        self.shell("rm -f /srv/sessions; chronosctl job trigger stubborn")  # the check at the save has a session, too
         self.assertEqual(self.node.ended("stubborn")["status"], "timeout")
 
         self.shell("rm -f /srv/begun; chronosctl job update stubborn --timeout 1h; chronosctl job trigger stubborn")
@@ -174,7 +174,7 @@ class Node(Case):
         name, directory = self.begin("--user root")
         self.shell(f"kill -s KILL $({NODE['supervisor']})")
         self.check_end(name, directory, is_lost=True)
-        self.assertEqual(self.shell("cat /srv/sessions").split(), 2 * ["open_session", "close_session"])
+        self.assertEqual(self.shell("cat /srv/sessions").split(), 3 * ["open_session", "close_session"])  # the check, and both attempts
 
 
 class Agent(Case):
