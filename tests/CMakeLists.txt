@@ -11,6 +11,13 @@ endif()
 # Stops a program at a broken invariant, and can scramble messages. The linker takes these objects, and so never pulls those of chronos_base.
 add_library(chronos_invariants OBJECT lib/invariant.c lib/scramble.c)
 target_link_libraries(chronos_invariants PRIVATE chronos_flags chronos_base)
+# In the same way, borrowed bytes become unreadable when their life ends. The lock of that file would hide races from TSan.
+if(NOT CHRONOS_SANITIZE MATCHES thread)
+  target_sources(chronos_invariants PRIVATE lib/borrow.c)
+endif()
+if(CHRONOS_SANITIZE MATCHES address AND TARGET chronos)
+  target_sources(chronos PRIVATE lib/borrow.c)
+endif()
 
 add_subdirectory(clock)
 # Unit tests: one folder for each module, built with that module.

@@ -11,6 +11,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/text/phrases.h"
+#include "lib/plugin/borrow.h"
 #include "lib/plugin/plugin_internal.h"
 
 enum { CHECKSUM_SIZE = 4 };
@@ -388,6 +389,7 @@ enum status store_commit(struct store_txn *txn, struct error *err)
     if (!handle)
         return error_set(err, STATUS_MISUSE, "commit without an open transaction");
     txn->handle = NULL;
+    borrow_end_group(handle);
     buffer_deinit(&txn->unpacked);
     return tell_loss(txn->store, plugin_status(txn_ops(txn)->commit(handle, &from), &from, err), err);
 }
@@ -396,32 +398,13 @@ void store_abort(struct store_txn *txn)
 {
     if (!txn->handle)
         return;
+    borrow_end_group(txn->handle);
     txn_ops(txn)->abort(txn->handle);
     txn->handle = NULL;
     buffer_deinit(&txn->unpacked);
 }
 
 /* -- rows ---------------------------------------------------------------------------------------------------------- */
-
-#ifdef __SANITIZE_ADDRESS__
-/* A value is valid only until the next read. LMDB keeps it longer, which would hide a late use from the sanitizer. */
-static enum status move_to_new_memory(struct bytes *value, struct buffer *held, struct error *err)
-{
-    if (value->size == 0 || value->size > STORE_VALUE_MIN)
-        return STATUS_OK;
-
-    struct buffer copy;
-    buffer_init(&copy, STORE_VALUE_MIN);
-    buffer_append(&copy, value->data, value->size);
-    if (copy.failed)
-        return error_no_memory(err);
-
-    buffer_deinit(held);
-    *held = copy;
-    *value = buffer_bytes(held);
-    return STATUS_OK;
-}
-#endif
 
 enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, struct bytes *ret, struct error *err)
 {
@@ -434,12 +417,11 @@ enum status store_get(struct store_txn *txn, uint32_t table, struct bytes key, s
         status = from_abi(txn->store, &abi_value, &value, err);
     if (status == STATUS_OK)
         status = unseal(txn->store, table, key, &value, &txn->unpacked, err);
-#ifdef __SANITIZE_ADDRESS__
-    if (status == STATUS_OK)
-        status = move_to_new_memory(&value, &txn->unpacked, err);
-#endif
-    if (status == STATUS_OK)
+    borrow_end(txn->handle);
+    if (status == STATUS_OK) {
+        borrow_begin(txn->handle, txn->handle, &value);
         *ret = value;
+    }
     return tell_damage(txn->store, status, err);
 }
 
@@ -453,6 +435,7 @@ enum status store_put(struct store_txn *txn, uint32_t table, struct bytes key, s
         return status;
     struct chronos_bytes abi_key = to_abi(key), abi_value = to_abi(value);
     status = plugin_status(txn_ops(txn)->put(txn->handle, table, &abi_key, &abi_value, flags, &from), &from, err);
+    borrow_end_group(txn->handle);
     return tell_loss(txn->store, status, err);
 }
 
@@ -461,7 +444,9 @@ enum status store_delete(struct store_txn *txn, uint32_t table, struct bytes key
     struct chronos_error from;
     plugin_error_prepare(&from);
     struct chronos_bytes abi_key = to_abi(key);
-    return tell_loss(txn->store, answer(txn_ops(txn)->del(txn->handle, table, &abi_key, &from), &from, err), err);
+    const enum status status = answer(txn_ops(txn)->del(txn->handle, table, &abi_key, &from), &from, err);
+    borrow_end_group(txn->handle);
+    return tell_loss(txn->store, status, err);
 }
 
 enum status store_stat(struct store_txn *txn, uint32_t table, uint64_t *ret_entries, uint64_t *ret_bytes,
@@ -489,7 +474,8 @@ enum status store_cursor_open(struct store_txn *txn, uint32_t table, struct stor
         return tell_damage(txn->store, status, err);
     if (!handle)
         return broke_contract(txn->store, "cursor_open returned no cursor", err);
-    *ret = (struct store_cursor){.store = txn->store, .handle = handle, .table = table, .thread = txn->thread};
+    *ret = (struct store_cursor){
+        .store = txn->store, .handle = handle, .txn = txn->handle, .table = table, .thread = txn->thread};
     return STATUS_OK;
 }
 
@@ -497,6 +483,7 @@ void store_cursor_close(struct store_cursor *cursor)
 {
     if (!cursor->handle)
         return;
+    borrow_end(cursor->handle);
     cursor_ops(cursor)->cursor_close(cursor->handle);
     cursor->handle = NULL;
     buffer_deinit(&cursor->unpacked);
@@ -511,16 +498,20 @@ enum status store_cursor_move(struct store_cursor *cursor, int32_t op, struct by
     plugin_error_prepare(&from);
     enum status status =
         answer(cursor_ops(cursor)->cursor_move(cursor->handle, op, &abi_seek, &abi_key, &abi_value, &from), &from, err);
+    borrow_end(cursor->handle);
     if (status == STATUS_OK)
         status = from_abi(cursor->store, &abi_key, &key, err);
     if (status == STATUS_OK)
         status = from_abi(cursor->store, &abi_value, &value, err);
     if (status != STATUS_OK)
         return tell_damage(cursor->store, status, err);
+    borrow_begin(cursor->handle, cursor->txn, &key);
     *ret_key = key;
     status = unseal(cursor->store, cursor->table, key, &value, &cursor->unpacked, err);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK) {
+        borrow_begin(cursor->handle, cursor->txn, &value);
         *ret_value = value;
+    }
     return tell_damage(cursor->store, status, err);
 }
 
@@ -591,6 +582,7 @@ enum status store_delete_range(struct store_txn *txn, uint32_t table, struct byt
     uint64_t count = 0;
     enum status status =
         plugin_status(ops->del_range(txn->handle, table, &abi_from, &abi_to, max, &count, &abi_error), &abi_error, err);
+    borrow_end_group(txn->handle);
     if (status != STATUS_OK)
         return tell_loss(txn->store, status, err);
     if (count > max)

@@ -16,6 +16,7 @@ struct store_txn {
 struct store_cursor {
     const struct store *store;
     struct chronos_cursor *handle;
+    const struct chronos_txn *txn;
     uint32_t table;
     enum chronos_thread thread;
     struct buffer unpacked; /* likewise, of the newest move */
