@@ -74,32 +74,17 @@ enum status state_get_version_row(struct state_view *view, uint64_t serial, uint
     return row_get(view, KEY(&versions_table, serial, version), ret, err);
 }
 
-static enum status get_old_version(struct state_view *view, uint64_t serial, uint32_t version,
-                                   struct bytes *ret_document, struct error *err)
-{
-    struct job_row job;
-    enum status status = state_get_version_row(view, serial, version, &job, err);
-    if (!status)
-        *ret_document = job.document;
-    return status;
-}
-
 /* The current version, which is asked for most, is in `jobs`. */
-enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t version, struct bytes *ret_document,
+enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t version, struct job_row *ret,
                               struct error *err)
 {
     struct job_spec spec;
-    struct job_row job;
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status && status != STATUS_NOT_FOUND)
-        return status;
+    const enum status status = state_get_spec(view, serial, &spec, err);
+    TRY(or_absent(status));
+
     if (status == STATUS_NOT_FOUND || spec.version != version)
-        return get_old_version(view, serial, version, ret_document, err);
-    status = state_get_job(view, &spec.id, &job, err);
-    if (status)
-        return status;
-    *ret_document = job.document;
-    return STATUS_OK;
+        return state_get_version_row(view, serial, version, ret, err);
+    return state_get_job(view, &spec.id, ret, err);
 }
 
 enum status state_get_open(struct state_view *view, const struct id *execution, struct open_run *ret, struct error *err)

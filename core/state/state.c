@@ -474,6 +474,7 @@ void state_free(struct state *state)
     buffer_deinit(&state->row);
     buffer_deinit(&state->json);
     buffer_deinit(&state->scratch);
+    row_copies_free(&state->copies);
     buffer_deinit(&state->spec_row);
     buffer_deinit(&state->event_row);
     buffer_deinit(&state->context);
@@ -546,6 +547,8 @@ void state_view_end(struct state_view *view)
 {
     store_abort(&view->txn);
     buffer_deinit(&view->completed);
+    row_copies_clear(view);
+    row_copies_free(&view->copies);
 }
 
 /* --- tables --- */

@@ -10,7 +10,8 @@
 #include "state/rounds/rows.h"
 
 struct state;
-struct row_key; /* state/table.h */
+struct row_key;  /* state/table.h */
+struct row_copy; /* state/table.c */
 
 struct state_position {
     uint64_t index, term;
@@ -148,11 +149,13 @@ struct state_view {
     struct state_position applied;
     int64_t stamp_ms;        /* the newest applied stamp */
     struct buffer completed; /* the newest row that a read has completed (struct partial_rows) */
+    struct row_copy *copies; /* the bytes of the specs, job rows and open runs that were read */
 };
 must_use enum status state_view_begin(const struct state *state, struct state_view *ret, struct error *err);
 void state_view_end(struct state_view *view); /* accepts a closed view */
 
-/* NOT_FOUND leaves err unchanged. Rows are borrowed until the next read of the view. */
+/* NOT_FOUND leaves err unchanged. A spec, a job row and an open run stay valid as long as their variable and the view.
+ * Other rows are borrowed until the next read of the view (state/table.h). */
 must_use enum status state_find_job(struct state_view *view, const char *name, size_t size, struct id *ret,
                                     struct error *err);
 /* The job with this ping_key. Takes no longer for a key that is nearly right. */
@@ -163,10 +166,10 @@ must_use enum status state_get_job(struct state_view *view, const struct id *id,
 must_use enum status state_get_marks(struct state_view *view, uint64_t serial, struct job_marks *ret,
                                      struct error *err);
 must_use enum status state_get_spec(struct state_view *view, uint64_t serial, struct job_spec *ret, struct error *err);
-/* The document of a job version, as runs refer to it. */
-must_use enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t version,
-                                       struct bytes *ret_document, struct error *err);
-/* An old version as it was in `jobs`. */
+/* The current or an old version of a job, as runs refer to it. */
+must_use enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t version, struct job_row *ret,
+                                       struct error *err);
+/* Only an old version, as it was in `jobs`. */
 must_use enum status state_get_version_row(struct state_view *view, uint64_t serial, uint32_t version,
                                            struct job_row *ret, struct error *err);
 must_use enum status state_get_open(struct state_view *view, const struct id *execution, struct open_run *ret,

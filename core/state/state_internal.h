@@ -83,6 +83,7 @@ struct state {
     struct buffer params, people;     /* the run that is being created borrows from them */
     struct buffer own_params, inputs; /* likewise */
     struct buffer document;           /* of the JOB_PUT that is being applied, unpacked */
+    struct row_copy *copies;          /* the memory of state_view.copies, between two batches */
     struct job_open_run *open_runs;
     uint32_t open_run_capacity;
 };

@@ -1,7 +1,9 @@
 #include "state/table.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "lib/plugin/borrow.h"
 #include "state/draft.h"
 #include "state/state_internal.h"
 
@@ -96,6 +98,90 @@ void row_encode_sized(const struct row_table *table, const void *row, size_t siz
         table->encode(row, out);
 }
 
+/* --- rows that own their bytes --- */
+
+enum { COPY_BYTES_MIN = 512, COPY_KEPT_BYTES_MAX = 16384 };
+
+/* The bytes of the row in one variable. In the list of a view, the unused copies come last. */
+struct row_copy {
+    struct row_copy *next;
+    const void *variable;    /* only compared, because its scope may have ended; NULL: the copy is unused */
+    struct buffer completed; /* struct partial_rows */
+    size_t capacity;
+    char bytes[];
+};
+
+/* Returns the copy of the variable, with space for `size` bytes. NULL: out of memory. */
+static struct row_copy *reserve_copy(struct state_view *view, const void *variable, size_t size)
+{
+    struct row_copy **link = &view->copies;
+    while (*link != NULL && (*link)->variable != NULL && (*link)->variable != variable)
+        link = &(*link)->next;
+
+    if (*link == NULL || (*link)->capacity < size) {
+        const size_t capacity = size > COPY_BYTES_MIN ? size : COPY_BYTES_MIN;
+        struct row_copy *copy = realloc(*link, sizeof *copy + capacity);
+        if (copy == NULL)
+            return NULL;
+        if (*link == NULL)
+            *copy = (struct row_copy){.next = NULL};
+        copy->capacity = capacity;
+        *link = copy;
+    }
+    (*link)->variable = variable;
+    return *link;
+}
+
+static enum status take_own_row(struct state_view *view, const struct row_key *key, struct bytes bytes, void *ret,
+                                struct error *err)
+{
+    struct row_copy *copy = reserve_copy(view, ret, bytes.size);
+    if (copy == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "no memory for a row of %s", key->table->name);
+    if (bytes.size > 0)
+        bytes.data = memcpy(copy->bytes, bytes.data, bytes.size);
+    borrow_end(ret);
+    borrow_begin(ret, view, &bytes);
+    if (decode(key->table, key, bytes, ret, err))
+        return key_wrap_error(key, err);
+
+    const struct partial_rows *partial = key->table->partial;
+    if (partial == NULL || !partial->is_partial(ret))
+        return STATUS_OK;
+    copy->completed.limit = partial->size_max + COPY_BYTES_MIN;
+    buffer_clear(&copy->completed);
+    if (buffer_reserve(&copy->completed, partial->size_max) == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "no memory for a row of %s", key->table->name);
+    return partial->complete(view, key, ret, &copy->completed, err) ? key_wrap_error(key, err) : STATUS_OK;
+}
+
+static void free_first_copy(struct row_copy **link)
+{
+    struct row_copy *copy = *link;
+    *link = copy->next;
+    buffer_deinit(&copy->completed);
+    free(copy);
+}
+
+void row_copies_clear(struct state_view *view)
+{
+    borrow_end_group(view);
+    struct row_copy **link = &view->copies;
+    while (*link != NULL && (*link)->variable != NULL) {
+        (*link)->variable = NULL;
+        if ((*link)->capacity + (*link)->completed.capacity > COPY_KEPT_BYTES_MAX)
+            free_first_copy(link);
+        else
+            link = &(*link)->next;
+    }
+}
+
+void row_copies_free(struct row_copy **copies)
+{
+    while (*copies != NULL)
+        free_first_copy(copies);
+}
+
 /* --- single rows --- */
 
 static enum status keep_and_decode(const struct row_key *key, struct bytes bytes, struct buffer *kept, size_t spare,
@@ -158,6 +244,8 @@ enum status row_get_sized(struct state_view *view, const struct row_key *key, st
     enum status status = get(view, key, &bytes, err);
     if (status)
         return status;
+    if (key->table->owns_bytes && kept == NULL)
+        return take_own_row(view, key, bytes, ret, err);
     return take_row(view, key, bytes, kept, &view->completed, ret, err);
 }
 
@@ -293,10 +381,13 @@ bool rows_next_key(struct rows *rows)
     return false;
 }
 
-bool rows_decode_sized(struct rows *rows, void *ret, size_t size)
+bool rows_decode_sized(struct rows *rows, bool borrows, void *ret, size_t size)
 {
     assert(size == rows->key.table->row_size);
-    rows->status = take_row(rows->view, &rows->key, rows->bytes, rows->kept, &rows->completed, ret, rows->err);
+    if (rows->key.table->owns_bytes && rows->kept == NULL && !borrows)
+        rows->status = take_own_row(rows->view, &rows->key, rows->bytes, ret, rows->err);
+    else
+        rows->status = take_row(rows->view, &rows->key, rows->bytes, rows->kept, &rows->completed, ret, rows->err);
     return rows->status == STATUS_OK;
 }
 

@@ -9,8 +9,12 @@
  *   return rows_end(&rows, status);
  *
  * NOT_FOUND leaves `err` and the row unchanged. Any other error names table and key, and leaves the row in any state.
- * A decoded row borrows its texts from the store until the next read or write. state/apply/apply_internal.h has the
- * writes. */
+ * state/apply/apply_internal.h has the writes.
+ *
+ * A spec, a job row and an open run own their texts (`owns_bytes`). The texts are valid until the variable that got the
+ * row leaves its scope or gets another row, and at most until the view or the log entry ends. The view holds one copy
+ * for each such variable, so the caller frees nothing, and a loop reuses the memory. An assigned struct borrows from
+ * the original. Any other row borrows its texts from the store until the next read or write. */
 #ifndef CHRONOS_STATE_TABLE_H
 #define CHRONOS_STATE_TABLE_H
 
@@ -79,6 +83,7 @@ struct row_table {
     size_t field_count;
     void (*encode)(const void *row, struct buffer *out);
     enum status (*decode)(const struct row_key *key, struct bytes bytes, void *ret, struct error *err);
+    bool owns_bytes;
 
     /* The following ones are optional. The first two are for ROW_FIELDS. */
     void (*take_key)(const struct row_key *key, void *row); /* sets the members that only the key has */
@@ -159,7 +164,7 @@ enum status key_wrap_error(const struct row_key *key, struct error *err);
 /* --- single rows. `ret` points to the table's struct; each call asserts its size --- */
 
 #define row_get(view, key, ret, err) row_get_sized(view, key, NULL, ret, sizeof *(ret), err)
-/* The row borrows from a copy in `kept`, so it outlives further reads and writes. */
+/* The row borrows from a copy in `kept`, so it outlives further reads and writes, and also the view. */
 #define row_load(view, key, kept, ret, err) row_get_sized(view, key, kept, ret, sizeof *(ret), err)
 /* Zeros where there is no row. */
 #define row_get_or_zeros(view, key, ret, err) row_get_or_zeros_sized(view, key, ret, sizeof *(ret), err)
@@ -206,17 +211,27 @@ struct rows rows_backward(struct state_view *view, const struct row_key *prefix,
 /* False: there is no further row, or an error, which rows_end returns. */
 #define rows_next(rows, ret) (rows_next_key(rows) && rows_decode(rows, ret))
 bool rows_next_key(struct rows *rows);
-#define rows_decode(rows, ret) rows_decode_sized(rows, ret, sizeof *(ret))
+#define rows_decode(rows, ret) rows_decode_sized(rows, false, ret, sizeof *(ret))
+/* For long scans. These save the copy of a row that would own its texts: they are borrowed as `bytes` is. */
+#define rows_next_borrowed(rows, ret) (rows_next_key(rows) && rows_decode_borrowed(rows, ret))
+#define rows_decode_borrowed(rows, ret) rows_decode_sized(rows, true, ret, sizeof *(ret))
 /* Call it before the view ends. Returns `status`, or if that is OK, the error that has ended the rows. */
 must_use enum status rows_end(struct rows *rows, enum status status);
 
-/* rows_next and rows_end in one. NOT_FOUND: there is none. Unless `kept` is set, use nothing that the row borrows. */
+/* rows_next and rows_end in one. NOT_FOUND: there is none. The texts that the row borrows from the store are gone. */
 #define rows_first(rows, ret) rows_end(rows, rows_next(rows, ret) ? STATUS_OK : (rows)->status)
 must_use enum status rows_first_key(struct rows *rows);
 /* Counts up to `max` rows. */
 must_use enum status rows_count(struct state_view *view, const struct row_key *prefix, uint32_t max, uint32_t *ret,
                                 struct error *err);
 must_use enum status rows_exist(struct state_view *view, const struct row_key *prefix, bool *ret, struct error *err);
+
+/* --- for views and apply --- */
+
+/* Ends the life of all rows that own their texts. The first function keeps the memory of small rows for further reads.
+ */
+void row_copies_clear(struct state_view *view);
+void row_copies_free(struct row_copy **copies);
 
 /* --- for the macros --- */
 
@@ -240,6 +255,6 @@ must_use enum status row_get_or_zeros_sized(struct state_view *view, const struc
 must_use enum status row_decode_sized(const struct row_table *table, const struct row_key *key, struct bytes bytes,
                                       void *ret, size_t size, struct error *err);
 void row_encode_sized(const struct row_table *table, const void *row, size_t size, struct buffer *out);
-bool rows_decode_sized(struct rows *rows, void *ret, size_t size);
+bool rows_decode_sized(struct rows *rows, bool borrows, void *ret, size_t size);
 
 #endif

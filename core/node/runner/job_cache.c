@@ -155,23 +155,22 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
 static enum status read_version(struct state_view *view, struct job *job, struct error *err)
 {
     struct job_spec spec = {.serial = 0}; /* a deleted job has no spec; the document is enough */
-    struct bytes text;
+    struct job_row row;
     enum status status = state_get_spec(view, job->key.serial, &spec, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
     job->has_schedule = spec_has_schedule(&spec); /* its texts are valid only until the next read */
 
     if (status == STATUS_OK && spec.version == job->key.version) { /* state_get_version would read the spec again */
-        struct job_row row;
         TRY(state_get_job(view, &spec.id, &row, err));
         return job_read_document(job, row.document, &spec, err);
     }
 
-    status = state_get_version(view, job->key.serial, (uint32_t)job->key.version, &text, err);
+    status = state_get_version(view, job->key.serial, (uint32_t)job->key.version, &row, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "version %llu of the job is no longer stored",
                          (unsigned long long)job->key.version);
-    return status == STATUS_OK ? job_read_document(job, text, &spec, err) : status;
+    return status == STATUS_OK ? job_read_document(job, row.document, &spec, err) : status;
 }
 
 enum status job_cache_get(struct job_cache *cache, const struct state *state, uint64_t serial, uint32_t version,

@@ -95,15 +95,15 @@ static bool job_has_tags(const struct state *state, const struct job *job, struc
 {
     struct state_view view;
     struct job_spec spec;
-    struct bytes document;
+    struct job_row row;
     struct error ignored; /* the run gets no value */
     if (state_view_begin(state, &view, &ignored) != STATUS_OK)
         return false;
     const bool has =
         state_get_spec(&view, job->key.serial, &spec, &ignored) != STATUS_NOT_FOUND
             ? state_selects_job(&view, job->key.serial, (struct bytes){NULL, 0}, tags)
-            : state_get_version(&view, job->key.serial, (uint32_t)job->key.version, &document, &ignored) == STATUS_OK &&
-                  state_document_has_tags(document, tags);
+            : state_get_version(&view, job->key.serial, (uint32_t)job->key.version, &row, &ignored) == STATUS_OK &&
+                  state_document_has_tags(row.document, tags);
     state_view_end(&view);
     return has;
 }

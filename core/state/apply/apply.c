@@ -147,6 +147,7 @@ static enum status apply_all(struct apply *a, const struct state_entry *entries,
     for (uint32_t i = 0; i < count; i++) {
         a->changes->index = entries[i].index;
         enum status status = apply_entry(a, &entries[i], &results[i]);
+        row_copies_clear(&a->view);
         if (status == STATUS_NOT_FOUND) /* leaves `err` untouched, whose code error_wrap returns */
             status = error_set(a->err, STATUS_CORRUPT, "a row that the entry needs is missing");
         if (status)
@@ -162,7 +163,8 @@ enum status state_apply(struct state *state, const struct state_entry *entries, 
 {
     if (count == 0)
         return STATUS_OK;
-    struct apply a = {.state = state, .view.state = state, .changes = changes, .err = err};
+    struct apply a = {
+        .state = state, .view = {.state = state, .copies = state->copies}, .changes = changes, .err = err};
     struct state_changes_mark mark = state_changes_mark(changes);
     state->work = state->meta;
     state_pack_tables(state->store, state->tables, state->meta.feature_level);
@@ -171,6 +173,7 @@ enum status state_apply(struct state *state, const struct state_entry *entries, 
         return status;
     status = apply_all(&a, entries, count, results);
     buffer_deinit(&a.view.completed);
+    state->copies = a.view.copies;
     if (status)
         store_abort(&a.view.txn);
     else

@@ -2,7 +2,8 @@
  *
  * Integers in rows are little-endian, integers in keys big-endian; times are int64 milliseconds since 1970 UTC. Each
  * row begins with a format byte; an unknown one is CORRUPT ("written by a newer version"). The numbers of the
- * enumerations are stored on disk: only append. */
+ * enumerations are stored on disk: only append. "Borrowed" members point into the encoded row; state/table.h says how
+ * long a row that was read lives. */
 #ifndef CHRONOS_STATE_ROWS_RECORD_H
 #define CHRONOS_STATE_ROWS_RECORD_H
 

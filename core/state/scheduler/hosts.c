@@ -255,7 +255,7 @@ static bool read_needs(struct scheduler *s, struct rules *rules)
 {
     enum { COST_OF_READ = 1024 };
     struct state_view view;
-    struct bytes document;
+    struct job_row job;
     struct error ignored; /* then only the placement counts, and the run reports the rest */
     if (rules->needs != NULL && rules->needs->teams_version == s->teams_version)
         return true;
@@ -263,12 +263,11 @@ static bool read_needs(struct scheduler *s, struct rules *rules)
         return false;
     if (s->is_loading || s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
         return true;
-    const bool is_read =
-        state_get_version(&view, rules->job->serial, rules->job->version, &document, &ignored) == STATUS_OK;
+    const bool is_read = state_get_version(&view, rules->job->serial, rules->job->version, &job, &ignored) == STATUS_OK;
     if (is_read) {
-        s->holds.work += COST_OF_READ + document.size;
+        s->holds.work += COST_OF_READ + job.document.size;
         free(rules->needs);
-        rules->needs = needs_new(rules->job, document);
+        rules->needs = needs_new(rules->job, job.document);
         rules->needs->teams_version = s->teams_version;
         rules->search.seen = 0;
     }

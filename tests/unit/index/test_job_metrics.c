@@ -9,10 +9,10 @@
 static uint32_t decoded; /* rows of jobs */
 
 __typeof__(rows_decode_sized) __real_rows_decode_sized, __wrap_rows_decode_sized;
-bool __wrap_rows_decode_sized(struct rows *rows, void *ret, size_t size)
+bool __wrap_rows_decode_sized(struct rows *rows, bool borrows, void *ret, size_t size)
 {
     decoded++;
-    return __real_rows_decode_sized(rows, ret, size);
+    return __real_rows_decode_sized(rows, borrows, ret, size);
 }
 
 __typeof__(state_get_spec) __real_state_get_spec, __wrap_state_get_spec;

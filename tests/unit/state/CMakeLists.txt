@@ -20,7 +20,7 @@ endforeach()
 
 # Tests of the state machine run on both real backends.
 if(TARGET storage_lmdb AND TARGET storage_sqlite)
-  foreach(path store tables random check packing snapshot/snapshot
+  foreach(path store tables random check packing rows/lifetimes snapshot/snapshot
       apply/jobs apply/decide apply/runs apply/report apply/restore apply/sweep apply/idempotency apply/level2 apply/rewind
       apply/approval apply/rules apply/counts apply/follow apply/selection apply/audit apply/strikes apply/kept apply/pause_limits apply/inventory
       apply/calls apply/deploy apply/trends apply/unusual)

@@ -151,7 +151,7 @@ static enum status check_open(struct check *c, const struct table_row *row)
 {
     struct id execution;
     struct open_run run;
-    struct bytes document;
+    struct job_row version;
     uint8_t by_job[24];
     if (row->key.size != sizeof execution.bytes)
         return BROKEN(c, "a key of open has %zu bytes", row->key.size);
@@ -176,7 +176,7 @@ static enum status check_open(struct check *c, const struct table_row *row)
     if ((run.phase == PHASE_APPROVAL) != HAS(c, STATE_LINKS, asked->bytes, asked->size) ||
         (run.phase == PHASE_APPROVAL) != (run.extras.approval.state == APPROVAL_WAITING))
         return BROKEN(c, "the phase of a run, its approval and the list of approvals disagree");
-    status = state_get_version(c->view, run.serial, run.job_version, &document, c->err);
+    status = state_get_version(c->view, run.serial, run.job_version, &version, c->err);
     if (status == STATUS_NOT_FOUND)
         return BROKEN(c, "version %u of job %" PRIu64 " is in use and gone", (unsigned)run.job_version, run.serial);
     return status ? status : check_phase(c, &run);

@@ -109,17 +109,17 @@ static enum status read_job(struct state_view *view, struct job_replay *ret, str
 
 static enum status read_version(struct state_view *view, struct job_replay *ret, struct error *err)
 {
-    struct bytes document;
-    enum status status = state_get_version(view, ret->serial, ret->cause.job_version, &document, err);
+    struct job_row job;
+    enum status status = state_get_version(view, ret->serial, ret->cause.job_version, &job, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, STATUS_CONFLICT, "the run had version %u of the job, which retention has deleted",
                          ret->cause.job_version);
     if (status != STATUS_OK)
         return status;
-    struct bytes executor = document_executor(document);
+    struct bytes executor = document_executor(job.document);
     if (executor.size < sizeof ret->cause.executor)
         memcpy(ret->cause.executor, executor.data, executor.size);
-    return json_parse(document.data, document.size, &ret->document, err);
+    return json_parse(job.document.data, job.document.size, &ret->document, err);
 }
 
 enum status job_replay_read(struct state_view *view, const struct id *run, bool uses_present, struct buffer *overrides,

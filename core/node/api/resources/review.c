@@ -189,22 +189,22 @@ static enum status check_run(const struct resource_edit *edit, struct state_view
                              struct error *err)
 {
     struct open_run run;
-    struct bytes text = {NULL, 0};
+    struct job_row version = {.serial = 0};
     cJSON *overrides = NULL, *job = NULL;
     enum status status = state_get_open(view, execution, &run, err);
     bool reads = status == STATUS_OK && mentions(run.overrides, edit->name);
     if (status == STATUS_OK && run.overrides.size > 0)
         status = json_parse(run.overrides.data, run.overrides.size, &overrides, err);
     if (status == STATUS_OK)
-        status = state_get_version(view, run.serial, run.job_version, &text, err);
-    reads = status == STATUS_OK && (reads || mentions(text, edit->name));
+        status = state_get_version(view, run.serial, run.job_version, &version, err);
+    reads = status == STATUS_OK && (reads || mentions(version.document, edit->name));
     if (reads && (run.extras.approval.role == ROLE_ADMINISTRATOR || run.extras.approval.others_only))
         status = error_set(err, STATUS_FORBIDDEN,
                            "only an administrator may change the variable \"%s\" now, because an open run reads it "
                            "whose approval needs %s",
                            edit->name, run.extras.approval.others_only ? "a second person" : "an administrator");
     else if (reads)
-        status = json_parse(text.data, text.size, &job, err);
+        status = json_parse(version.document.data, version.document.size, &job, err);
     if (reads && status == STATUS_OK && !cJSON_HasObjectItem(job, "ping"))
         status = check_config(edit, job, json_get(job, "config"), err);
     if (reads && status == STATUS_OK && overrides != NULL)

@@ -130,11 +130,11 @@ enum status approval_append_config(struct state_view *view, const struct id *exe
                                    struct buffer *out, struct error *err)
 {
     struct run_version run = {.overrides = NULL};
-    struct bytes text;
+    struct job_row job;
     cJSON *document = NULL;
     enum status status = read_run_version(view, execution, &run, err);
-    if (status == STATUS_OK && (status = state_get_version(view, run.serial, run.version, &text, err)) == STATUS_OK)
-        status = json_parse(text.data, text.size, &document, err);
+    if (status == STATUS_OK && (status = state_get_version(view, run.serial, run.version, &job, err)) == STATUS_OK)
+        status = json_parse(job.document.data, job.document.size, &document, err);
     if (status == STATUS_OK && out->failed == STATUS_OK) {
         out->size--; /* the closing brace */
         if ((status = append_changed(view, &run, json_get(document, "config"), out, err)) == STATUS_OK)

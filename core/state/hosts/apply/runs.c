@@ -12,11 +12,11 @@
 /* A replay may run an older version, and the agent gets the timeout of that. */
 static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
 {
-    struct bytes document;
+    struct job_row job;
     struct error ignored; /* a version without a timeout keeps the present one */
     int64_t timeout_ms;
-    enum status status = state_get_version(&a->view, plan->serial, version, &document, a->err);
-    const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(document, "timeout");
+    enum status status = state_get_version(&a->view, plan->serial, version, &job, a->err);
+    const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(job.document, "timeout");
     if (text.size > 0 && duration_parse(text.data, text.size, &timeout_ms, &ignored) == STATUS_OK)
         plan->timeout_ms = timeout_ms;
     return or_absent(status);

@@ -220,10 +220,10 @@ static enum status record_outputs_in(struct recording *r, struct bytes text)
 static enum status record_config_and_references(struct recording *r)
 {
     struct buffer text;
-    struct bytes document;
+    struct job_row job;
     buffer_init(&text, 2 * ENTRY_SIZE_MAX);
-    enum status status = state_get_version(&r->a->view, r->spec->serial, r->run->job_version, &document, r->a->err);
-    status = status ? or_absent(status) : apply_keep(r->a, &text, document_member(document, "config"));
+    enum status status = state_get_version(&r->a->view, r->spec->serial, r->run->job_version, &job, r->a->err);
+    status = status ? or_absent(status) : apply_keep(r->a, &text, document_member(job.document, "config"));
     buffer_append(&text, r->run->overrides.data, r->run->overrides.size);
     if (!status && text.failed)
         status = apply_buffer_failed(r->a, &text, "a config");

@@ -106,13 +106,13 @@ static void replace_and_rename(void **state)
     assert_int_equal(marks_of(f, serial).mark_ms, START_MS); /* the schedule is unchanged, so the mark stays */
     assert_int_equal(spec_of(f, serial).anchor_ms, START_MS);
     struct state_view view;
-    struct bytes document;
+    struct job_row stored;
     OK(state_view_begin(f->state, &view, &failure));
     assert_int_equal(state_find_job(&view, "old", 3, &found, &failure), STATUS_NOT_FOUND);
     OK(state_find_job(&view, "new", 3, &found, &failure));
-    OK(state_get_version(&view, serial, 1, &document, &failure));
-    OK(state_get_version(&view, serial, 2, &document, &failure));
-    assert_int_equal(state_get_version(&view, serial, 3, &document, &failure), STATUS_NOT_FOUND);
+    OK(state_get_version(&view, serial, 1, &stored, &failure));
+    OK(state_get_version(&view, serial, 2, &stored, &failure));
+    assert_int_equal(state_get_version(&view, serial, 3, &stored, &failure), STATUS_NOT_FOUND);
     state_view_end(&view);
     struct job_spec again = spec_named("old");
     (void)create_job(f, &again, NULL); /* the old name can be used at once */
@@ -276,17 +276,17 @@ static void versions_are_pruned_but_not_used_ones(void **state)
         assert_int_equal(put_job(f, &spec, &id, version, false, NULL).status, STATUS_OK);
     assert_int_equal(count_rows(f, STATE_VERSIONS), JOB_VERSIONS_KEPT);
     struct state_view view;
-    struct bytes document;
+    struct job_row stored;
     OK(state_view_begin(f->state, &view, &failure));
-    assert_int_equal(state_get_version(&view, serial, 1, &document, &failure), STATUS_NOT_FOUND);
-    OK(state_get_version(&view, serial, 2, &document, &failure));
-    assert_int_equal(state_get_version(&view, serial, 10, &document, &failure), STATUS_NOT_FOUND);
-    OK(state_get_version(&view, serial, 29, &document, &failure));
+    assert_int_equal(state_get_version(&view, serial, 1, &stored, &failure), STATUS_NOT_FOUND);
+    OK(state_get_version(&view, serial, 2, &stored, &failure));
+    assert_int_equal(state_get_version(&view, serial, 10, &stored, &failure), STATUS_NOT_FOUND);
+    OK(state_get_version(&view, serial, 29, &stored, &failure));
     state_view_end(&view);
     assert_int_equal(cancel(f, &execution, REASON_USER).status, STATUS_OK);
     assert_int_equal(put_job(f, &spec, &id, 30, false, NULL).status, STATUS_OK);
     OK(state_view_begin(f->state, &view, &failure));
-    assert_int_equal(state_get_version(&view, serial, 2, &document, &failure), STATUS_NOT_FOUND);
+    assert_int_equal(state_get_version(&view, serial, 2, &stored, &failure), STATUS_NOT_FOUND);
     state_view_end(&view);
 }
 
