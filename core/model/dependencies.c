@@ -291,8 +291,7 @@ static void read_item(struct reading *r, const cJSON *item, int index)
         return;
     }
     parent.serial = row.serial;
-    if (!r->has_files && state_get_job(r->view, &parent.id, &row, &err) == STATUS_OK &&
-        document_is_watched(row.document))
+    if (!r->has_files && document_is_watched(row.document))
         refuse_item(r, index, "",
                     "the cluster only watches \"%.128s\", so no job can follow it; "
                     "adopt the line after chronos agent replace-cron --undo",

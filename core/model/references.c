@@ -117,7 +117,6 @@ static bool may_use(struct binding *b, uint64_t serial, const char *use)
     return scope == NULL || texts_have(texts_of(&b->known), use) || scope_has_job(b->above.view, serial, scope);
 }
 
-/* Overwrites what `source` borrows. */
 static void warn_if_optional(struct binding *b, const struct job_spec *source, const char *name)
 {
     char written[sizeof "\"?\"" + USE_SIZE], pointer[sizeof "/config" + ERROR_FIELD_SIZE];

@@ -26,7 +26,7 @@ static enum status find_lock_users(struct state_view *view, const char *name, ui
     while (status == STATUS_OK && ret->count < most && rows_next_key(&rows)) {
         if (memmem(rows.bytes.data, rows.bytes.size, name, strlen(name)) == NULL)
             continue;
-        if (rows_decode(&rows, &spec) && texts_have(spec.rules.locks, name))
+        if (rows_decode_borrowed(&rows, &spec) && texts_have(spec.rules.locks, name))
             status = add_user(ret, spec.serial, err);
     }
     return rows_end(&rows, status);

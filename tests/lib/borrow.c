@@ -32,6 +32,8 @@ struct pool {
 
 struct loan {
     const void *lender, *group;
+    const void *thread;
+    uintptr_t frame;   /* of borrow_begin */
     struct pool *pool; /* NULL: the bytes have a mapping of their own */
     char *data;
     size_t size;
@@ -42,6 +44,7 @@ static struct pool plain_pool, protected_pool;
 static struct loan loans[LOANS_MAX];
 static unsigned loan_count;
 static size_t page_size;
+static _Thread_local char this_thread;
 
 static void require(bool condition, const char *problem)
 {
@@ -132,6 +135,8 @@ void borrow_begin(const void *lender, const void *group, struct bytes *bytes)
         page_size = (size_t)sysconf(_SC_PAGESIZE);
 
     struct loan loan = {.lender = lender, .group = group, .pool = choose_pool(), .size = bytes->size};
+    loan.thread = &this_thread;
+    loan.frame = (uintptr_t)__builtin_frame_address(0);
     if (loan.size <= page_size)
         loan.data = take_page(loan.pool);
     if (loan.data == NULL) {
@@ -145,12 +150,25 @@ void borrow_begin(const void *lender, const void *group, struct bytes *bytes)
     bytes->data = memcpy(loan.data, bytes->data, loan.size);
 }
 
+/* Returns true if the lender is a variable whose scope has ended. It misses some: those that deeper calls cover. */
+static bool is_out_of_scope(const struct loan *loan)
+{
+    if (loan->thread != &this_thread)
+        return false;
+#ifdef __SANITIZE_ADDRESS__
+    if (__asan_address_is_poisoned(loan->lender))
+        return true;
+#endif
+    const uintptr_t lender = (uintptr_t)loan->lender;
+    return lender > loan->frame && lender < (uintptr_t)__builtin_frame_address(0);
+}
+
 static void end_loans(const void *lender, const void *group)
 {
     lock();
     for (unsigned i = loan_count; i-- > 0;) {
         const bool has_ended = group != NULL ? loans[i].group == group : loans[i].lender == lender;
-        if (!has_ended)
+        if (!has_ended && !is_out_of_scope(&loans[i]))
             continue;
         end_loan(&loans[i]);
         loans[i] = loans[--loan_count];

@@ -187,27 +187,6 @@ static bool follows_failure(enum link_on on)
     return link_follows(on, false) || on == LINK_ON_NOT_FAILED;
 }
 
-/* For a spec that borrows from the view, which the search reads again. */
-static bool find_old_agent_of(struct check *c, const struct job_spec *spec, char ret[HOST_NAME_TEXT_SIZE])
-{
-    const struct bytes hosts = spec->rules.hosts, scopes = spec->rules.hosts_for;
-    struct job_spec copy = *spec;
-    struct buffer texts;
-    if (!job_runs_on_hosts(&spec->rules))
-        return false;
-    buffer_init(&texts, ENTRY_SIZE_MAX);
-    buffer_append(&texts, hosts.data, hosts.size);
-    buffer_append(&texts, scopes.data, scopes.size);
-    bool is_found = false;
-    if (texts.failed == STATUS_OK) {
-        copy.rules.hosts.data = texts.data;
-        copy.rules.hosts_for.data = texts.data + hosts.size;
-        is_found = find_old_agent(c, &copy, ret);
-    }
-    buffer_deinit(&texts);
-    return is_found;
-}
-
 static void warn_of_old_sources(struct check *c)
 {
     const struct bytes uses = c->job->spec.rules.value_uses;
@@ -219,7 +198,7 @@ static void warn_of_old_sources(struct check *c)
         struct job_spec source;
         struct id id;
         if (!id_parse(JOB_ID_PREFIX, use, size, &id) || (before != NULL && strncmp(before, use, size) == 0) ||
-            !find_job(c, &id, &source) || !find_old_agent_of(c, &source, host))
+            !find_job(c, &id, &source) || !job_runs_on_hosts(&source.rules) || !find_old_agent(c, &source, host))
             continue;
         warnings_add_about(&c->job->warnings, "agent_too_old", "/config", SUBJECT("job", source.name),
                            "if %s fails on %s, this job gets none of its outputs; upgrade that agent", source.name,

@@ -181,8 +181,7 @@ bool line_verdict_give(struct state_view *view, struct assigned *assigned)
     if (assigned->stage == ASSIGNED_OPEN || assigned->is_judged || !has_exited)
         return true;
 
-    auto_buffer struct buffer kept = {.limit = STORE_VALUE_MIN}; /* judge_exit reads further rows */
-    const enum status status = row_load(view, KEY(&jobs_table, &assigned->due.job), &kept, &job, &ignored);
+    const enum status status = state_get_job(view, &assigned->due.job, &job, &ignored);
     assigned->is_judged = status == STATUS_OK ? judge_exit(view, assigned, &job) : status == STATUS_NOT_FOUND;
     return assigned->is_judged;
 }

@@ -150,9 +150,8 @@ static bool find_due(const struct backup_job *job, uint64_t serial, int64_t now_
 
 struct present {
     struct id id;
-    struct job_row row; /* the document is copied to `document` */
+    struct job_row row;
     struct job_spec spec;
-    struct buffer document;
     bool is_there;
     const char *own; /* name of this node, whose row may be of an earlier start */
     bool has_node;   /* another node has the executor */
@@ -214,7 +213,6 @@ static enum status read_job(struct state_view *view, struct present *present, st
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     present->is_there = true;
-    buffer_append(&present->document, present->row.document.data, present->row.document.size);
     return state_get_spec(view, present->row.serial, &present->spec, err);
 }
 
@@ -225,8 +223,8 @@ static void compare(struct backup_job *job, const struct present *present, int64
     fill_spec(job, &spec);
     buffer_init(&document, JOB_DOCUMENT_MAX);
     write_document(&spec, &document);
-    bool is_same = present->is_there && present->row.enabled && present->document.size == document.size &&
-                   memcmp(present->document.data, document.data, document.size) == 0;
+    bool is_same = present->is_there && present->row.enabled && present->row.document.size == document.size &&
+                   memcmp(present->row.document.data, document.data, document.size) == 0;
     if (!is_same && document.failed == STATUS_OK)
         put(job, present, &spec, &document, now_ms);
     buffer_deinit(&document);
@@ -239,19 +237,17 @@ static void look(struct backup_job *job, int64_t now_ms)
     struct error err;
     if (state_view_begin(cluster_state(job->cluster), &view, &err) != STATUS_OK)
         return; /* the next read or write of the state reports it */
-    buffer_init(&present.document, JOB_DOCUMENT_MAX);
     enum status status = read_job(&view, &present, &err);
     if (status == STATUS_OK && job->schedule == NULL)
         status = look_at_nodes(&view, &present, &err);
     if (status != STATUS_OK)
         LOG_ERROR("the job of the backups cannot be read", LOG_ERROR_FIELD(&err));
     else if (job->schedule != NULL)
-        compare(job, &present, now_ms); /* the spec borrows from the view */
+        compare(job, &present, now_ms);
     else if (present.is_there && !present.has_node)
         delete (job, &present, now_ms);
     job->is_settled = status == STATUS_OK && job->schedule == NULL && (present.has_node || !present.is_there);
     state_view_end(&view);
-    buffer_deinit(&present.document);
 }
 
 int64_t backup_job_step(struct backup_job *job, int64_t now_ms)

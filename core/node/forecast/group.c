@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/cleanup.h"
 #include "node/forecast/forecast_internal.h"
 #include "model/lookup.h"
 #include "state/hosts/match.h"
@@ -10,7 +9,6 @@
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
 #include "state/trends/trends.h"
-#include "state/tables.h"
 
 /* --- due times --- */
 
@@ -220,13 +218,7 @@ static enum status load_job(struct forecast_group *g, struct forecast_member *me
     job->member = member;
     job->cause = member->edit;
     job->mark_ms = g->model->asker->now_ms;
-
-    /* A stored spec needs a copy, because take_spec reads further rows. */
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    const bool is_stored = member->serial != 0 && (g->side == BEFORE || member->edit == NULL);
-    enum status status = is_stored
-                             ? row_load(g->model->view, KEY(&sched_table, member->serial), &kept, &spec, g->model->err)
-                             : forecast_model_spec(g->model, member, g->side, &spec);
+    enum status status = forecast_model_spec(g->model, member, g->side, &spec);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     if ((status = take_spec(g, job, &spec)) || (status = take_label(g, job)))

@@ -14,12 +14,12 @@
 /* *ret NULL: there is none. Free it with cJSON_Delete. */
 static enum status read_resource(struct forecast_model *m, enum resource_kind kind, const char *name, cJSON **ret)
 {
-    struct rows rows = rows_of(m->view, KEY(&resources_table, kind, name), m->err); /* keeps a spec that is borrowed */
     struct resource_row row;
     *ret = NULL;
-    if (!rows_next(&rows, &row) || strcmp(key_text(&rows.key, 1), name) != 0)
-        return rows_end(&rows, STATUS_OK);
-    return rows_end(&rows, json_parse(row.document.data, row.document.size, ret, m->err));
+    const enum status status = state_get_resource(m->view, kind, name, &row, m->err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+    return json_parse(row.document.data, row.document.size, ret, m->err);
 }
 
 static enum status parse_edit(struct forecast_model *m, const struct forecast_edit *edit, cJSON **ret)
@@ -204,7 +204,7 @@ static enum status load_jobs(struct forecast_model *m, forecast_wants wants, voi
     struct rows rows = rows_of(m->view, KEY(&sched_table), m->err);
     struct job_spec spec;
     enum status status = STATUS_OK;
-    while (!status && rows_next(&rows, &spec)) {
+    while (!status && rows_next_borrowed(&rows, &spec)) {
         if (strncmp(spec.name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0)
             continue;
         if (!(status = add_member(m, spec.serial)) && !(status = join_locks(m, m->count - 1, spec.rules.locks)))

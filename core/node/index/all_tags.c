@@ -57,7 +57,7 @@ static enum status collect_tags(const struct scope *scope, struct state_view *vi
     struct rows rows = rows_of(view, KEY(&jobs_table), err);
     struct job_row row;
     enum status status = STATUS_OK;
-    while (status == STATUS_OK && rows_next(&rows, &row))
+    while (status == STATUS_OK && rows_next_borrowed(&rows, &row))
         if (!job_is_hidden(row.document) && scope_has_job(view, row.serial, scope))
             status = keep_text(texts, json_member_text(row.document, "tags"), err);
     return rows_end(&rows, status);

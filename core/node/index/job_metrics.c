@@ -304,7 +304,7 @@ static enum status look_at_next(struct job_metrics *metrics, struct rows *rows, 
     const uint64_t serial = key_number(&rows->key, 0);
     struct job_spec spec;
     const bool is_new = find(metrics, serial) == NULL;
-    if (is_new && !rows_decode(rows, &spec))
+    if (is_new && !rows_decode_borrowed(rows, &spec))
         return rows->status;
     if (is_new && !is_hidden(&spec)) {
         struct figures *job = new_figures(serial, &spec);
@@ -345,7 +345,7 @@ static enum status add_oldest(struct selection *selection, struct state_view *vi
     while (selection->status == STATUS_OK && selection->others > 0 && rows_next_key(&rows)) {
         const uint64_t serial = key_number(&rows.key, 0);
         struct figures *job = find(selection->metrics, serial);
-        if (job == NULL && (!rows_decode(&rows, &spec) || is_hidden(&spec)))
+        if (job == NULL && (!rows_decode_borrowed(&rows, &spec) || is_hidden(&spec)))
             continue;
         selection->last = serial;
         selection->others -= !is_measured(selection->metrics, serial);

@@ -74,14 +74,13 @@ static enum status add_pauses(struct runner *runner, struct state_view *view, ui
 
 struct parts {
     struct job_copy copy;
-    struct buffer spec, pauses; /* `copy` borrows from them */
+    struct buffer pauses; /* `copy` borrows from it */
     struct job *job;
     const struct team *team;
 };
 
 static void parts_deinit(struct parts *parts)
 {
-    buffer_deinit(&parts->spec);
     buffer_deinit(&parts->pauses);
     job_unref(parts->job);
 }
@@ -93,18 +92,15 @@ static enum status parts_read(struct runner *runner, struct state_view *view, ui
     struct job_spec *spec = &ret->copy.spec;
     struct job_row row;
     *ret = (struct parts){.job = NULL};
-    buffer_init(&ret->spec, JOB_COPY_MAX);
     buffer_init(&ret->pauses, JOB_COPY_MAX);
     enum status status = state_get_spec(view, serial, spec, err);
     if (status != STATUS_OK)
         return status;
-    job_spec_encode(spec, &ret->spec);
     if ((status = add_pauses(runner, view, serial, &ret->pauses, err)) != STATUS_OK)
         return status;
-    if (ret->spec.failed != STATUS_OK || ret->pauses.failed != STATUS_OK)
+    if (ret->pauses.failed != STATUS_OK)
         return error_no_memory(err);
-    if ((status = job_spec_decode(serial, buffer_bytes(&ret->spec), spec, err)) != STATUS_OK ||
-        (status = state_get_job(view, &spec->id, &row, err)) != STATUS_OK ||
+    if ((status = state_get_job(view, &spec->id, &row, err)) != STATUS_OK ||
         (status = job_cache_get(&runner->jobs, view->state, serial, spec->version, &ret->job, err)) != STATUS_OK)
         return status;
     /* A host with a spread, a slow clock or no link has the last due time still before it. */

@@ -159,7 +159,7 @@ static enum status read_version(struct state_view *view, struct job *job, struct
     enum status status = state_get_spec(view, job->key.serial, &spec, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
-    job->has_schedule = spec_has_schedule(&spec); /* its texts are valid only until the next read */
+    job->has_schedule = spec_has_schedule(&spec);
 
     if (status == STATUS_OK && spec.version == job->key.version) { /* state_get_version would read the spec again */
         TRY(state_get_job(view, &spec.id, &row, err));

@@ -305,7 +305,7 @@ static bool wants_job(struct search *search, struct state_view *view, uint64_t s
     return known->is_wanted;
 }
 
-/* *ret_row is only set for a run that has ended. Rows are borrowed until the next read. */
+/* *ret_row is only set for a run that has ended. It is borrowed until the next read. */
 static enum status read_run(struct search *search, struct state_view *view, bool is_open, struct target *target,
                             struct execution_row *ret_row, struct error *err)
 {

@@ -154,8 +154,7 @@ static enum status compare_job(struct comparison *comparison, struct state_view 
                                const struct scope *scope, struct error *err)
 {
     struct job_spec job;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &job, err));
+    TRY(state_get_spec(view, serial, &job, err));
     const int64_t asked = job.enabled ? asked_events(&job.rules) : 0;
     if (asked == 0 || !scope_has_job(view, serial, scope))
         return STATUS_OK;

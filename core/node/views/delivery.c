@@ -84,9 +84,8 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
     struct id id;
     struct job_row row;
     struct job_spec notifier;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(notifier_get(q->view, name, &id, &row, q->err));
-    TRY(row_load(q->view, KEY(&sched_table, row.serial), &kept, &notifier, q->err));
+    TRY(state_get_spec(q->view, row.serial, &notifier, q->err));
     if (notifier.serial == q->serial) {
         q->is_about_notifier = true;
         return STATUS_OK;
@@ -322,9 +321,8 @@ static enum status find_listener(const struct inquiry *q, const struct id *id, u
 {
     struct job_row row;
     struct job_spec notifier;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     TRY(state_get_job(q->view, id, &row, q->err));
-    TRY(row_load(q->view, KEY(&sched_table, row.serial), &kept, &notifier, q->err));
+    TRY(state_get_spec(q->view, row.serial, &notifier, q->err));
 
     int64_t events = 0;
     if (notifier.enabled)

@@ -162,7 +162,7 @@ struct closing {
     const struct dropping *d;
     uint32_t named;
     int64_t reads;
-    struct job_spec before;           /* the job of the problem; not borrowed from the view */
+    struct job_spec before;           /* the job of the problem */
     const struct job_spec *job_after; /* NULL: the job stays as it is, and hosts change */
     const struct host_row *host_before, *host_after;
     const uint32_t *removed; /* serials of hosts, in place of these two */
@@ -208,8 +208,7 @@ static bool name_if_unfinished(void *arg, const struct problem *problem)
 static enum status name_problems(const struct dropping *d, uint64_t serial)
 {
     struct closing c = {.d = d};
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(d->view, KEY(&sched_table, serial), &kept, &c.before, d->err));
+    TRY(state_get_spec(d->view, serial, &c.before, d->err));
     return state_walk_problems(d->view, serial, name_if_unfinished, &c, d->err);
 }
 
@@ -324,8 +323,7 @@ static enum status name_if_left(struct closing *c, const struct row_key *key)
     if (!problem_serial_is_job(serial) || key_number(key, 2) > PROBLEM_TIMES)
         return STATUS_OK;
 
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(c->d->view, KEY(&sched_table, serial), &kept, &c->before, c->d->err));
+    TRY(state_get_spec(c->d->view, serial, &c->before, c->d->err));
     if (!job_tracks_hosts(&c->before.rules))
         return STATUS_OK;
 

@@ -278,12 +278,8 @@ static enum status say_wait(struct explain_context *e, const struct found_run *r
         verdict_say(verdict, "The run waits for its %s to start it. If that takes long, look into the log there.",
                     e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
     }
-    if (reason == REASON_NO_NODE) {
-        struct job_spec spec; /* later reads have ended what that of the timetable borrowed */
-        TRY(state_get_spec(e->timetable.view, e->timetable.job.serial, &spec, e->err));
-        if (spec_named_node(&spec) != NULL)
-            verdict_say(verdict, "The job is pinned to %s.", spec_named_node(&spec));
-    }
+    if (reason == REASON_NO_NODE && spec_named_node(&e->timetable.spec) != NULL)
+        verdict_say(verdict, "The job is pinned to %s.", spec_named_node(&e->timetable.spec));
     if (reason == REASON_NO_NODE)
         quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
     return run->trigger == TRIGGER_DEPENDENCY ? say_pause(e, verdict) : STATUS_OK;

@@ -341,9 +341,7 @@ static enum status add_job(struct survey *survey, const struct job_spec *spec, s
 
 static enum status add_jobs(struct survey *survey, bool *ret_is_complete)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct rows rows = rows_of(survey->view, KEY(&sched_table), survey->err);
-    rows.kept = &kept;
 
     struct obstacle obstacle = {.summary = {.limit = SUMMARY_BYTES_MAX}};
     struct job_spec spec;

@@ -112,9 +112,8 @@ enum status mutes_write_of_job(struct state_view *view, uint64_t serial, int64_t
     auto_mutes struct mutes all = {.count = 0};
     TRY(mutes_load(view, now_ms, &all, err));
 
-    auto_buffer struct buffer row = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, serial), &row, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
 
     struct job_mutes own;
     mutes_select(&all, view, serial, now_ms, &own);

@@ -40,7 +40,7 @@ static enum status add_era(struct collecting *c, const struct job_row *row)
     return STATUS_OK;
 }
 
-static enum status collect(struct timetable *timetable, const struct id *id, struct error *err)
+static enum status collect(struct timetable *timetable, struct error *err)
 {
     struct collecting c = {.timetable = timetable, .err = err};
     struct job_row job;
@@ -49,9 +49,7 @@ static enum status collect(struct timetable *timetable, const struct id *id, str
     while (status == STATUS_OK && rows_next(&rows, &job))
         status = add_era(&c, &job);
     status = rows_end(&rows, status);
-    if (status == STATUS_OK)
-        status = state_get_job(timetable->view, id, &job, err);
-    return status == STATUS_OK ? add_era(&c, &job) : status;
+    return status == STATUS_OK ? add_era(&c, &timetable->job) : status;
 }
 
 enum status timetable_open(struct timetable *ret, struct state_view *view, struct bytes job, struct zone_loader zones,
@@ -69,8 +67,7 @@ enum status timetable_open(struct timetable *ret, struct state_view *view, struc
     if (status == STATUS_OK)
         status = zone_table_new(zones, &ret->zones, err);
     if (status == STATUS_OK)
-        status = collect(ret, &id, err);
-    ret->job.document = (struct bytes){NULL, 0};
+        status = collect(ret, err);
     if (status != STATUS_OK)
         timetable_close(ret);
     return status;
@@ -260,15 +257,15 @@ static enum status parse_calendar(struct timetable *timetable, struct bytes text
     return status;
 }
 
-/* If there is none, *ret stays. A cursor reads it, because the timetable borrows the newest row that was got. */
+/* If there is none, *ret stays. */
 static enum status read_calendar(struct timetable *timetable, const char *name, struct calendar **ret,
                                  struct error *err)
 {
-    struct rows rows = rows_of(timetable->view, KEY(&resources_table, RESOURCE_CALENDAR, name), err);
     struct resource_row row;
-    if (!rows_next(&rows, &row) || strcmp(key_text(&rows.key, 1), name) != 0)
-        return rows_end(&rows, STATUS_OK);
-    return rows_end(&rows, parse_calendar(timetable, row.document, ret, err));
+    const enum status status = state_get_resource(timetable->view, RESOURCE_CALENDAR, name, &row, err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+    return parse_calendar(timetable, row.document, ret, err);
 }
 
 /* A calendar that is gone leaves nothing out. */

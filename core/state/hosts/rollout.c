@@ -498,6 +498,7 @@ const struct row_table rollout_plans_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(2)},
     ROW_CODEC(struct job_spec, plan),
+    .owns_bytes = true,
     .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
@@ -508,6 +509,7 @@ const struct row_table rollout_runs_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(3)},
     ROW_CODEC(struct open_run, open_run),
+    .owns_bytes = true,
     .partial = &partial_open_runs,
     .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},

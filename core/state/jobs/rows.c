@@ -379,6 +379,7 @@ const struct row_table jobs_table = {
     .store = STATE_JOBS,
     .key = {KEY_ID},
     ROW_CODEC(struct job_row, job_row),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT, "JOBS_MAX", NULL},
 };
 
@@ -397,6 +398,7 @@ const struct row_table sched_table = {
     .store = STATE_SCHED,
     .key = {KEY_U64},
     ROW_CODEC(struct job_spec, job_spec),
+    .owns_bytes = true,
     .limit = {LIMIT_OWNER, "its job", &jobs_table},
 };
 
@@ -415,6 +417,7 @@ const struct row_table versions_table = {
     .store = STATE_VERSIONS,
     .key = {KEY_U64, KEY_U32},
     ROW_CODEC(struct job_row, job_row),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "the newest ones of a job, and those that open runs use", &sched_table},
     .is_valid = is_own_version,
     .needs = {&marks_table, {0}, "its job is not there"},

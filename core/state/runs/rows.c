@@ -411,6 +411,7 @@ const struct row_table open_table = {
     .store = STATE_OPEN,
     .key = {KEY_ID},
     ROW_CODEC(struct open_run, open_run),
+    .owns_bytes = true,
     .partial = &partial_open_runs,
     .limit = {LIMIT_COUNT, "JOB_CONCURRENT_MAX and JOB_WAITING_MAX, or SET_RUNS_MAX, for each job", NULL},
 };

@@ -276,9 +276,8 @@ static bool may_have_in_sandbox(const struct api *api, const struct node_row *no
 
 enum status consent_check_return(const struct api *api, struct state_view *view, uint64_t job, struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, job), &kept, &spec, err));
+    TRY(state_get_spec(view, job, &spec, err));
     const struct team *team = teams_of_job(&api->indexes.teams, view, job);
     const char *user = spec.rules.user[0] == '\0' && team != NULL ? team->user : spec.rules.user;
     if (user[0] == '\0' || !job_is_command_on_nodes(&spec))
@@ -326,9 +325,7 @@ static enum status warn_of_job(const struct api *api, struct state_view *view, c
 enum status consent_warn_of_new_node(const struct api *api, struct state_view *view, bool is_replacement,
                                      struct warnings *warnings, struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct rows rows = rows_of(view, KEY(&sched_table), err);
-    rows.kept = &kept;
 
     struct job_spec spec;
     enum status status = STATUS_OK;

@@ -78,9 +78,8 @@ enum status hosts_check_old_choice(struct state_view *view, const struct id *run
     if (patterns.failed)
         return error_no_memory(err);
 
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, old.serial), &kept, &spec, err));
+    TRY(state_get_spec(view, old.serial, &spec, err));
     if (!job_runs_on_hosts(&spec.rules))
         return STATUS_OK;
 

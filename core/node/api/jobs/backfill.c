@@ -178,17 +178,14 @@ static void sort_done(struct done_due_times *done)
 
 static enum status find_wanted(struct filling *filling, const struct timetable *timetable, struct error *err)
 {
-    struct job_spec spec;
-    const enum status status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
-    if (status != STATUS_OK)
-        return status;
-    if (backfill_sets_pick(&spec.rules, buffer_bytes(&filling->given.params), &filling->sets, err) != STATUS_OK)
+    const struct job_rules *rules = &timetable->spec.rules;
+    if (backfill_sets_pick(rules, buffer_bytes(&filling->given.params), &filling->sets, err) != STATUS_OK)
         return err->code;
     buffer_init(&filling->defaults, ENTRY_SIZE_MAX);
     buffer_init(&filling->wanted, ENTRY_SIZE_MAX);
-    buffer_append(&filling->defaults, spec.rules.params.data, spec.rules.params.size);
-    values_merge(buffer_bytes(&filling->given.params), spec.rules.params, &filling->wanted);
-    filling->has_other_params = !values_include(spec.rules.params, buffer_bytes(&filling->given.params));
+    buffer_append(&filling->defaults, rules->params.data, rules->params.size);
+    values_merge(buffer_bytes(&filling->given.params), rules->params, &filling->wanted);
+    filling->has_other_params = !values_include(rules->params, buffer_bytes(&filling->given.params));
     return filling->defaults.failed == STATUS_OK && filling->wanted.failed == STATUS_OK ? STATUS_OK
                                                                                         : error_no_memory(err);
 }
@@ -382,10 +379,7 @@ static enum status find_planned(struct filling *filling, struct timetable *timet
                                 struct error *err)
 {
     struct backfill_row row;
-    struct job_spec spec;
-    struct buffer kept;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(timetable->view, KEY(&sched_table, timetable->spec.serial), &kept, &spec, err);
+    enum status status = STATUS_OK;
     struct rows rows = rows_of(timetable->view, KEY(&backfills_table, timetable->spec.serial), err);
     while (!status && rows_next(&rows, &row)) {
         struct backfill_sets of_row = {.count = 0};
@@ -394,7 +388,7 @@ static enum status find_planned(struct filling *filling, struct timetable *timet
         struct era *era = timetable_era_of_backfill(timetable, &row);
         status = era_compile(timetable, era, err);
         if (!status)
-            status = backfill_sets_pick(&spec.rules, row.params, &of_row, err);
+            status = backfill_sets_pick(&timetable->spec.rules, row.params, &of_row, err);
         if (!status &&
             (filling->sets.count > 0 ? of_row.count > 0 : of_row.count == 0 && has_wanted(filling, row.params)))
             status = add_planned(filling, &row, &of_row, era, done, err);
@@ -403,7 +397,6 @@ static enum status find_planned(struct filling *filling, struct timetable *timet
     if (filling->has_planned)
         warnings_add(&filling->warnings, "work_left_out", "",
                      "due times that an active backfill will still run are left out");
-    buffer_deinit(&kept);
     return rows_end(&rows, status);
 }
 
@@ -539,12 +532,9 @@ static enum status find_joined_times(struct filling *filling, const struct timet
 
 static enum status find_is_join(struct filling *filling, const struct timetable *timetable, struct error *err)
 {
-    struct job_spec spec;
     uint32_t level = 0;
     enum status status = state_get_feature_level(timetable->view, &level, err);
-    if (status == STATUS_OK)
-        status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
-    filling->is_join = status == STATUS_OK && level >= LEVEL_POLICY && spec_is_backfilled_as_join(&spec);
+    filling->is_join = status == STATUS_OK && level >= LEVEL_POLICY && spec_is_backfilled_as_join(&timetable->spec);
     return status;
 }
 

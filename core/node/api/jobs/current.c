@@ -11,14 +11,12 @@ static enum status read_document(const struct job_row *row, struct buffer *text,
     return status == STATUS_OK ? status : error_wrap(err, "the stored job");
 }
 
-/* The spec comes last, because it borrows from the view. */
 static enum status read_spec(struct job_current *present, struct error *err)
 {
     enum status status = state_get_spec(&present->view, present->row.serial, &present->spec, err);
     if (status != STATUS_OK || present->spec.rules.depends_count == 0)
         return status;
-    status = depends_load(&present->view, present->row.serial, &present->depends, err);
-    return status == STATUS_OK ? state_get_spec(&present->view, present->row.serial, &present->spec, err) : status;
+    return depends_load(&present->view, present->row.serial, &present->depends, err);
 }
 
 enum status job_current_read(const struct state *state, struct bytes reference, struct buffer *text,

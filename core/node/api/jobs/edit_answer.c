@@ -50,12 +50,9 @@ static enum status read_written(const struct edit *edit, struct state_view *view
 static enum status read_replayed(const struct edit *edit, struct state_view *view, struct job_row *ret,
                                  struct error *err)
 {
-    enum status status = state_get_job(view, &edit->job, ret, err);
-    if (status != STATUS_OK || scope_is_all(&edit->change.caller->scope))
-        return status;
-    if (!scope_has_job(view, ret->serial, &edit->change.caller->scope))
-        return STATUS_NOT_FOUND;
-    return state_get_job(view, &edit->job, ret, err); /* the lookup has ended the loan of its document */
+    const struct scope *scope = &edit->change.caller->scope;
+    TRY(state_get_job(view, &edit->job, ret, err));
+    return scope_is_all(scope) || scope_has_job(view, ret->serial, scope) ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 /* `view` NULL: the job has a plain_serial. */

@@ -386,13 +386,8 @@ static enum status narrow_to_hosts(struct edit *edit, const struct job_spec *spe
 static enum status check_hosts(struct edit *edit, struct state_view *view, struct error *err)
 {
     struct job_spec spec;
-    struct buffer kept;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(view, KEY(&sched_table, edit->serial), &kept, &spec, err);
-    if (status == STATUS_OK)
-        status = narrow_to_hosts(edit, &spec, view, err);
-    buffer_deinit(&kept);
-    return status;
+    TRY(state_get_spec(view, edit->serial, &spec, err));
+    return narrow_to_hosts(edit, &spec, view, err);
 }
 
 /* Loop or thread pool. */

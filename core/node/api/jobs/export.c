@@ -71,11 +71,8 @@ static enum status add_job(struct job_export *export, struct state_view *view, c
     if (status == STATUS_OK && !document_is_watched(row.document)) /* no import could create it */
         status = job_filter_matches(filter, &row, &wanted, err);
     if (status == STATUS_OK && wanted &&
-        (filter->statuses != 0 || filter->node[0] != '\0' || filter->source[0] != '\0')) {
+        (filter->statuses != 0 || filter->node[0] != '\0' || filter->source[0] != '\0'))
         status = job_filter_matches_run(filter, view, row.serial, &wanted, err);
-        if (status == STATUS_OK)
-            status = state_get_job(view, id, &row, err); /* the look has ended the loan of its text */
-    }
     if (status != STATUS_OK || !wanted)
         return status;
     const size_t begin = export->piece.size;

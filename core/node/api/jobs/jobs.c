@@ -86,7 +86,7 @@ static enum status append_links(const struct api *api, struct state_view *view, 
 }
 
 /* Written by hand, because a list calls it for each of a thousand jobs. Writes the id, then the document without its
- * first brace; copy the document before the next read of the view. */
+ * first brace. */
 enum status job_write_stored(const struct api *api, struct state_view *view, const struct id *id,
                              const struct job_row *row, enum plugin_reader reader, struct buffer *out,
                              struct error *err)
@@ -105,7 +105,7 @@ enum status job_write_stored(const struct api *api, struct state_view *view, con
     enum status status = STATUS_OK;
     const size_t by_size = row->updated_by.size < sizeof updated_by ? row->updated_by.size : sizeof updated_by - 1;
     if (by_size > 0)
-        memcpy(updated_by, row->updated_by.data, by_size); /* the next read takes it away */
+        memcpy(updated_by, row->updated_by.data, by_size);
     updated_by[by_size] = '\0';
     if (masks_needed(api->config.registry, row->document, reader))
         status = masks_append(api->config.registry, row->document, reader, out, err);

@@ -187,11 +187,8 @@ static enum status add_job(struct list *list, const struct job_key *key, struct 
         return error_set(list->err, STATUS_CORRUPT, "a job's name leads to no job");
     if (status == STATUS_OK)
         status = job_filter_matches(&list->filter, &row, &wanted, list->err);
-    if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0)) {
+    if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0))
         status = matches_runs(list, row.serial, &wanted);
-        if (status == STATUS_OK)
-            status = state_get_job(list->view, &key->id, &row, list->err); /* the look has ended the loan of its text */
-    }
     if (status != STATUS_OK || !wanted)
         return status;
     uint64_t serial = row.serial;

@@ -17,10 +17,9 @@ enum { WORDS_MAX = 64 * 1024 };
 
 static enum status append_placement(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
     struct job_home home = {.node = ""};
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
     TRY(state_get_used_home(view, &spec, &home, err));
 
     uint32_t nodes = 0;

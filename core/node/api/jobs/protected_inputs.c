@@ -262,18 +262,15 @@ static enum status check_heir(struct review *r, uint64_t serial)
 {
     const struct guarded_job *producer = output_rights_get(&r->rights, serial, "");
     struct heir heir = {.job = {serial, serial, NULL}};
-    struct buffer kept;
     if (budget_is_spent())
         return budget_refusal(r->err);
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(r->view, KEY(&sched_table, serial), &kept, &heir.spec, r->err);
+    enum status status = state_get_spec(r->view, serial, &heir.spec, r->err);
     if (!status)
         status = job_read_restricted_option(r->rights.api, r->view, &heir.spec.id, &heir.job.option, r->err);
     if (heir.job.option == NULL && producer != NULL)
         heir.job = *producer;
     if (!status && heir.job.option != NULL)
         status = check_guarded(r, &heir);
-    buffer_deinit(&kept);
     return or_absent(status);
 }
 

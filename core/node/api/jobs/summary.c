@@ -158,9 +158,8 @@ static void end_sentence(struct json_writer *w, struct buffer *sentence)
 enum status job_summary_append(const struct api *api, struct state_view *view, uint64_t serial, struct buffer *out,
                                struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
 
     auto_buffer struct buffer sentence = {.limit = SENTENCE_MAX};
     struct json_writer w = json_writer_on(out);

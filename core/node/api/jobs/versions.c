@@ -70,7 +70,7 @@ static enum status read_versions(void *data, struct state_view *view, struct buf
 {
     const struct versions_query *query = data;
     struct version_list list = {.query = query, .err = err};
-    struct job_row row;
+    struct job_row row, old;
     struct id id;
     enum status status = job_lookup(view, (struct bytes){query->job, strlen(query->job)}, &id, err);
     if (status == STATUS_OK)
@@ -78,11 +78,9 @@ static enum status read_versions(void *data, struct state_view *view, struct buf
     if (status != STATUS_OK)
         return status;
     struct rows rows = rows_of(view, KEY(&versions_table, row.serial), err);
-    while (status == STATUS_OK && rows_next(&rows, &row))
-        status = list_version(&list, &row);
+    while (status == STATUS_OK && rows_next(&rows, &old))
+        status = list_version(&list, &old);
     status = rows_end(&rows, status);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &id, &row, err);
     if (status == STATUS_OK)
         status = list_version(&list, &row);
     if (status == STATUS_OK)

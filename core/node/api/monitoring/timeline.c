@@ -107,7 +107,7 @@ static enum status read_open(struct timeline_query *query)
 {
     struct open_run open;
     struct rows rows = rows_of(query->view, KEY(&open_table), query->err);
-    while (rows_next(&rows, &open))
+    while (rows_next_borrowed(&rows, &open))
         if (open.trigger != TRIGGER_NOTIFICATION && !job_name_is_trial(open.job_name) &&
             is_in_scope(query, open.serial))
             minutes_add(query->open, open.scheduled_ms, open.phase == PHASE_RUNNING ? MINUTE_RUNNING : MINUTE_DUE, 1);

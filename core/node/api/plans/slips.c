@@ -107,7 +107,7 @@ static enum status add_locks_of_jobs(const struct plan *plan, struct state_view 
 {
     struct rows rows = rows_of(view, KEY(&sched_table), err);
     enum status status = STATUS_OK;
-    for (struct job_spec spec; status == STATUS_OK && rows_next(&rows, &spec);) {
+    for (struct job_spec spec; status == STATUS_OK && rows_next_borrowed(&rows, &spec);) {
         if (spec.rules.locks.size == 0 || !scope_has_job(view, key_number(&rows.key, 0), &plan_caller(plan)->scope))
             continue;
         for (const char *name = NULL; status == STATUS_OK && (name = texts_next(spec.rules.locks, name)) != NULL;)

@@ -152,9 +152,8 @@ static enum status take_params(const struct gathering *g, struct source *source,
 static enum status inherit_from(const struct gathering *g, struct state_view *view, const struct scope *inherited,
                                 uint64_t serial, struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
     if (spec.rules.param_names.size == 0)
         return STATUS_OK;
     if (budget_is_spent())

@@ -140,17 +140,14 @@ static enum status protect_use(struct output_rights *rights, const struct guarde
 static enum status protect_uses(struct output_rights *rights, struct guarded_job user, struct error *err)
 {
     struct job_spec spec;
-    struct buffer kept;
     if (budget_is_spent())
         return budget_refusal(err);
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(rights->jobs.view, KEY(&sched_table, user.serial), &kept, &spec, err);
+    enum status status = state_get_spec(rights->jobs.view, user.serial, &spec, err);
     if (!status && user.option == NULL && spec.rules.value_uses.size > 0)
         status = job_read_restricted_option(rights->api, rights->jobs.view, &spec.id, &user.option, err);
     for (const char *use = NULL;
          !status && user.option != NULL && (use = texts_next(spec.rules.value_uses, use)) != NULL;)
         status = protect_use(rights, &user, use, err);
-    buffer_deinit(&kept);
     return or_absent(status);
 }
 

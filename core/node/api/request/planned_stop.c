@@ -2,7 +2,6 @@
 
 #include <assert.h>
 
-#include "lib/base/cleanup.h"
 #include "lib/base/time_order.h"
 #include "lib/schedule/schedule.h"
 #include "model/lookup.h"
@@ -125,9 +124,8 @@ static enum status find_if_deadline_waits(const struct stop *stop, const struct 
 static enum status warn_of_job(struct stop *stop, uint64_t serial)
 {
     struct job_spec job;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     stop->read++;
-    TRY(row_load(stop->view, KEY(&sched_table, serial), &kept, &job, stop->err));
+    TRY(state_get_spec(stop->view, serial, &job, stop->err));
     if (!job.enabled)
         return STATUS_OK;
     if (!is_stopped(stop, &job) || !scope_has_job(stop->view, serial, &stop->change->caller->scope))

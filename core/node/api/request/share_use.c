@@ -217,7 +217,7 @@ static enum status count_job_documents(struct counter *c, const struct row_table
 {
     struct rows rows = rows_of(c->view, KEY(table), c->err);
     struct job_row job;
-    while (rows_next(&rows, &job))
+    while (rows_next_borrowed(&rows, &job))
         add_for_job(c, job.serial, (int64_t)job.document.size);
     return rows_end(&rows, STATUS_OK);
 }

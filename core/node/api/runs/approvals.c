@@ -177,8 +177,7 @@ static enum status read_first_of_decision(struct state_view *view, struct approv
     status = state_get_open(view, &walk->run.previous, &previous, err);
     if (status == STATUS_OK && approval_is_shared(&walk->run, &previous))
         return STATUS_NOT_FOUND;
-    return status == STATUS_OK || status == STATUS_NOT_FOUND ? state_get_open(view, &walk->at, &walk->run, err)
-                                                             : status;
+    return or_absent(status);
 }
 
 /* NOT_FOUND: there is no further one. TOO_MANY: the walk has read its limit. Neither sets `err`. */

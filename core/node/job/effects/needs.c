@@ -76,7 +76,7 @@ static enum status check_output(struct checking *c, const char *key, struct erro
         return or_absent(status);
     if (!is_missing)
         status = state_hides_outputs(c->view, &c->round, row.serial, c->trigger->serial, &is_missing, err);
-    if (status || !is_missing || (status = state_get_job(c->view, &job, &row, err))) /* its document is borrowed */
+    if (status || !is_missing)
         return status;
     const struct bytes parent = document_member_text(row.document, "name");
     return error_set_field(err, STATUS_INVALID, "/outputs",

@@ -287,16 +287,13 @@ enum status removals_warn_of_problems(const struct state *state, uint64_t serial
 {
     struct state_view view;
     struct job_spec spec;
-    struct buffer kept;
     enum status status = state_view_begin(state, &view, err);
     if (status)
         return status;
     struct closing c = {.view = &view, .scope = scope, .after = after->spec.rules.sets, .warnings = warnings};
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    status = row_load(&view, KEY(&sched_table, serial), &kept, &spec, err);
+    status = state_get_spec(&view, serial, &spec, err);
     if (!status && !texts_equal(c.before = spec.rules.sets, c.after))
         status = name_closed(&c, serial, err);
-    buffer_deinit(&kept);
     state_view_end(&view);
     return or_absent(status);
 }

@@ -20,8 +20,6 @@ static void add_names(struct survey *s, uint64_t serial)
     if (!lineage_read(&s->above, serial, &spec) || spec.rules.param_names.size == 0)
         return;
     struct buffer *names = scope_has_job(s->above.view, serial, &s->inherited) ? &s->own : &s->foreign;
-    if (!lineage_read(&s->above, serial, &spec)) /* what it had borrowed is gone */
-        return;
     for (const char *name = NULL; (name = texts_next(spec.rules.param_names, name)) != NULL;)
         if (!rules_name_param(s->rules, name) && !value_names_have(texts_of(names), name))
             texts_add(names, name);
@@ -94,8 +92,7 @@ static void add_inherited(struct comparison *c, struct lineage *above, uint64_t 
     if (!lineage_read(above, serial, &spec) || spec.rules.param_names.size == 0)
         return;
     state_get_label(c->view, serial, &stored);
-    const bool is_read = lineage_read(above, serial, &spec); /* what it had borrowed is gone */
-    for (int side = BEFORE; is_read && side < SIDES; side++) {
+    for (int side = BEFORE; side < SIDES; side++) {
         const struct job_label *label = side == AFTER && serial == c->moved ? &c->label : &stored;
         if (!scope_matches(&scopes[side], label->name, label->tags))
             continue;

@@ -276,8 +276,7 @@ static enum status complete_in(const struct message_source *source, struct state
 {
     struct scope scope;
     struct message_reader r = {.source = source, .view = view, .err = err};
-    auto_buffer struct buffer row = {.limit = ENTRY_SIZE_MAX};
-    const enum status found = row_load(view, KEY(&sched_table, source->notifier), &row, &r.notifier, err);
+    const enum status found = state_get_spec(view, source->notifier, &r.notifier, err);
     if (found == STATUS_NOT_FOUND)
         return error_set(err, found, "the notifier was deleted");
     TRY(found);

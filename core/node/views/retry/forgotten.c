@@ -54,12 +54,10 @@ enum status forgotten_times_init(struct forgotten_times *ret, struct timetable *
     if (!is_scheduled)
         return STATUS_OK;
 
-    struct job_spec spec;
-    TRY(state_get_spec(timetable->view, serial, &spec, err));
     int64_t since_ms = timetable->eras[0].from_ms;
-    if (spec.rules.is_autonomous) /* the ledgers of its hosts have its successes */
+    if (timetable->spec.rules.is_autonomous) /* the ledgers of its hosts have its successes */
         since_ms = INT64_MAX;
-    else if (spec.rules.param_names.size > 0)
+    else if (timetable->spec.rules.param_names.size > 0)
         TRY(find_values_since(timetable, &since_ms, err));
     ret->known_since_ms = later(since_ms, recorded_since_ms);
 

@@ -1,7 +1,6 @@
 /* Plans the retry of a round: a resume in which the steps that lack nothing any more count as done. */
 #include <stdio.h>
 
-#include "lib/base/cleanup.h"
 #include "model/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
@@ -83,8 +82,7 @@ static bool look_for_former_host(void *arg, const struct host_run *run)
 static enum status check_former_hosts(struct survey *s, const struct host_work *work)
 {
     struct former_host found = {.r = s->r};
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(s->r->view, KEY(&sched_table, work->serial), &kept, &found.job, s->r->err));
+    TRY(state_get_spec(s->r->view, work->serial, &found.job, s->r->err));
     TRY(state_walk_host_runs(s->r->view, &work->run, 0, look_for_former_host, &found, s->r->err));
     if (found.status != STATUS_NOT_FOUND)
         return found.status;

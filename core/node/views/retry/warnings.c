@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/base/cleanup.h"
 #include "state/hosts/match.h"
 #include "state/problems/problems.h"
 #include "state/rounds/conditions.h"
@@ -98,8 +97,7 @@ static enum status find_free_host(struct state_view *view, const struct job_spec
 enum status warn_of_drained_host(struct warnings *warnings, struct state_view *view, uint64_t serial, struct error *err)
 {
     struct job_spec spec;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
     if (!spec.rules.on_all_hosts)
         return STATUS_OK;
 
@@ -120,8 +118,7 @@ enum status warn_of_drained_host(struct warnings *warnings, struct state_view *v
 enum status warn_of_no_host(struct warnings *warnings, struct state_view *view, uint64_t serial, struct error *err)
 {
     struct job_spec spec;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(view, KEY(&sched_table, serial), &kept, &spec, err));
+    TRY(state_get_spec(view, serial, &spec, err));
     if (!job_runs_on_hosts(&spec.rules) || spec.rules.on_all_hosts)
         return STATUS_OK;
 

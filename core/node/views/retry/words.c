@@ -1,6 +1,5 @@
 #include "node/views/retry/words.h"
 
-#include "lib/base/cleanup.h"
 #include "model/lineage.h"
 #include "model/scope.h"
 #include "node/views/backfill/joins.h"
@@ -13,7 +12,6 @@
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
 #include "state/runs/ended.h"
-#include "state/tables.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -242,11 +240,10 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
     struct problem problem = {.key.kind = PROBLEM_WORK};
     char about[PROBLEM_ABOUT_SIZE];
     struct buffer subject, rest;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
     visible_params_describe((struct param_reader){view, scope, work->serial}, work->params, problem.values,
                             sizeof problem.values);
-    enum status status = row_load(view, KEY(&sched_table, work->serial), &kept, &spec, err);
+    enum status status = state_get_spec(view, work->serial, &spec, err);
     if (status)
         return or_absent(status);
     problem_about(&problem, work->due_ms, true, about);

@@ -202,9 +202,7 @@ enum status check_drained(struct retry_planner *p, const struct host_work *work,
     char name[HOST_NAME_TEXT_SIZE] = "";
     uint32_t counted = 0;
     struct job_spec spec;
-    struct buffer kept;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(p->view, KEY(&sched_table, work->serial), &kept, &spec, p->err);
+    enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
     if (!status)
         status = find_drained(p, work, &spec, awaits_drained, &counted, name);
     if (!status && name[0] != '\0' && counted == hosts->lacking.count + hosts->lost.count)
@@ -218,7 +216,6 @@ enum status check_drained(struct retry_planner *p, const struct host_work *work,
                            "%s does not run on drained hosts, such as %s", spec.name, name);
     if (status == STATUS_CONFLICT)
         plan_suggest(p, "host drain %s --undo", name);
-    buffer_deinit(&kept);
     return status;
 }
 

@@ -2,6 +2,7 @@
 #include "../fixture.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -112,13 +113,72 @@ static void a_write_ends_all_borrowed_rows(void **state)
     state_view_end(&view);
 }
 
+static void a_spec_lives_until_its_variable_gets_another_row(void **state)
+{
+    struct fixture *f = *state;
+    const uint64_t a = create_with_schedule(f, "a", hourly), b = create_with_schedule(f, "b", daily);
+    struct state_view view;
+    OK(state_view_begin(f->state, &view, &failure));
+
+    struct job_spec first, second = {.serial = 0};
+    struct job_row job;
+    OK(state_get_spec(&view, a, &first, &failure));
+    OK(state_get_job(&view, &first.id, &job, &failure));
+    struct rows rows = rows_from(&view, KEY(&sched_table), KEY(&sched_table, b), &failure);
+    OK(rows_first(&rows, &second));
+    assert_int_equal(state_get_spec(&view, b + 1, &first, &failure), STATUS_NOT_FOUND);
+    assert_string_equal(first.schedules[0], hourly);
+    assert_string_equal(second.schedules[0], daily);
+    assert_true(is_readable(job.document.data, "{\"name\""));
+
+    const struct job_spec assigned = first;
+    OK(state_get_spec(&view, b, &first, &failure));
+    assert_false(is_readable(assigned.schedules[0], hourly));
+    assert_string_equal(first.schedules[0], daily);
+
+    state_view_end(&view);
+    assert_false(is_readable(first.schedules[0], daily));
+}
+
+/* A copy starts with the pointer to the next one. */
+static int count_copies(const struct state_view *view)
+{
+    int count = 0;
+    for (const void *copy = view->copies; copy != NULL; copy = *(const void *const *)copy)
+        count++;
+    return count;
+}
+
+static void a_loop_reuses_one_copy(void **state)
+{
+    struct fixture *f = *state;
+    char schedule[1024];
+    (void)snprintf(schedule, sizeof schedule, "%-200s", daily); /* the copy must grow */
+    struct job_spec large = spec_named("large");
+    for (large.schedule_count = 0; large.schedule_count < 4; large.schedule_count++)
+        large.schedules[large.schedule_count] = schedule;
+
+    struct id id;
+    const uint64_t serials[] = {create_with_schedule(f, "small", hourly), create_job(f, &large, &id)};
+    struct state_view view;
+    OK(state_view_begin(f->state, &view, &failure));
+
+    for (int i = 0; i < 2000; i++) {
+        struct job_spec spec;
+        OK(state_get_spec(&view, serials[i % 2], &spec, &failure));
+        assert_string_equal(spec.schedules[spec.schedule_count - 1], i % 2 == 0 ? hourly : schedule);
+    }
+    assert_int_equal(count_copies(&view), 1);
+    state_view_end(&view);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        CASE(a_read_ends_the_borrowed_row),
-        CASE(the_next_row_ends_the_borrowed_row_of_a_scan),
-        CASE(a_write_ends_all_borrowed_rows),
+        CASE(a_read_ends_the_borrowed_row),   CASE(the_next_row_ends_the_borrowed_row_of_a_scan),
+        CASE(a_write_ends_all_borrowed_rows), CASE(a_spec_lives_until_its_variable_gets_another_row),
+        CASE(a_loop_reuses_one_copy),
     };
     return RUN_ON_BACKENDS("lifetimes", tests);
 }
