@@ -132,17 +132,11 @@ must_use enum status apply_put_published_sized(struct apply *a, enum state_chang
 
 /* --- job_rows.c --- */
 
-/* NOT_FOUND: no such row. What a spec or a run borrows is valid until the next load of its kind. */
+/* NOT_FOUND: no such row. A spec or a run is valid as long as its variable, within the entry (state/table.h). */
 must_use enum status load_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
-/* Reads a spec that must exist; what an earlier loaded one borrows stays valid. Borrowed until the next peek. */
-must_use enum status peek_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
-/* NOT_FOUND: no such row. Borrowed until the next get or put; what other specs borrow stays valid. */
-must_use enum status glance_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
 must_use enum status load_marks(struct apply *a, uint64_t serial, struct job_marks *ret);
 must_use enum status load_open(struct apply *a, const struct id *execution, struct open_run *ret);
-/* Reads a run that must exist, without its overrides; what an earlier loaded run borrows stays valid. */
-must_use enum status peek_open(struct apply *a, const struct id *execution, struct open_run *ret);
-/* As load_spec, but CORRUPT if it does not exist. */
+/* The same, but CORRUPT if there is no such row. */
 must_use enum status need_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
 must_use enum status need_marks(struct apply *a, uint64_t serial, struct job_marks *ret);
 must_use enum status need_open(struct apply *a, const struct id *execution, struct open_run *ret);
@@ -170,7 +164,7 @@ must_use enum status list_open_runs(struct apply *a, uint64_t serial, uint32_t *
 /* --- reactions.c --- */
 
 struct job {
-    struct job_row row; /* without its document */
+    struct job_row row;
     struct job_spec spec;
     struct job_marks marks;
 };

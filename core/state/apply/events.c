@@ -35,7 +35,7 @@ enum status add_event(struct apply *a, const struct event_row *event)
     if (host[0] != '\0')
         named.nodes = texts_one(host);
     if (!status)
-        status = is_named ? glance_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
+        status = is_named ? load_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
     if (!status && event->kind != EVENT_APPROVAL && job_name_is_trial(spec.name))
         return STATUS_OK;
     if (!status) {

@@ -9,16 +9,6 @@
 
 enum status load_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
 {
-    return apply_load(a, KEY(&sched_table, serial), &a->state->spec_row, ret);
-}
-
-enum status peek_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
-{
-    return apply_need_loaded(a, KEY(&sched_table, serial), &a->state->peeked_row, ret);
-}
-
-enum status glance_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
-{
     return apply_get(a, KEY(&sched_table, serial), ret);
 }
 
@@ -29,21 +19,12 @@ enum status load_marks(struct apply *a, uint64_t serial, struct job_marks *ret)
 
 enum status load_open(struct apply *a, const struct id *execution, struct open_run *ret)
 {
-    return apply_load(a, KEY(&open_table, execution), &a->state->open_row, ret);
-}
-
-enum status peek_open(struct apply *a, const struct id *execution, struct open_run *ret)
-{
-    enum status status = apply_need(a, KEY(&open_table, execution), ret);
-    ret->overrides = ret->extras.parents = ret->extras.context = ret->extras.reported = ret->extras.link =
-        ret->extras.reported_tail = ret->extras.alerts = ret->extras.host = ret->extras.host_counts = ret->extras.call =
-            ret->extras.attachment.waiting_for = (struct bytes){NULL, 0};
-    return status;
+    return apply_get(a, KEY(&open_table, execution), ret);
 }
 
 enum status need_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
 {
-    return apply_need_loaded(a, KEY(&sched_table, serial), &a->state->spec_row, ret);
+    return apply_need(a, KEY(&sched_table, serial), ret);
 }
 
 enum status need_marks(struct apply *a, uint64_t serial, struct job_marks *ret)
@@ -53,7 +34,7 @@ enum status need_marks(struct apply *a, uint64_t serial, struct job_marks *ret)
 
 enum status need_open(struct apply *a, const struct id *execution, struct open_run *ret)
 {
-    return apply_need_loaded(a, KEY(&open_table, execution), &a->state->open_row, ret);
+    return apply_need(a, KEY(&open_table, execution), ret);
 }
 
 /* --- save --- */
@@ -137,7 +118,7 @@ enum status save_open(struct apply *a, const struct open_run *run)
 {
     const struct row_key *key = KEY(&open_table, &run->execution);
     struct bytes stored;
-    open_run_encode(run, apply_new_row(a)); /* first, because the run may borrow from the store */
+    open_run_encode(run, apply_new_row(a));
     enum status status = row_get_bytes(&a->view, key, &stored, a->err);
     if (or_absent(status))
         return status;

@@ -136,7 +136,7 @@ static enum status open_alert(struct apply *a, const struct id *id, const struct
     enum status status = apply_get(a, KEY(&jobs_table, id), &row);
     if (status)
         return status;
-    status = peek_spec(a, row.serial, &notifier);
+    status = need_spec(a, row.serial, &notifier);
     if (!status && (troubles & notifier.rules.tells) != 0)
         status = is_chosen(a, &notifier, spec, &chosen);
     if (status || !chosen)

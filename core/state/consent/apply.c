@@ -7,15 +7,15 @@
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 
-/* *ret borrows from `kept`. NOT_FOUND: the job is deleted. */
-static enum status load_job(struct apply *a, const struct id *id, struct buffer *kept, struct job_spec *ret)
+/* NOT_FOUND: the job is deleted. */
+static enum status load_job(struct apply *a, const struct id *id, struct job_spec *ret)
 {
     struct job_row row;
     TRY(apply_get(a, KEY(&jobs_table, id), &row));
     char user[JOB_USER_SIZE];
     config_read_user(document_member(row.document, "config"), user);
 
-    TRY(apply_load(a, KEY(&sched_table, row.serial), kept, ret));
+    TRY(load_spec(a, row.serial, ret));
     if (job_is_command_on_nodes(ret)) /* a job of an older level lacks this rule */
         memcpy(ret->rules.user, user, sizeof user);
     return STATUS_OK;
@@ -50,9 +50,8 @@ static enum status list_sandboxed(struct apply *a, const struct job_spec *spec, 
 
 static enum status leave_sandbox(struct apply *a, const struct id *job, const char *node)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(load_job(a, job, &kept, &spec));
+    TRY(load_job(a, job, &spec));
     if (job_must_leave_sandbox(&spec, node))
         return STATUS_OK;
 
@@ -85,9 +84,8 @@ enum status apply_sandbox_allow(struct apply *a)
     if (!reader_done(&a->body))
         return apply_malformed(a);
 
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    const enum status status = load_job(a, &job, &kept, &spec);
+    const enum status status = load_job(a, &job, &spec);
     if (status == STATUS_NOT_FOUND)
         return apply_refuse(a, status);
     TRY(status);

@@ -82,7 +82,7 @@ static enum status open_below(struct apply *a, const struct open_run *run)
     for (uint32_t i = 0; i < count && !status; i++) {
         for (uint64_t child = 0; !status && count < DEADLINE_STEPS_MAX && links++ < 10 * DEADLINE_STEPS_MAX;) {
             status = outlook_next_link(&a->view, &children_table, serials[i], &child, a->err);
-            if (status || has_serial(serials, count, child) || (status = glance_spec(a, child, &spec)))
+            if (status || has_serial(serials, count, child) || (status = load_spec(a, child, &spec)))
                 continue;
             serials[count++] = child;
             status = open_deadline(a, run, child, spec.enabled ? spec.rules.deadline : 0);
@@ -211,7 +211,7 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
 {
     const bool is_told = alarm->at_ms == row.at_ms && alarm->state >= row.state;
     struct job_spec spec;
-    enum status status = glance_spec(a, note->key.serial, &spec);
+    enum status status = load_spec(a, note->key.serial, &spec);
     if (status || spec.rules.deadline == 0 || is_told)
         return or_absent(status);
     const bool is_repeat = a->state->work.notifier_count > 0 && note_telling(&row, alarm);

@@ -19,7 +19,7 @@ static enum status read_set(struct apply *a, const struct deadline_row *row, str
 {
     struct value_set set;
     struct job_spec spec;
-    enum status status = glance_spec(a, (uint64_t)row->set_of, &spec);
+    enum status status = load_spec(a, (uint64_t)row->set_of, &spec);
     ret->key.values = (uint64_t)row->set;
     if (!status && sets_find(spec.rules.sets, ret->key.values, &set))
         status =
@@ -169,7 +169,7 @@ enum status deadline_problem_raise(struct apply *a, const struct deadline_note *
     struct job_problems p;
     struct subject subject;
     struct job_spec spec;
-    enum status status = glance_spec(a, note->key.serial, &spec);
+    enum status status = load_spec(a, note->key.serial, &spec);
     if (status || spec.rules.deadline == 0)
         return or_absent(status);
     status = read_subject(a, &note->key, row, &subject);
@@ -213,7 +213,7 @@ enum status deadline_problems_end(struct apply *a, const struct deadline_note *n
     bool has_problems = false;
     row->is_owed = 0;
     enum status status = job_has_problems(a, note->key.serial, &has_problems);
-    if (status || !has_problems || (status = glance_spec(a, note->key.serial, &spec)))
+    if (status || !has_problems || (status = load_spec(a, note->key.serial, &spec)))
         return or_absent(status);
     const bool is_done = note->done_ms != 0, covers = is_done && spec.rules.every_run_counts == 0;
     status = read_subject(a, &note->key, row, &subject);

@@ -161,16 +161,11 @@ enum status state_count_missing_hosts(struct state_view *view, const struct host
                                       struct error *err)
 {
     struct job_spec spec;
-    struct buffer kept;
     struct rollout_row rollout;
     TRY(row_get_or_zeros(view, KEY(&rollouts_table, &work->run), &rollout, err));
     const int64_t unknown = rollout.counts[RUN_LOST] + rollout.counts[HOST_STATUS_UNKNOWN];
     *ret = (struct missing_hosts){.has_lost_result = unknown > 0};
 
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(view, KEY(&sched_table, work->serial), &kept, &spec, err);
-    if (!status)
-        status = count_hosts(view, work, &spec, ret, err);
-    buffer_deinit(&kept);
-    return status;
+    TRY(state_get_spec(view, work->serial, &spec, err));
+    return count_hosts(view, work, &spec, ret, err);
 }

@@ -98,7 +98,7 @@ enum status notice_next_host(struct apply *a, const struct id *execution, uint32
         return STATUS_OK;
 
     struct open_run run;
-    const enum status status = apply_get(a, KEY(&open_table, execution), &run);
+    const enum status status = load_open(a, execution, &run);
     if (status || run.history_count == 0)
         return or_absent(status);
 
@@ -126,7 +126,7 @@ static enum status weigh_move(struct apply *a, const struct open_run *run, const
         node_pairs_next(run->extras.absent_nodes, &absent) && strcmp(absent.text, ABSENT_DRAINED) == 0;
 
     struct job_spec spec;
-    TRY(glance_spec(a, run->serial, &spec));
+    TRY(load_spec(a, run->serial, &spec));
     if (failover_wait_ms(&spec, run, home) > 0)
         *ret = MOVE_AFTER_WAIT;
     else

@@ -28,7 +28,7 @@ static enum status tell(struct apply *a, uint64_t job, uint64_t notifier, const 
 enum status early_warning_find_newest(struct apply *a, uint64_t job, struct early_warning *ret)
 {
     struct job_spec spec;
-    TRY(glance_spec(a, job, &spec));
+    TRY(load_spec(a, job, &spec));
 
     struct early_warning warning;
     struct rows rows = apply_rows(a, KEY(&early_warnings_table, job));

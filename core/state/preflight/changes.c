@@ -242,8 +242,7 @@ static enum status compare(struct comparison *c, const struct id *failed, const 
     if (!run_status_is_failure(c->failure.status) || marks.success_ms == 0)
         return STATUS_OK;
 
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(c->view, KEY(&sched_table, c->failure.serial), &kept, &c->spec, c->err));
+    TRY(state_get_spec(c->view, c->failure.serial, &c->spec, c->err));
     enum status status = find_success(c, *failed);
     if (status == STATUS_NOT_FOUND && id_compare(first, failed) != 0)
         status = find_success(c, *first);

@@ -64,7 +64,7 @@ static enum status forget_event(struct apply *a, const struct row_key *key)
         return status;
     if (event.kind == EVENT_LAST) { /* nothing else deletes the job of a trial */
         struct job_spec spec = {.serial = 0};
-        TRY(or_absent(glance_spec(a, (uint64_t)event.serial, &spec)));
+        TRY(or_absent(load_spec(a, (uint64_t)event.serial, &spec)));
         if (job_name_is_trial(spec.name))
             return STATUS_OK;
     }

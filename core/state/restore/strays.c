@@ -328,8 +328,7 @@ static enum status read_values_key(struct apply *a, const struct id *id, const s
     struct open_run open;
     struct execution_row ended; /* the texts of `run` were valid only until the next read */
     const bool is_open = !run_status_terminal(run->status);
-    const enum status status =
-        is_open ? apply_need(a, KEY(&open_table, id), &open) : history_read_run(&a->view, id, &ended, a->err);
+    const enum status status = is_open ? need_open(a, id, &open) : history_read_run(&a->view, id, &ended, a->err);
     *ret = status ? 0 : values_key(is_open ? open.extras.params : ended.params);
     return status;
 }

@@ -94,7 +94,7 @@ static enum status pass_open_runs(struct apply *a, struct id *next, struct id *a
 
     for (uint32_t i = 0; i < HISTORY_SEARCH_MAX; i++) {
         struct open_run open;
-        const enum status status = apply_get(a, KEY(&open_table, at), &open);
+        const enum status status = load_open(a, at, &open);
         if (status)
             return or_absent(status);
         a->result->sweep_examined++;

@@ -55,7 +55,7 @@ static enum status note_due_time(struct apply *a, const struct id *id, const str
         return STATUS_OK;
 
     struct job_spec spec;
-    const enum status status = apply_get(a, KEY(&sched_table, run->serial), &spec);
+    const enum status status = load_spec(a, run->serial, &spec);
     if (status)
         return or_absent(status);
 

@@ -79,8 +79,7 @@ static enum status look_at_job(struct splitting *s, uint64_t serial)
     size_t index = 0;
     enum status status = state_get_spec(s->view, serial, &spec, s->err);
     if (status || spec.rules.param_names.size == 0 ||
-        (status = state_is_inherited(s->view, &s->scope, serial, &is_own, s->err)) ||
-        (status = state_get_spec(s->view, serial, &spec, s->err))) /* what it had borrowed is gone */
+        (status = state_is_inherited(s->view, &s->scope, serial, &is_own, s->err)))
         return or_absent(status);
     for (struct value value = {.name = NULL}; values_next(buffer_bytes(&s->values), &value); index++)
         if (s->origins.data[index] != ORIGIN_OWN && value_names_have(spec.rules.param_names, value.name))

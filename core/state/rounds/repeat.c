@@ -68,20 +68,14 @@ enum status state_job_has_changed(struct state_view *view, uint64_t serial, uint
                                   struct error *err)
 {
     struct job_spec spec;
-    struct job_row job;
-    struct job_row stored;
-    struct buffer old;
+    struct job_row job, stored;
     enum status status = state_get_spec(view, serial, &spec, err);
     *ret = !status && version != spec.version;
     if (!*ret || (status = state_get_version(view, serial, version, &stored, err)))
         return or_absent(status);
-    buffer_init(&old, ENTRY_SIZE_MAX);
-    buffer_append(&old, stored.document.data, stored.document.size);
-    status = state_get_job(view, &spec.id, &job, err);
-    if (!status && !old.failed)
-        *ret = !texts_equal(document_behind_name(buffer_bytes(&old)), document_behind_name(job.document));
-    buffer_deinit(&old);
-    return status;
+    TRY(state_get_job(view, &spec.id, &job, err));
+    *ret = !texts_equal(document_behind_name(stored.document), document_behind_name(job.document));
+    return STATUS_OK;
 }
 
 /* --- later successes --- */

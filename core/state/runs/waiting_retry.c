@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/base/cleanup.h"
 #include "state/hosts/keys_internal.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -57,9 +56,8 @@ static enum status is_in_place(struct state_view *view, const struct open_run *r
 static enum status judge_version(struct state_view *view, const struct open_run *run, enum waiting_retry *ret,
                                  struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
-    TRY(row_load(view, KEY(&sched_table, run->serial), &kept, &spec, err));
+    TRY(state_get_spec(view, run->serial, &spec, err));
     if (run->job_version == spec.version)
         return STATUS_OK;
 

@@ -40,11 +40,10 @@ static enum status edit_list(struct apply *a, struct bytes *locks, const char *n
 
 static enum status set_lock(struct apply *a, uint64_t serial, struct shared_lock lock, bool has_it)
 {
-    auto_buffer struct buffer row = {.limit = ENTRY_SIZE_MAX};
     auto_buffer struct buffer locks = {.limit = ENTRY_SIZE_MAX};
     struct job_spec spec;
     struct job_marks marks;
-    TRY(apply_load(a, KEY(&sched_table, serial), &row, &spec));
+    TRY(load_spec(a, serial, &spec));
     TRY(need_marks(a, serial, &marks));
     if (spec.rules.is_autonomous)
         return STATUS_OK;
@@ -82,7 +81,7 @@ static enum status share_lock(struct apply *a, uint64_t saved, uint64_t trial)
     TRY(apply_insert_key(a, KEY(&trials_table, saved, trial)));
 
     struct job_spec spec;
-    TRY(glance_spec(a, saved, &spec));
+    TRY(load_spec(a, saved, &spec));
     if (spec.rules.is_autonomous)
         return STATUS_OK;
 

@@ -138,7 +138,7 @@ static enum status end_call(struct apply *a, const struct open_run *run, struct 
 {
     struct call_queue q;
     struct job_spec spec;
-    enum status status = marks->deleted ? STATUS_NOT_FOUND : peek_spec(a, run->serial, &spec);
+    enum status status = marks->deleted ? STATUS_NOT_FOUND : need_spec(a, run->serial, &spec);
     if (status)
         return or_absent(status);
     *ret_waits_again = fate_of(&spec, run, end) == FATE_WAITS;
@@ -186,7 +186,7 @@ enum status call_take_late_success(struct apply *a, const struct open_run *run, 
     struct job_spec spec;
     struct job_marks marks;
     enum status status = load_marks(a, run->serial, &marks);
-    if (status || marks.deleted || (status = peek_spec(a, run->serial, &spec)))
+    if (status || marks.deleted || (status = need_spec(a, run->serial, &spec)))
         return or_absent(status);
     status = queue_open(a, &spec, &q);
     status = queue_close(&q, status ? status : remove_done(&q, run, &marks, ret_has_ended));

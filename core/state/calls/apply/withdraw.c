@@ -22,7 +22,7 @@ static enum status withdraw_run(struct call_queue *q, const struct row_key *at, 
                                 enum withdrawal which, struct withdrawn *ret)
 {
     struct open_run run;
-    const enum status status = apply_need(q->a, KEY(&open_table, execution), &run);
+    const enum status status = need_open(q->a, execution, &run);
     if (status)
         return status;
     const bool goes_on = is_under_way(&run);

@@ -13,7 +13,7 @@ struct job_of_copies {
     struct job_copies all, stored;
     struct copy_census census, stored_census;
     bool exists;
-    struct job_spec spec; /* zeros unless it exists; borrows from state->copied_row */
+    struct job_spec spec; /* zeros unless it exists */
     int64_t created_ms, updated_ms;
     int64_t changes;        /* rows of copies that were written */
     bool has_restored_line; /* a host has just confirmed a release */

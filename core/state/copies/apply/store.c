@@ -14,7 +14,7 @@ static enum status load_job(struct job_of_copies *j)
     j->created_ms = job.created_ms;
     j->updated_ms = job.updated_ms;
     j->all.serial = (int64_t)job.serial;
-    return apply_need_loaded(a, KEY(&sched_table, job.serial), &a->state->copied_row, &j->spec);
+    return need_spec(a, job.serial, &j->spec);
 }
 
 enum status copies_open(struct apply *a, const struct id *job, struct job_of_copies *ret)

@@ -71,8 +71,8 @@ enum status alerts_keep_name(struct apply *a, const struct job *job)
 enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial, struct threshold *ret)
 {
     struct job_spec sender, job = {.serial = 0};
-    TRY(glance_spec(a, notifier, &sender));
-    TRY(or_absent(glance_spec(a, serial, &job)));
+    TRY(load_spec(a, notifier, &sender));
+    TRY(or_absent(load_spec(a, serial, &job)));
     *ret = threshold_of(&sender.rules, &job.rules);
     return STATUS_OK;
 }
@@ -82,7 +82,7 @@ static enum status note_dropped(struct apply *a, uint64_t notifier, const struct
                                 struct alert_row *alert)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(a, notifier, &spec);
+    const enum status status = load_spec(a, notifier, &spec);
     if (status)
         return or_absent(status);
 
@@ -327,7 +327,7 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     bool can_close = !status && health.troubles == 0;
     if (!status && health.summary.problems > 0) {
         struct job_spec notifier;
-        status = glance_spec(a, owed->notifier, &notifier);
+        status = load_spec(a, owed->notifier, &notifier);
         if (or_absent(status))
             return status;
         can_close = !status && (health.troubles & notifier_events_for(&notifier.rules, owed->serial)) == 0;

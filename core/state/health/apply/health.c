@@ -88,7 +88,7 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         return STATUS_OK;
     if (ended != RUN_SUCCESS && has_rule(a, RULE_PREFLIGHT)) {
         struct job_spec spec = {.serial = 0};
-        TRY(or_absent(glance_spec(a, serial, &spec)));
+        TRY(or_absent(load_spec(a, serial, &spec)));
         if (job_name_is_trial(spec.name))
             return STATUS_OK;
     }

@@ -260,16 +260,12 @@ static enum status write_inputs(struct apply *a, struct json_writer *w, const st
     struct open_run run;
     if (event->kind != EVENT_APPROVAL || event->executions.size != ID_SIZE)
         return STATUS_OK;
-    const struct row_key *key = KEY(&open_table, event->executions);
-    struct buffer row;
-    buffer_init(&row, ENTRY_SIZE_MAX);
     buffer_clear(text);
-    enum status status = row_load(&a->view, key, &row, &run, a->err);
+    enum status status = apply_get(a, KEY(&open_table, event->executions), &run);
     if (!status && !(status = describe_config(a, &run, text)))
         status = describe_inputs(a, filter, run.extras, text);
     if (!status && inputs_revision(run.extras.approval.inputs, NULL) != 0)
         json_member_int(w, "revision", inputs_revision(run.extras.approval.inputs, NULL));
-    buffer_deinit(&row);
     if (status)
         return or_absent(status);
     if (text->failed)

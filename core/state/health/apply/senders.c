@@ -40,7 +40,7 @@ static void keep_others(char nodes[NODE_LIST_SIZE], const struct permitted_nodes
 static enum status note_node(struct apply *a, const struct open_run *run, struct senders_row *row)
 {
     struct job_spec spec;
-    TRY(glance_spec(a, run->serial, &spec));
+    TRY(load_spec(a, run->serial, &spec));
 
     const enum run_status outcome = run->history[run->history_count - 1].outcome;
     char *nodes = outcome == RUN_SUCCESS ? row->working : row->failing;

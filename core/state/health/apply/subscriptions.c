@@ -29,7 +29,7 @@ enum status subscription_follow(struct apply *a, const struct job_spec *spec)
 static enum status find_job(struct apply *a, uint64_t notifier, uint64_t serial)
 {
     struct job_spec spec;
-    TRY(glance_spec(a, notifier, &spec));
+    TRY(load_spec(a, notifier, &spec));
 
     auto_buffer struct buffer tags = {.limit = ENTRY_SIZE_MAX};
     buffer_append(&tags, spec.rules.tells_of.data, spec.rules.tells_of.size);

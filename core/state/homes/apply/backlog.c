@@ -49,7 +49,7 @@ static enum status read_backlog(struct apply *a, uint64_t job, const struct open
     TRY(list_open_runs(a, job, &ret->listed));
     for (uint32_t i = 0; i < ret->listed; i++) {
         struct open_run other;
-        TRY(peek_open(a, &a->state->open_runs[i].execution, &other));
+        TRY(need_open(a, &a->state->open_runs[i].execution, &other));
         ret->awaits_node |= other.extras.wait.node.size > 0 && shares_lane(run, &other);
         ret->older += may_supersede(run, &other);
     }

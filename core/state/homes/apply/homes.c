@@ -38,7 +38,7 @@ enum status job_selects_node(struct apply *a, uint64_t job, const struct node_ro
     TRY(teams_load(&teams, &a->view, a->err));
 
     struct job_spec spec;
-    TRY(glance_spec(a, job, &spec));
+    TRY(load_spec(a, job, &spec));
     *ret = node_is_selected(node, &spec, NULL);
     if (!*ret || teams.count == 0)
         return STATUS_OK;
@@ -47,7 +47,6 @@ enum status job_selects_node(struct apply *a, uint64_t job, const struct node_ro
     TRY(apply_need(a, KEY(&jobs_table, &spec.id), &row));
     auto_json cJSON *document = NULL;
     TRY(document_parse_members(row.document, (const char *const[]){"tags", NULL}, &document, a->err));
-    spec.node_tag_count = 0; /* the read has ended what the spec borrowed */
     *ret = node_is_selected(node, &spec, teams_find(&teams, spec.name, json_get(document, "tags")));
     return STATUS_OK;
 }
@@ -151,7 +150,7 @@ enum status home_note_assignment(struct apply *a, struct open_run *run, const ch
         return STATUS_OK;
 
     struct job_spec spec;
-    const enum status status = glance_spec(a, run->serial, &spec);
+    const enum status status = load_spec(a, run->serial, &spec);
     if (status)
         return or_absent(status);
     if (!job_keeps_home(&spec) || spec.rules.tells != 0)
@@ -206,7 +205,7 @@ static enum status follow_success(struct apply *a, const struct open_run *run)
         return STATUS_OK;
 
     struct job_spec spec;
-    TRY(glance_spec(a, run->serial, &spec));
+    TRY(load_spec(a, run->serial, &spec));
     if (!job_keeps_home(&spec))
         return STATUS_OK;
 
@@ -272,7 +271,7 @@ static enum status settle_jobs(struct apply *a, const char *node)
     struct rows rows = apply_rows(a, KEY(&sched_table));
     struct job_spec spec;
     enum status status = STATUS_OK;
-    while (!status && rows_next(&rows, &spec))
+    while (!status && rows_next_borrowed(&rows, &spec))
         if (job_keeps_home(&spec))
             status = settle_job(a, key_number(&rows.key, 0), node);
     return rows_end(&rows, status);

@@ -84,7 +84,7 @@ static enum status was_given_time(struct apply *a, const struct open_run *run, c
         return STATUS_OK;
 
     struct job_spec spec;
-    TRY(glance_spec(a, run->serial, &spec));
+    TRY(load_spec(a, run->serial, &spec));
     *ret = node->drained_ms != 0 || failover_wait_ms(&spec, NULL, node) > 0;
     *ret &= job_waits_for_machine(&spec);
     return STATUS_OK;

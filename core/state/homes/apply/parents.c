@@ -74,7 +74,7 @@ enum status find_success_node(struct apply *a, uint64_t job, int64_t due_ms, cha
 static enum status find_files(struct apply *a, uint64_t job, struct files *ret)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(a, job, &spec);
+    const enum status status = load_spec(a, job, &spec);
     *ret = (struct files){.place = FILES_NOWHERE};
     if (status)
         return or_absent(status);

@@ -96,7 +96,7 @@ static enum status parent_is_frequent(struct apply *a, struct ancestry *search, 
         return STATUS_OK;
 
     struct job_spec spec;
-    TRY(glance_spec(a, parent, &spec));
+    TRY(load_spec(a, parent, &spec));
     return starts_frequently(a, search, &spec, ret);
 }
 

@@ -29,7 +29,7 @@ enum status host_run_follow_journal(struct rollout *r, struct host_run *run, con
     bool waits = may_await_journal(r, run, host);
     if (waits) { /* an edit may have moved the job */
         struct job_spec spec;
-        const enum status status = glance_spec(r->a, (uint64_t)r->row.serial, &spec);
+        const enum status status = load_spec(r->a, (uint64_t)r->row.serial, &spec);
         TRY(or_absent(status));
         waits = status == STATUS_OK && host_matches(host, &spec);
     }

@@ -168,7 +168,7 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
 static enum status is_of_backfill(const struct rollout *r, bool *ret)
 {
     struct open_run run;
-    TRY(apply_get(r->a, KEY(&open_table, &r->id), &run));
+    TRY(load_open(r->a, &r->id, &run));
     return run_is_of_backfill(&r->a->view, &run, ret, r->a->err);
 }
 
@@ -204,7 +204,7 @@ static enum status find_if_drain_loses_work(const struct rollout *r, const struc
     struct job_spec spec = {.schedule_count = 0};
     TRY(find_source(r->a, (uint64_t)r->row.serial, &source));
     if (source != 0)
-        TRY(glance_spec(r->a, source, &spec));
+        TRY(load_spec(r->a, source, &spec));
     *ret = is_one_off(r, &spec);
     return STATUS_OK;
 }
@@ -259,7 +259,7 @@ static bool is_stopped(const struct rollout *r, const struct host_run *run)
 static enum status leave_if_former(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(r->a, (uint64_t)r->row.serial, &spec);
+    const enum status status = load_spec(r->a, (uint64_t)r->row.serial, &spec);
     if (status || host_matches(host, &spec))
         return or_absent(status);
     (void)snprintf(run->error, sizeof run->error, "an edit has removed the host from the job");

@@ -50,7 +50,7 @@ static enum status load_or_begin(struct apply *a, uint64_t job, const struct row
     enum status status = apply_get(a, key, ret);
     if (status != STATUS_NOT_FOUND)
         return status;
-    status = glance_spec(a, job, &spec);
+    status = load_spec(a, job, &spec);
     return status || job_tracks_hosts(&spec.rules) ? status : STATUS_NOT_FOUND;
 }
 
@@ -475,7 +475,7 @@ enum status owing_host_judge(struct apply *a, const struct problem_key *problem,
 static enum status note_dismissal(struct apply *a, uint64_t job, int64_t until_ms)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(a, job, &spec);
+    const enum status status = load_spec(a, job, &spec);
     return status || !spec.rules.is_autonomous ? or_absent(status) : backlog_note_dismissal(a, job, until_ms);
 }
 
@@ -511,25 +511,21 @@ enum status owing_hosts_rewind(struct apply *a, uint64_t job, uint64_t values, i
     return rows_end(&rows, status);
 }
 
-/* Its own buffer, because the callers hold a spec. */
 enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret)
 {
     struct row_key prefix = hosts_of(job, values);
     struct rows rows = apply_rows(a, host != 0 ? key_add(&prefix, host) : &prefix);
     struct host_health health;
-    struct job_spec spec;
-    struct buffer kept;
+    struct job_spec spec = {.serial = 0};
     enum status status = STATUS_OK;
-    buffer_init(&kept, a->state->spec_row.limit);
     while (!status && rows_next(&rows, &health)) {
-        if (!is_owing(&health) || (kept.size == 0 && (status = apply_load(a, KEY(&sched_table, job), &kept, &spec))))
+        if (!is_owing(&health) || (spec.serial == 0 && (status = load_spec(a, job, &spec))))
             continue;
         status = job_tracks_hosts(&spec.rules) ? job_find_host(a, &spec, host_in(&rows.key)) : STATUS_NOT_FOUND;
         *ret |= status == STATUS_NOT_FOUND;
         if (status == STATUS_NOT_FOUND)
             status = apply_delete(a, &rows.key);
     }
-    buffer_deinit(&kept);
     return rows_end(&rows, status);
 }
 
@@ -544,7 +540,7 @@ enum status owing_hosts_tidy(struct apply *a, uint64_t job)
     status = apply_first_key(a, KEY(&open_by_job_table, job), &first);
     if (!status) {
         const struct id execution = key_id(&first, 1);
-        status = peek_open(a, &execution, &oldest);
+        status = need_open(a, &execution, &oldest);
     }
     if (or_absent(status))
         return status;

@@ -24,7 +24,7 @@ struct rollout {
     struct id id;
     struct rollout_row row, stored;
     struct fleet_job job, stored_job;
-    struct job_spec plan; /* borrows from state->plan_row */
+    struct job_spec plan;
     int64_t budget;
     bool is_reported;        /* a report has changed a host run */
     struct bytes outputs;    /* of the attempt that this entry reports; borrowed from it */

@@ -115,7 +115,7 @@ static bool overlaps(const struct rollout *r, const struct rollout_row *holder, 
 static enum status forget_turn(struct apply *a, const struct id *execution, struct rollout_row *row)
 {
     struct open_run run;
-    const enum status status = apply_get(a, KEY(&open_table, execution), &run);
+    const enum status status = load_open(a, execution, &run);
     if (!status && run.trigger != TRIGGER_BACKFILL && !run_delays_due_times(&run))
         row->keeps_turn = false;
     return or_absent(status);
@@ -163,8 +163,7 @@ enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
     if (status || !c.has_newer_waiting)
         return status;
     r->budget -= 4;
-    if ((status = apply_get(r->a, KEY(&open_table, &r->id), &older)) ||
-        (status = apply_get(r->a, KEY(&open_table, &c.newest_waiting), &newer)))
+    if ((status = load_open(r->a, &r->id, &older)) || (status = load_open(r->a, &c.newest_waiting, &newer)))
         return or_absent(status);
     return newer.cancel == REASON_NONE ? step_supersede(r->a, &older, &newer, ret) : STATUS_OK;
 }

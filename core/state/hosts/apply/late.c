@@ -123,11 +123,8 @@ static enum status end_repeat(struct apply *a, const struct open_run *run, uint3
 enum status late_success_end_repeat(struct apply *a, const struct id *execution, uint32_t host, struct bytes outputs)
 {
     struct open_run late, repeat;
-    struct buffer kept;
-    buffer_init(&kept, a->state->open_row.limit);
-    enum status status = apply_load(a, KEY(&rollout_runs_table, execution), &kept, &late);
+    enum status status = apply_get(a, KEY(&rollout_runs_table, execution), &late);
     if (!status)
         status = find_repeat(a, &late, &repeat);
-    buffer_deinit(&kept);
     return or_absent(status ? status : end_repeat(a, &repeat, host, outputs));
 }

@@ -43,7 +43,7 @@ enum status rollout_reopen(struct apply *a, const struct id *execution, const st
     enum status status = rollout_open(a, execution, &r);
     if (status || r.row.packing != PACKING_NONE || r.row.has_copies)
         return status ? status : STATUS_NOT_FOUND;
-    if ((status = apply_load(a, KEY(&rollout_runs_table, execution), &a->state->open_row, &run)) ||
+    if ((status = apply_get(a, KEY(&rollout_runs_table, execution), &run)) ||
         (status = run_reopen(a, &run, marks, &before)))
         return status;
     if (r.plan.serial == 0) {
@@ -65,14 +65,14 @@ enum status rollout_reopen_line(struct rollout *r)
     struct open_run run;
     enum run_status before;
     TRY(need_marks(a, serial, &marks));
-    TRY(apply_load(a, KEY(&rollout_runs_table, &r->id), &a->state->open_row, &run));
+    TRY(apply_get(a, KEY(&rollout_runs_table, &r->id), &run));
     TRY(run_reopen(a, &run, &marks, &before));
     TRY(save_marks(a, serial, &marks));
 
     if (r->plan.serial == 0) {
         struct job_spec spec;
         const struct id execution = r->id;
-        TRY(peek_spec(a, serial, &spec));
+        TRY(need_spec(a, serial, &spec));
         TRY(apply_put(a, KEY(&rollout_plans_table, &execution), &spec));
         TRY(rollout_flush(r));
         TRY(rollout_open(a, &execution, r));

@@ -489,7 +489,7 @@ static enum status correct_run(struct rollout *r)
     struct open_run run;
     struct ending e;
     bool has_failed = false;
-    enum status status = apply_load(a, key, &a->state->open_row, &run);
+    enum status status = apply_get(a, key, &run);
     if (!status)
         status = find_end(r, &run, &e);
     if (!status)
@@ -593,8 +593,11 @@ static enum status update_run(struct rollout *r, struct open_run *run)
     if (status)
         return status;
     open_run_encode(run, apply_new_row(r->a));
-    struct bytes stored = buffer_bytes(&r->a->state->open_row);
-    stored.size -= run->extras.shared.number != 0 ? run->extras.params.size : 0; /* the read has appended them */
+    if (r->a->state->row.failed)
+        return apply_buffer_failed(r->a, &r->a->state->row, "a row of open");
+
+    struct bytes stored;
+    TRY(row_get_bytes(&r->a->view, KEY(&open_table, &run->execution), &stored, r->a->err));
     return texts_equal(buffer_bytes(&r->a->state->row), stored) ? STATUS_OK : save_open(r->a, run);
 }
 

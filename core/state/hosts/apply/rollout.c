@@ -230,7 +230,7 @@ enum status rollout_open(struct apply *a, const struct id *execution, struct rol
         return status;
     r->stored = r->row;
     r->stored_job = r->job;
-    status = apply_load(a, KEY(&rollout_plans_table, execution), &a->state->plan_row, &r->plan);
+    status = apply_get(a, KEY(&rollout_plans_table, execution), &r->plan);
     if (status)
         return or_absent(status); /* a rollout that can start nothing more has no plan */
     r->plan.serial = (uint64_t)r->row.serial;

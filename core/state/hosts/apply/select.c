@@ -416,13 +416,10 @@ static enum status select_hosts(struct rollout *r)
 static enum status select_chosen_hosts(struct rollout *r)
 {
     struct open_run run;
-    struct buffer kept;
-    buffer_init(&kept, r->a->state->open_row.limit);
-    enum status status = apply_load(r->a, KEY(&open_table, &r->id), &kept, &run);
+    enum status status = load_open(r->a, &r->id, &run);
     r->only_hosts = status ? NO_BYTES : run.extras.only_hosts;
     status = or_absent(status) ? status : select_hosts(r);
     r->only_hosts = NO_BYTES;
-    buffer_deinit(&kept);
     return status;
 }
 

@@ -109,7 +109,7 @@ enum status due_time_follow_absence(struct apply *a, const struct job_spec *spec
     enum status status = list_open_runs(a, spec->serial, &count);
     for (uint32_t i = 0; i < count && !status; i++) {
         struct open_run other;
-        status = peek_open(a, &a->state->open_runs[i].execution, &other);
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
         if (status || (rollout_has_begun(&other) && !waits_for_host(a, &other)))
             return status;
         waits |= waits_for_host(a, &other);

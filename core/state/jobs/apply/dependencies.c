@@ -296,7 +296,7 @@ static enum status look_at_dependent(struct apply *a, const struct event_row *en
     struct job_tally tally;
     struct link_row link;
     const struct row_key *key = KEY(&parents_table, serial, (uint64_t)ended->serial);
-    enum status status = peek_spec(a, serial, &spec);
+    enum status status = need_spec(a, serial, &spec);
     if (!status)
         status = apply_get(a, key, &link);
     if (status || !spec.enabled || !link_follows((enum link_on)link.on, ended->status == RUN_SUCCESS))

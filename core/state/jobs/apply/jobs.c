@@ -35,7 +35,6 @@ static enum status load_job(struct apply *a, const struct id *id, struct job *re
     enum status status = get_job_row(a, id, &ret->row);
     if (status)
         return status;
-    ret->row.document = (struct bytes){NULL, 0}; /* the next read invalidates it */
     status = need_spec(a, ret->row.serial, &ret->spec);
     return status ? status : need_marks(a, ret->row.serial, &ret->marks);
 }
@@ -480,31 +479,16 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
 
-/* The new spec then borrows from `kept`, because the edit loads specs again. */
-static enum status follow_consent(struct apply *a, struct job_put *put, uint64_t serial, struct buffer *kept)
-{
-    if (!has_rule(a, RULE_CONSENT))
-        return STATUS_OK;
-
-    struct job_spec before;
-    TRY(apply_load(a, KEY(&sched_table, serial), kept, &before));
-    return consent_follow_edit(&a->view, &before, put->document, &put->spec, a->err);
-}
-
 /* A put that only enables or disables the job is no drift. */
 static enum status edit_and_follow_source(struct apply *a, struct job_put *put, struct decision_reader *due,
                                           struct job *job)
 {
-    struct job_row before;
-    enum status status = apply_need(a, KEY(&jobs_table, &put->id), &before);
-    if (status)
-        return status;
-    bool is_edit = brings_depends(a) || !texts_equal(before.document, put->document);
+    bool is_edit = brings_depends(a) || !texts_equal(job->row.document, put->document);
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(follow_consent(a, put, job->row.serial, &kept));
+    if (has_rule(a, RULE_CONSENT))
+        TRY(consent_follow_edit(&a->view, &job->spec, put->document, &put->spec, a->err));
     const struct job_home first = home_take_first(a, &put->spec);
-    status = edit_job(a, put, due, job);
+    enum status status = edit_job(a, put, due, job);
     if (!status)
         status = home_settle_first(a, job->row.serial, &first);
     if (!status)
@@ -569,29 +553,24 @@ static bool write_with_zone(struct bytes document, const char *before, const cha
 
 enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone)
 {
-    const struct apply_result result = *a->result;
-    struct buffer document, spec;
-    struct job_row row;
     struct job job;
     enum status status = load_job(a, id, &job);
-    if (status || (status = get_job_row(a, id, &row)))
+    if (status)
         return or_absent(status);
-    struct job_put put = {.id = *id, .resets_mark = true};
-    buffer_init(&document, JOB_DOCUMENT_MAX + ZONE_TEXT_SIZE);
-    buffer_init(&spec, ENTRY_SIZE_MAX);
-    const bool has_zone = write_with_zone(row.document, job.spec.timezone, zone, &document);
-    job_spec_encode(&job.spec, &spec); /* the edit loads specs again */
-    if (document.failed || spec.failed)
-        status = apply_buffer_failed(a, document.failed ? &document : &spec, "a job");
-    if (!status)
-        status = job_spec_decode(row.serial, buffer_bytes(&spec), &put.spec, a->err);
+
+    auto_buffer struct buffer document = {.limit = JOB_DOCUMENT_MAX + ZONE_TEXT_SIZE};
+    const bool has_zone = write_with_zone(job.row.document, job.spec.timezone, zone, &document);
+    if (document.failed)
+        return apply_buffer_failed(a, &document, "a job");
+    if (!has_zone || document.size > JOB_DOCUMENT_MAX)
+        return STATUS_OK;
+
+    struct job_put put = {.id = *id, .spec = job.spec, .document = buffer_bytes(&document), .resets_mark = true};
     (void)snprintf(put.spec.timezone, sizeof put.spec.timezone, "%s", zone);
-    put.document = buffer_bytes(&document);
-    if (!status && has_zone && document.size <= JOB_DOCUMENT_MAX)
-        status = edit_job(a, &put, NULL, &job);
+
+    const struct apply_result result = *a->result;
+    status = edit_job(a, &put, NULL, &job);
     *a->result = result;
-    buffer_deinit(&document);
-    buffer_deinit(&spec);
     return status;
 }
 
@@ -767,7 +746,7 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     if (!status)
         status = need_spec(a, job->row.serial, &spec);
     if (!status) {
-        job->spec.rules = spec.rules; /* they borrowed from the buffer that need_spec has filled again */
+        job->spec.rules = spec.rules; /* the last due times may have changed the job */
         job->spec.enabled = spec.enabled;
         spec.enabled = command->enabled;
         status = settle_edit(a, &job->spec, &spec, &job->marks);
@@ -782,7 +761,6 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     if (!status)
         status = copies_follow_edit(a, &spec, &spec, &job->marks, command->enabled);
     if (!status)
-        /* Read last: the document is borrowed until put_job_row has copied it. */
         status = get_job_row(a, &command->id, &row);
     if (status)
         return status;

@@ -11,8 +11,7 @@ must_use enum status job_delete_name(struct apply *a, const struct job *job);
 must_use enum status job_delete_rows(struct apply *a, const struct job *job);
 /* As a JOB_PUT that changes only the time zone. */
 must_use enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone);
-/* As JOB_PUT without its checks, and as JOB_ENABLE. They leave the result of the entry as it is. `put` must
- * borrow from no buffer of the state. */
+/* As JOB_PUT without its checks, and as JOB_ENABLE. They leave the result of the entry as it is. */
 must_use enum status put_watched_job(struct apply *a, struct job_put *put);
 must_use enum status switch_watched_job(struct apply *a, const struct id *id, bool enabled);
 /* As JOB_DELETE. A job on which others depend stays. */

@@ -47,7 +47,7 @@ enum status note_last_run(struct apply *a, uint64_t serial, const struct job_mar
     struct job_row job;
     if (!has_rule(a, RULE_ROUNDS) || marks->active > 0 || marks->last_status != RUN_SUCCESS)
         return STATUS_OK;
-    enum status status = peek_spec(a, serial, &spec);
+    enum status status = need_spec(a, serial, &spec);
     if (status || spec.enabled || spec.rules.deletes_after_last != AFTER_LAST_DELETE_ON_SUCCESS)
         return status;
     status = apply_need(a, KEY(&jobs_table, &spec.id), &job);

@@ -166,7 +166,7 @@ enum status count_result(struct apply *a, uint64_t serial, struct job_marks *mar
         return STATUS_OK;
     struct job_spec spec;
     struct job_tally tally;
-    enum status status = peek_spec(a, serial, &spec);
+    enum status status = need_spec(a, serial, &spec);
     bool counts = !status && (spec.rules.disable_on_failure > 0 || spec.rules.max_silence_ms > 0);
     if (status || !counts || (ended != RUN_SUCCESS && !run_status_is_failure(ended)))
         return status;

@@ -131,7 +131,7 @@ static enum status quarantine(struct apply *a, const struct strike *strike, cons
                               struct job_spec *spec, struct job_marks *marks)
 {
     struct buffer why;
-    const uint64_t serial = spec->serial; /* the end of a run may load another spec */
+    const uint64_t serial = spec->serial;
     buffer_init(&why, RUN_ERROR_MAX);
     strike_row_describe(strikes, &why);
     marks->flags |= MARKS_IS_QUARANTINED;
@@ -197,22 +197,6 @@ static enum status add_strike(struct apply *a, const struct strike *strike, stru
 
 /* --- nodes that did not come back to tell --- */
 
-/* A quarantine loads the other runs of the job. From level 3 on they get a buffer of their own, because the run of the
- * caller borrows from the usual one. */
-static enum status add_strike_beside_run(struct apply *a, const struct strike *strike, struct job_spec *spec,
-                                         struct job_marks *marks)
-{
-    const struct buffer own = a->state->open_row;
-    bool ignored;
-    if (!has_rule(a, RULE_HEALTH))
-        return add_strike(a, strike, spec, marks, &ignored);
-    buffer_init(&a->state->open_row, own.limit);
-    enum status status = add_strike(a, strike, spec, marks, &ignored);
-    buffer_deinit(&a->state->open_row);
-    a->state->open_row = own;
-    return status;
-}
-
 enum status suspect_loss(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
     const struct row_key *key = KEY(&job_strikes_table, run->serial);
@@ -230,8 +214,9 @@ enum status suspect_loss(struct apply *a, const struct open_run *run, struct job
     copy_text(strikes.version, strike.version, sizeof strike.version);
     copy_text(strikes.function, strike.function, sizeof strike.function);
     memcpy(strike.node, run->node, sizeof strike.node);
-    status = peek_spec(a, run->serial, &spec);
-    return status ? status : add_strike_beside_run(a, &strike, &spec, marks);
+    status = need_spec(a, run->serial, &spec);
+    bool ignored;
+    return status ? status : add_strike(a, &strike, &spec, marks, &ignored);
 }
 
 /* The node has not announced itself since the attempt was lost, so it could not report a crash. */

@@ -200,7 +200,7 @@ static enum status find_by_rid(struct apply *a, const struct ping *ping, uint32_
     enum status found = STATUS_NOT_FOUND;
     for (uint32_t i = 0; i < count; i++) {
         struct open_run run;
-        enum status status = peek_open(a, &a->state->open_runs[i].execution, &run);
+        enum status status = need_open(a, &a->state->open_runs[i].execution, &run);
         if (status)
             return status;
         bool is_own = run.extras.ping_rid == ping->rid;
@@ -392,7 +392,7 @@ static enum status describe_last_ping(struct apply *a, uint64_t serial, char ret
     struct job_tally tally;
     struct job_spec spec;
     TRY(load_tally(a, serial, &tally));
-    TRY(glance_spec(a, serial, &spec));
+    TRY(load_spec(a, serial, &spec));
     if (tally.last_ping_ms == 0)
         return STATUS_OK;
 

@@ -34,7 +34,7 @@ static enum status expire_values(struct apply *a, const struct sweep *sweep, str
     struct job_spec spec;
     bool is_old = problem->last_ms < sweep->before_ms;
     enum status status = id_is_zero(run) ? STATUS_OK : sweep_has_deleted(a, sweep, run, &is_old);
-    if (status || !is_old || (status = glance_spec(a, problem->key.serial, &spec)))
+    if (status || !is_old || (status = load_spec(a, problem->key.serial, &spec)))
         return or_absent(status);
     if (!sets_find(spec.rules.sets, problem->key.values, NULL))
         replace(problem->values, sizeof problem->values, values_deleted, is_changed);

@@ -33,7 +33,7 @@ enum status failing_lines_judge(struct apply *a, struct problem *problem)
         return line_group_join(a, problem);
     if (problem->failed.count > 0 && !problem->is_of_takeover)
         return STATUS_OK;
-    enum status status = glance_spec(a, problem->key.serial, &spec);
+    enum status status = load_spec(a, problem->key.serial, &spec);
     if (!status && spec.rules.watched && spec.rules.notify.size == 0)
         status = fails_only_untried(a, problem->key.serial, &spec.id, &is_of_takeover);
     problem->is_of_takeover = is_of_takeover;
@@ -48,7 +48,7 @@ static enum status describe(struct apply *a, struct problem *problem)
     struct job_spec spec;
     enum status status = STATUS_OK;
     while (!status && !names.is_full && rows_next_key(&rows)) {
-        status = glance_spec(a, key_number(&rows.key, 0), &spec);
+        status = load_spec(a, key_number(&rows.key, 0), &spec);
         if (!status)
             host_names_add(&names, spec.name);
         status = or_absent(status);

@@ -96,47 +96,39 @@ static enum status remove_time(struct job_problems *p, uint64_t values, const st
     return status ? status : problem_settle_times(p, &problem, &time->part.round);
 }
 
-/* Its own buffer, as below. */
 enum status times_follow_report(struct job_problems *p, uint64_t values, int64_t due_ms)
 {
     struct pruning c = {.a = p->a};
     struct problem_time time;
-    struct buffer kept;
     bool is_done = false;
     enum status status = apply_get(p->a, KEY(&problem_times_table, p->serial, values, TIME_SINGLE, due_ms), &time);
     if (status)
         return or_absent(status);
-    buffer_init(&kept, p->a->state->spec_row.limit);
-    status = apply_need_loaded(p->a, KEY(&sched_table, p->serial), &kept, &c.spec);
+    status = need_spec(p->a, p->serial, &c.spec);
     if (!status)
         status = is_over(&c, values, &time, &is_done);
-    buffer_deinit(&kept);
     return status || !is_done ? status : remove_time(p, values, &time);
 }
 
-/* Its own buffer, because the callers hold a spec. */
 enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host)
 {
     struct pruning c = {.a = a, .host = host, .budget = READS_MAX};
     const struct row_key prefix = serial != 0 ? *KEY(&problem_times_table, serial) : *KEY(&problem_times_table);
     struct rows rows = apply_rows(a, &prefix);
     struct problem_time time;
-    struct buffer kept;
     uint64_t loaded = 0;
     enum status status = STATUS_OK;
-    buffer_init(&kept, a->state->spec_row.limit);
     while (!status && c.budget-- > 0 && rows_next(&rows, &time)) {
         const uint64_t job = key_number(&rows.key, 0), values = key_number(&rows.key, 1);
         struct job_problems p;
         bool has_left = false;
         if (job != loaded)
-            status = apply_need_loaded(a, KEY(&sched_table, loaded = job), &kept, &c.spec);
+            status = need_spec(a, loaded = job, &c.spec);
         if (status || (status = is_over(&c, values, &time, &has_left)) || !has_left)
             continue;
         status = job_problems_open(a, job, &p);
         recovery_note_hosts_left(&p);
         status = job_problems_close(&p, status ? status : remove_time(&p, values, &time));
     }
-    buffer_deinit(&kept);
     return rows_end(&rows, status);
 }

@@ -28,7 +28,7 @@ enum status line_group_join(struct apply *a, struct problem *problem)
         return STATUS_OK;
 
     struct job_spec spec;
-    const enum status status = glance_spec(a, problem->key.serial, &spec);
+    const enum status status = load_spec(a, problem->key.serial, &spec);
     if (status || spec.rules.watched == 0)
         return or_absent(status);
 

@@ -26,7 +26,7 @@ static enum status has_only_lock(struct apply *a, uint64_t serial, bool *ret)
     static const char *const tests[] = {"[ ", "\"test ", " test ", "bin/test ", "command -v ", "which "};
     struct job_spec spec;
     struct job_row job;
-    TRY(glance_spec(a, serial, &spec));
+    TRY(load_spec(a, serial, &spec));
     TRY(apply_need(a, KEY(&jobs_table, &spec.id), &job));
 
     const struct bytes config = document_member(job.document, "config");
@@ -100,7 +100,7 @@ static enum status judge(struct apply *a, uint64_t job, struct lockout *lockout)
 
     struct job_spec spec;
     struct typical usual;
-    TRY(glance_spec(a, job, &spec));
+    TRY(load_spec(a, job, &spec));
     TRY(typical_duration(&a->view, job, lockout->last_ms, &usual, a->err));
 
     const int64_t elapsed_ms = lockout->last_ms - lockout->since_ms;
@@ -154,7 +154,7 @@ enum status lockout_end(struct apply *a, uint64_t job, uint32_t host)
 static enum status end_if_former(struct apply *a, uint64_t job, uint32_t host)
 {
     struct job_spec spec;
-    TRY(glance_spec(a, job, &spec));
+    TRY(load_spec(a, job, &spec));
 
     const enum status status = job_find_host(a, &spec, host);
     if (status == STATUS_NOT_FOUND)

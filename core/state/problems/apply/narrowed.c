@@ -47,20 +47,16 @@ static enum status judge_part(struct judging *j, const struct problem_part *part
     return or_absent(status) ? status : j->status;
 }
 
-/* Its own buffer, because the callers hold a spec. */
 enum status narrowed_judge(struct apply *a, const struct problem *problem, enum narrowed_work *ret)
 {
     struct judging j = {.a = a, .key = &problem->key, .work = NARROWED_DONE};
-    struct buffer kept;
     *ret = NARROWED_UNKNOWN;
     if (problem->key.kind != PROBLEM_WORK || problem->key.variant == 0 || problem->blocked.count > 0)
         return STATUS_OK;
-    buffer_init(&kept, a->state->spec_row.limit);
-    enum status status = apply_need_loaded(a, KEY(&sched_table, problem->key.serial), &kept, &j.spec);
+    enum status status = need_spec(a, problem->key.serial, &j.spec);
     if (!status && j.spec.rules.on_all_hosts && !(status = judge_part(&j, &problem->failed)) &&
         !(status = judge_part(&j, &problem->missed)))
         *ret = j.work;
-    buffer_deinit(&kept);
     return status;
 }
 

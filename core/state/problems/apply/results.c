@@ -309,7 +309,7 @@ static enum status judge_paused(struct apply *a, uint64_t serial, int64_t reason
 static enum status count_paused_times(struct apply *a, struct work *work)
 {
     struct job_spec spec;
-    TRY(glance_spec(a, work->serial, &spec));
+    TRY(load_spec(a, work->serial, &spec));
     const bool has_one_time = spec.schedule_count == 1 && spec_is_one_off(&spec);
     work->counts_each_time |= !has_one_time;
     return STATUS_OK;
@@ -644,7 +644,7 @@ static enum status prune_hosts(struct apply *a, uint64_t serial, uint64_t values
     struct job_spec spec = {.serial = 0};
     bool has_left = false;
     enum status status = owing_hosts_prune(a, serial, values, host, &has_left);
-    if (status || !has_left || (status = or_absent(glance_spec(a, serial, &spec))))
+    if (status || !has_left || (status = or_absent(load_spec(a, serial, &spec))))
         return status;
     status = job_problems_open(a, serial, &p);
     recovery_note_hosts_left(&p);

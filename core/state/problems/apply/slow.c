@@ -41,7 +41,7 @@ enum status health_begin_slow(struct apply *a, const struct open_run *run, const
 static enum status were_slow(struct job_problems *p, const struct id *execution, uint32_t count, bool *ret)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(p->a, p->serial, &spec);
+    const enum status status = load_spec(p->a, p->serial, &spec);
     *ret = false;
     if (status || !spec.enabled || spec.rules.warn_after_ms == 0)
         return or_absent(status);

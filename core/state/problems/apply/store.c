@@ -88,7 +88,7 @@ enum status problem_save(struct job_problems *p, struct problem *problem)
     struct apply *a = p->a;
     if (problem_is_new(problem) && has_rule(a, RULE_PREFLIGHT)) {
         struct job_spec owner = {.serial = 0};
-        TRY(or_absent(glance_spec(a, p->serial, &owner)));
+        TRY(or_absent(load_spec(a, p->serial, &owner)));
         if (job_name_is_trial(owner.name)) /* nobody owes the work of a trial */
             return STATUS_OK;
     }

@@ -50,7 +50,7 @@ static enum status has_open_run(struct apply *a, const struct problem *problem, 
     for (uint32_t i = 0; !status && !*ret && rows_next_key(&rows); i++) {
         const struct id execution = key_id(&rows.key, 1);
         struct open_run run;
-        status = apply_need(a, KEY(&open_table, &execution), &run);
+        status = need_open(a, &execution, &run);
         if (status)
             break;
         const bool has_time = key->kind == PROBLEM_WORK || run.scheduled_ms == problem->blocked.due_ms;

@@ -25,7 +25,7 @@ static bool is_told_of_notifier(const struct apply *a, const struct event_row *e
 enum status add_problem_event(struct apply *a, const struct event_row *event)
 {
     struct job_spec spec;
-    const enum status status = glance_spec(a, (uint64_t)event->serial, &spec);
+    const enum status status = load_spec(a, (uint64_t)event->serial, &spec);
     if (or_absent(status))
         return status;
     const bool is_notifier = !status && spec.rules.tells != 0;

@@ -28,7 +28,7 @@ static enum status add_dependents(struct apply *a, uint64_t parent, struct below
                               !(status = next_link(a, &children_table, parent, serial, &serial));) {
         struct link_row link;
         struct job_spec spec;
-        if ((status = need_parent_link(a, serial, parent, &link)) || (status = glance_spec(a, serial, &spec)))
+        if ((status = need_parent_link(a, serial, parent, &link)) || (status = load_spec(a, serial, &spec)))
             break;
         if (link.on != LINK_ON_FAILED && spec.enabled && !has_serial(below, serial))
             below->serials[below->count++] = serial;

@@ -31,7 +31,7 @@ static enum status read_correction(struct apply *a, struct work *work)
 static enum status read_open_run(struct apply *a, const struct id *execution, struct execution_row *ret)
 {
     struct open_run run;
-    TRY(apply_get(a, KEY(&open_table, execution), &run));
+    TRY(load_open(a, execution, &run));
     *ret = (struct execution_row){.trigger = run.trigger,
                                   .overrides = run.overrides,
                                   .round = run.extras.round,
@@ -83,7 +83,7 @@ enum status work_of(struct apply *a, uint64_t serial, const struct id *execution
         status = is_of_call(a, &ret->round, &ret->is_of_call);
     ret->is_backfill |= ret->is_of_call;
     if (!status)
-        status = glance_spec(a, serial, &spec);
+        status = load_spec(a, serial, &spec);
     if (status)
         return or_absent(status);
     ret->is_on_all_nodes = spec.placement == PLACEMENT_ALL;
@@ -101,7 +101,7 @@ static enum status read_and_go_back(struct apply *a, struct id *at, struct execu
     enum status status = apply_get(a, KEY(&executions_table, at), ret);
     *ret_has_ended = status == STATUS_OK;
     if (status == STATUS_NOT_FOUND)
-        status = apply_get(a, KEY(&open_table, at), &open);
+        status = load_open(a, at, &open);
     if (!status)
         *at = *ret_has_ended ? ret->previous : open.previous;
     return status;
@@ -183,7 +183,7 @@ static enum status note_open_round(struct apply *a, const struct work *work, con
                                    const struct id *id, struct late_nodes *found)
 {
     struct open_run run;
-    TRY(apply_get(a, KEY(&open_table, id), &run));
+    TRY(load_open(a, id, &run));
     const bool has_same_work =
         run.trigger != TRIGGER_CALL && !run_has_own_work(&run) && values_key(run.extras.params) == work->values;
     if (has_same_work && run.pinned && run.scheduled_ms > result->scheduled_ms)

@@ -105,7 +105,7 @@ enum status due_run_is_left_to(struct rollout *r, uint32_t host, bool *ret)
     if (r->row.is_all || r->row.host == 0 || r->row.host == host || !has_rule(r->a, RULE_LEFT_TIMES))
         return STATUS_OK;
     enum status status = need_host_run(r, (uint32_t)r->row.host, &old);
-    if (!status && was_not_run(&old) && !(status = glance_spec(r->a, (uint64_t)r->row.serial, &spec)) &&
+    if (!status && was_not_run(&old) && !(status = load_spec(r->a, (uint64_t)r->row.serial, &spec)) &&
         !(status = state_get_copy(&r->a->view, &spec.id, host, &copy, r->a->err)))
         *ret = copy_covers(&copy, r->row.scheduled_ms);
     return or_absent(status);

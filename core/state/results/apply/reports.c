@@ -257,7 +257,7 @@ static enum status read_job(struct reporting *p)
     struct job_spec spec;
     struct job_row job;
     enum status status = apply_get(p->a, KEY(&jobs_table, &p->item.job), &job);
-    if (status || (status = glance_spec(p->a, job.serial, &spec)))
+    if (status || (status = load_spec(p->a, job.serial, &spec)))
         return status;
     p->job = job.serial;
     p->job_version = job.version;

@@ -14,7 +14,7 @@ static enum status cancel_step(struct apply *a, const struct id *round, uint64_t
     enum status status = list_open_runs(a, serial, &count);
     buffer_init(&ids, (size_t)count * ID_SIZE);
     for (uint32_t i = 0; i < count && !status; i++) {
-        status = peek_open(a, &a->state->open_runs[i].execution, &run);
+        status = need_open(a, &a->state->open_runs[i].execution, &run);
         if (!status && id_compare(run_round(&run), round) == 0)
             buffer_append(&ids, run.execution.bytes, ID_SIZE);
     }
@@ -42,7 +42,7 @@ static enum status cancel_superseded(struct apply *a, struct step *step)
 static enum status cancel_unless_spared(struct apply *a, struct step *step, int64_t cancel, uint32_t *budget)
 {
     struct job_spec spec;
-    enum status status = glance_spec(a, step->serial, &spec);
+    enum status status = load_spec(a, step->serial, &spec);
     if (or_absent(status) || (!status && spec.rules.is_cleanup && cancel < CANCEL_CLEANUPS))
         return status;
     status = cancel_superseded(a, step);

@@ -148,7 +148,7 @@ static enum status restart(struct apply *a, struct step *step, bool *ret)
     const bool is_forced = (step->row.flags & STEP_IS_FORCED) != 0;
     enum status status = look_at_parents(a, step, &parents);
     *ret = parents.are_met || is_forced;
-    if (status || !*ret || (status = or_absent(glance_spec(a, step->serial, &spec))) ||
+    if (status || !*ret || (status = or_absent(load_spec(a, step->serial, &spec))) ||
         (status = step_set_waiting(a, step, false)))
         return status;
     step->row.flags &= ~(int64_t)STEP_AWAITS_ABOVE;
@@ -176,7 +176,7 @@ enum status cleanup_end_wait(struct apply *a, struct step *step, bool *ret)
 {
     struct job_spec spec;
     struct above above;
-    enum status status = glance_spec(a, step->serial, &spec);
+    enum status status = load_spec(a, step->serial, &spec);
     *ret = false;
     if (status || !spec.rules.is_cleanup)
         return or_absent(status);

@@ -57,7 +57,7 @@ static enum status has_coming_run(struct collection *c, const struct link_row *l
     if (link->times.next_ms == 0 || is_unique || (c->arrival->step.row.flags & ROUND_IS_MANUAL) != 0 ||
         !is_nearer(c, link->times.next_ms, link))
         return STATUS_OK;
-    enum status status = glance_spec(c->a, (uint64_t)link->source, &source);
+    enum status status = load_spec(c->a, (uint64_t)link->source, &source);
     *ret = !status && source.enabled && spec_has_schedule(&source);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -68,7 +68,7 @@ static enum status has_open_run(struct collection *c, uint64_t parent, const str
     enum status status = list_open_runs(c->a, parent, &count);
     for (uint32_t i = 0; i < count && !status && !*ret; i++) {
         struct open_run run;
-        status = peek_open(c->a, &c->a->state->open_runs[i].execution, &run);
+        status = need_open(c->a, &c->a->state->open_runs[i].execution, &run);
         *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && run.scheduled_ms > link->scheduled_ms &&
                is_nearer(c, run.scheduled_ms, link) && has_values_of_other(c, run.extras.params);
     }
@@ -127,7 +127,7 @@ static enum status has_open_run_at(struct apply *a, uint64_t serial, int64_t due
 
     for (uint32_t i = 0; i < count && !*ret; i++) {
         struct open_run run;
-        TRY(peek_open(a, &a->state->open_runs[i].execution, &run));
+        TRY(need_open(a, &a->state->open_runs[i].execution, &run));
         *ret = run.scheduled_ms == due_ms;
     }
     return STATUS_OK;
@@ -392,7 +392,7 @@ enum status collect_find_stopped(struct apply *a, uint64_t parent, uint64_t *ret
     struct job_spec spec;
     uint64_t source = 0;
     enum status status = find_source(a, parent, &source);
-    if (!status && source != 0 && !(status = glance_spec(a, source, &spec)) && !spec.enabled)
+    if (!status && source != 0 && !(status = load_spec(a, source, &spec)) && !spec.enabled)
         *ret = source;
     return status;
 }

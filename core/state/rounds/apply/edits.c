@@ -43,7 +43,7 @@ static enum status expect_below(struct apply *a, uint64_t ancestor, uint64_t ser
     if (or_absent(status) || (status = list_open_runs(a, ancestor, &count)))
         return status;
     for (uint32_t i = 0; i < count && !status && *budget > 0; i++, --*budget)
-        if (!(status = peek_open(a, &a->state->open_runs[i].execution, &run)))
+        if (!(status = need_open(a, &a->state->open_runs[i].execution, &run)))
             status = expect_in_round(a, run_round(&run), ancestor, serial);
     return status;
 }

@@ -145,7 +145,7 @@ static enum status find_declarer(struct recording *r, const struct scope *scope,
     enum status status = STATUS_OK;
     link_walk_init(&walk, &a->view, &parents_table, r->spec->serial, a->err);
     for (uint32_t links = 0; !status && !is_found && links < ANCESTORS_READ_MAX && link_walk_next(&walk); links++)
-        is_found = !(status = glance_spec(a, walk.to, &spec)) && value_names_have(spec.rules.param_names, name);
+        is_found = !(status = load_spec(a, walk.to, &spec)) && value_names_have(spec.rules.param_names, name);
     if (is_found)
         status = state_is_inherited(&a->view, scope, walk.to, &is_shown, a->err);
     (void)snprintf(ret, JOB_NAME_TEXT_SIZE, "%s", is_shown ? spec.name : "");
@@ -202,7 +202,7 @@ static enum status record_output(struct recording *r, const struct value_referen
     value.name = NULL;
     (void)values_next(buffer_bytes(kept), &value); /* it has this one */
     (void)snprintf(by, sizeof by, "%s", givers_find(buffer_bytes(&r->givers), serial, value.name, text_of(&value)));
-    if ((by[0] == '\0' && (status = find_overrider(r, serial, by))) || (status = glance_spec(a, serial, &job)))
+    if ((by[0] == '\0' && (status = find_overrider(r, serial, by))) || (status = load_spec(a, serial, &job)))
         return or_absent(status);
     add_input(r, &(struct input){INPUT_OUTPUT, value.name, job.name, by, key, value.kind, value.text});
     return STATUS_OK;

@@ -47,7 +47,7 @@ static enum status describe_parent(struct apply *a, uint64_t parent, const struc
                                    char out[ERROR_TEXT_SIZE])
 {
     struct job_spec spec;
-    enum status status = glance_spec(a, parent, &spec);
+    enum status status = load_spec(a, parent, &spec);
     if (status == STATUS_NOT_FOUND)
         (void)snprintf(out, ERROR_TEXT_SIZE, "a job that it waited for was deleted or unlinked in this round");
     else if (!status)
@@ -332,7 +332,7 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     enum status status = resume_arrive(a, arrived, serial, &is_resumed);
     if (status || is_resumed || (arrived->row.flags & STEP_IS_COMPLETING) != 0)
         return status;
-    status = peek_spec(a, serial, &spec);
+    status = need_spec(a, serial, &spec);
     if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart)

@@ -142,7 +142,7 @@ enum status owing_nodes_take_end(struct apply *a, struct step *step, const struc
         return STATUS_OK;
 
     struct job_spec spec;
-    const enum status status = glance_spec(a, step->serial, &spec);
+    const enum status status = load_spec(a, step->serial, &spec);
     if (!status && spec.rules.every_run_counts)
         node_list_add(row->owing_nodes, run->node);
     return or_absent(status);

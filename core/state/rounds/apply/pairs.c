@@ -526,7 +526,7 @@ enum status pairs_collect_again(struct apply *a, const struct step *arrived, uin
     const struct arrival arrival = {.step = *arrived};
     struct job_spec spec;
     bool ignored;
-    const enum status status = glance_spec(a, serial, &spec);
+    const enum status status = load_spec(a, serial, &spec);
     if (status)
         return or_absent(status);
     struct taking t = {

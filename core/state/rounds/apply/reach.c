@@ -32,7 +32,7 @@ enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret)
     *ret = 0;
     for (int depth = 0; depth < SOURCE_DEPTH_MAX && !status && *ret == 0; depth++) {
         struct job_spec spec;
-        status = glance_spec(a, serial, &spec);
+        status = load_spec(a, serial, &spec);
         if (!status && spec_has_schedule(&spec))
             *ret = serial;
         else if (!status)
@@ -121,7 +121,7 @@ static enum status enter(struct apply *a, struct search *search, uint64_t serial
     if ((status && status != STATUS_NOT_FOUND) || search->is_reached)
         return status;
     bool is_apart = false;
-    status = glance_spec(a, serial, &spec);
+    status = load_spec(a, serial, &spec);
     if (!status)
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart || spec.rules.depends_count == 0)

@@ -265,7 +265,7 @@ static enum status try_step(struct apply *a, struct step *step, uint64_t arrived
 {
     struct survey s = {.step = step, .arrived = arrived};
     struct job_spec spec = {.serial = 0};
-    enum status status = glance_spec(a, step->serial, &spec);
+    enum status status = load_spec(a, step->serial, &spec);
     if (status && status != STATUS_NOT_FOUND)
         return status;
     s.is_any = spec.rules.depends_any && spec.rules.depends_count > 1;

@@ -121,16 +121,6 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     return round_count(a, &step->round, count);
 }
 
-static enum status get_document(struct apply *a, const struct row_key *key, struct bytes *ret)
-{
-    struct job_row job;
-    enum status status = apply_need(a, key, &job);
-    if (status)
-        return status;
-    *ret = document_behind_name(job.document);
-    return STATUS_OK;
-}
-
 /* A replay on hosts uses the present placement, so that is no difference. */
 static bool does_the_same(const struct job_spec *spec, struct bytes old, struct bytes present)
 {
@@ -147,19 +137,15 @@ static bool does_the_same(const struct job_spec *spec, struct bytes old, struct 
 /* A rename, and disabling and enabling, make versions that do the same. */
 static enum status flag_old_version(struct apply *a, const struct job_spec *spec, struct open_run *run)
 {
-    const struct row_key *key = KEY(&versions_table, spec->serial, run->job_version);
-    struct buffer *old = &a->state->scratch;
-    struct bytes document = {"", 0};
     if (run->job_version == 0 || run->job_version == spec->version)
         return STATUS_OK;
-    enum status status = get_document(a, key, &document);
-    if (!status)
-        status = apply_keep(a, old, document);
-    if (!status)
-        status = get_document(a, KEY(&jobs_table, &spec->id), &document);
-    if (!status && !does_the_same(spec, buffer_bytes(old), document))
+
+    struct job_row old, present;
+    TRY(apply_need(a, KEY(&versions_table, spec->serial, run->job_version), &old));
+    TRY(apply_need(a, KEY(&jobs_table, &spec->id), &present));
+    if (!does_the_same(spec, document_behind_name(old.document), document_behind_name(present.document)))
         run->extras.round_flags |= STEP_IS_OLD_VERSION;
-    return status;
+    return STATUS_OK;
 }
 
 /* Flags a replay by its age. */
@@ -503,7 +489,6 @@ static enum status note_in_round(struct apply *a, const struct step *step, const
         &(struct values_row){.list = end->outputs, .is_of_failure = is_failure && end->outputs.size > 0});
 }
 
-/* Before anything that can end other runs, because `run` borrows from a buffer that they use. */
 static enum status release_run(struct apply *a, const struct open_run *run, const struct run_end *end)
 {
     enum status status = release_holdings(a, run, end);
@@ -546,18 +531,6 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     return status ? status : round_count(a, &step.round, -1);
 }
 
-/* A run of level 2 under `placement: all`. The other runs of its time get a buffer of their own, because `run` borrows
- * from the usual one. */
-static enum status end_without_step(struct apply *a, const struct open_run *run, enum run_status *ended, bool *is_last)
-{
-    const struct buffer own = a->state->open_row;
-    buffer_init(&a->state->open_row, own.limit);
-    enum status status = end_of_due_time(a, run, ended, is_last);
-    buffer_deinit(&a->state->open_row);
-    a->state->open_row = own;
-    return status;
-}
-
 /* The end of its last run deletes the backfill, so this comes first. */
 static enum status name_backfill(struct apply *a, const struct open_run *run, struct job_result *result)
 {
@@ -573,7 +546,7 @@ enum status round_end_run(struct apply *a, const struct open_run *run, struct jo
 {
     enum run_status ended = end->status;
     bool has_step = (run->extras.round_flags & STEP_HAS_ROW) != 0, is_last = true;
-    enum status status = run->pinned && !has_step ? end_without_step(a, run, &ended, &is_last) : STATUS_OK;
+    enum status status = run->pinned && !has_step ? end_of_due_time(a, run, &ended, &is_last) : STATUS_OK;
     if (status || !is_last)
         return status ? status : release_run(a, run, end);
     struct job_result result = {.end = step_end_of(run->serial, ended, end->reason),

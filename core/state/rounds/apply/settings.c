@@ -133,7 +133,7 @@ static enum status add_givers_of_job(struct apply *a, uint64_t serial, struct bu
 {
     struct job_spec spec;
     struct edits edits;
-    enum status status = glance_spec(a, serial, &spec);
+    enum status status = load_spec(a, serial, &spec);
     if (status || spec.version <= 1)
         return or_absent(status);
     status = edits_init(&edits, a, &spec, "params");

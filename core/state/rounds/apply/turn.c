@@ -26,7 +26,7 @@ enum status round_turn_take_in(struct apply *a, const struct id *round, struct r
         return STATUS_OK;
 
     struct job_spec spec;
-    const enum status status = glance_spec(a, (uint64_t)row->first, &spec);
+    const enum status status = load_spec(a, (uint64_t)row->first, &spec);
     if (status || !spec.rules.one_round_at_a_time)
         return or_absent(status);
 
@@ -76,7 +76,7 @@ static enum status is_under_way(struct apply *a, const struct round *round, bool
         return STATUS_OK;
 
     struct open_run first;
-    const enum status status = apply_get(a, KEY(&open_table, &round->id), &first);
+    const enum status status = load_open(a, &round->id, &first);
     *ret = !status && (first.attempt > 0 || rollout_has_begun(&first));
     return or_absent(status);
 }

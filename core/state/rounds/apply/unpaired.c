@@ -74,7 +74,7 @@ static enum status has_as_default(struct apply *a, uint64_t serial, const char *
 {
     struct job_spec spec;
     struct value value;
-    const enum status status = glance_spec(a, serial, &spec);
+    const enum status status = load_spec(a, serial, &spec);
     if (status)
         return or_absent(status);
     const bool has_default = values_find(spec.rules.params, name, &value);
@@ -91,7 +91,7 @@ static enum status has_open_run(struct apply *a, uint64_t serial, struct bytes p
     enum status status = list_open_runs(a, serial, &count);
     for (uint32_t i = 0; i < count && !status && !*ret; i++) {
         struct open_run run;
-        status = peek_open(a, &a->state->open_runs[i].execution, &run);
+        status = need_open(a, &a->state->open_runs[i].execution, &run);
         *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && values_agree(run.extras.params, params);
     }
     return status;
@@ -136,7 +136,7 @@ static enum status skip_for_values(struct pairing *p, struct joined_end *end, st
     (void)values_find_conflict(end->params, other->params, &own_value, &other_value);
     enum status status = describe_value(p, &own_value, "one value of a parameter", own_text, sizeof own_text);
     if (status || (status = describe_value(p, &other_value, "another", other_text, sizeof other_text)) ||
-        (status = glance_spec(p->a, end->parent, &own_job)) || (status = glance_spec(p->a, other->parent, &other_job)))
+        (status = load_spec(p->a, end->parent, &own_job)) || (status = load_spec(p->a, other->parent, &other_job)))
         return status;
     const bool are_defaults = !own_value.is_distinct && !other_value.is_distinct;
     (void)snprintf(why, sizeof why, "%s has %s, but %s has %s; %s", own_job.name, own_text, other_job.name, other_text,

@@ -182,7 +182,7 @@ static enum status add_defaults_above(struct apply *a, uint64_t serial, struct b
     enum status status = find_ancestors(a, serial, &above);
     for (uint32_t i = 0; i < above.count && !status; i++) {
         struct job_spec spec;
-        status = glance_spec(a, above.serials[i], &spec);
+        status = load_spec(a, above.serials[i], &spec);
         status = status ? or_absent(status) : add_params(a, list, spec.rules.params);
     }
     return status;
@@ -266,7 +266,7 @@ enum status round_take_report(struct apply *a, const struct id *execution, struc
         report->outputs = (struct bytes){NULL, 0};
         return STATUS_OK;
     }
-    enum status status = apply_get(a, KEY(&open_table, execution), &run);
+    enum status status = load_open(a, execution, &run);
     if (status || (run.extras.round_flags & STEP_HAS_ROW) == 0)
         return or_absent(status); /* a host may report after the end of the run */
     const struct id round = id_is_zero(&run.extras.round) ? *execution : run.extras.round;

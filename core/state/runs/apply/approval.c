@@ -14,7 +14,7 @@ enum status approval_is_asked(struct apply *a, const struct open_run *run, bool 
 {
     struct open_run previous;
     *ret = false;
-    enum status status = run->pinned ? apply_get(a, KEY(&open_table, &run->previous), &previous) : STATUS_NOT_FOUND;
+    enum status status = run->pinned ? load_open(a, &run->previous, &previous) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     *ret = previous.phase == PHASE_APPROVAL && approval_is_of_same_time(run, &previous);
@@ -133,7 +133,7 @@ static enum status find_covered(struct apply *a, const struct open_run *run, str
     *ret_count = 1;
     for (uint32_t i = 0; i < count && !status && *ret_count < COMMAND_NODES_MAX; i++) {
         struct open_run other;
-        status = peek_open(a, &a->state->open_runs[i].execution, &other);
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
         if (!status && approval_is_shared(run, &other) && id_compare(&other.execution, &run->execution) != 0)
             ret[(*ret_count)++] = other.execution;
     }

@@ -26,7 +26,7 @@ static enum status has_one_node_by_tags(struct apply *a, const struct open_run *
 {
     struct job_spec spec;
     *ret = false;
-    const enum status status = glance_spec(a, run->serial, &spec);
+    const enum status status = load_spec(a, run->serial, &spec);
     if (status || spec.node_tag_count == 0)
         return or_absent(status);
 

@@ -715,7 +715,7 @@ static enum status refuse_second_retry(struct apply *a, const struct triggering 
     while (!status && !a->result->status && rows_next_key(&rows)) {
         const struct id execution = key_id(&rows.key, 1);
         struct open_run other;
-        status = apply_need(a, KEY(&open_table, &execution), &other);
+        status = need_open(a, &execution, &other);
         if (!status && other.scheduled_ms == cause->scheduled_ms &&
             values_key(other.extras.params) == values_key(cause->params) &&
             texts_equal(other.overrides, t->command->overrides))

@@ -22,7 +22,7 @@ static enum status compare(struct apply *a, uint64_t values, const struct id *id
         return STATUS_OK;
 
     struct open_run open;
-    TRY(apply_need(a, KEY(&open_table, id), &open));
+    TRY(need_open(a, id, &open));
     const bool is_rival = values_key(open.extras.params) == values && open.cancel == REASON_NONE;
     found->has_open |= is_rival;
     found->has_step |= is_rival && is_step;

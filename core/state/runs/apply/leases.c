@@ -38,7 +38,7 @@ enum status run_grant_lease(struct apply *a, struct open_run *run, bool is_away)
         return STATUS_OK; /* It does not end. */
 
     struct job_spec spec;
-    const enum status status = glance_spec(a, run->serial, &spec);
+    const enum status status = load_spec(a, run->serial, &spec);
     if (status)
         return or_absent(status);
 

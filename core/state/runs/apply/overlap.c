@@ -70,7 +70,7 @@ static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lan
     for (uint32_t i = 0; i < count && !status; i++) {
         const struct id *execution = &a->state->open_runs[i].execution;
         struct open_run run;
-        status = peek_open(a, execution, &run);
+        status = need_open(a, execution, &run);
         if (status)
             return status;
         bool is_elsewhere =
@@ -137,7 +137,7 @@ enum status lane_is_free(struct apply *a, const struct open_run *run, const stru
     *ret = lane.active == lane.waiting;
     if (status || *ret || marks->deleted || !has_rule(a, RULE_CATCHUP_WAITS))
         return status;
-    status = glance_spec(a, run->serial, &spec);
+    status = load_spec(a, run->serial, &spec);
     *ret = !status && lane.active - lane.waiting < (spec.rules.set_count > 0 ? spec.max_concurrent : places_of(&spec));
     return status;
 }
@@ -207,7 +207,7 @@ static enum status find_run_at_gate(struct apply *a, const struct job_spec *spec
     bool is_found = false;
     for (uint32_t i = 0; i < count; i++) {
         struct open_run other;
-        TRY(peek_open(a, &a->state->open_runs[i].execution, &other));
+        TRY(need_open(a, &a->state->open_runs[i].execution, &other));
         const bool is_elsewhere = due_time->pinned && other.pinned && strcmp(due_time->node, other.node) != 0;
         if (is_elsewhere || other.phase == PHASE_APPROVAL)
             continue;
@@ -447,7 +447,7 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
     bool has_holder = false;
     for (uint32_t i = 0; i < count && !status; i++) {
         struct open_run other;
-        status = peek_open(a, &a->state->open_runs[i].execution, &other);
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
         if (status || other.trigger == TRIGGER_BACKFILL || run_delays_due_times(&other))
             continue;
         has_holder |= rollout_has_begun(&other);
@@ -568,7 +568,7 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
     while (!status && !(ret->has_same && (ret->has_other || !replaces)) && rows_next_key(&rows)) {
         const struct id execution = key_id(&rows.key, 1);
         struct open_run other;
-        status = apply_need(a, KEY(&open_table, &execution), &other);
+        status = need_open(a, &execution, &other);
         if (status || other.phase == PHASE_APPROVAL || other.trigger == TRIGGER_CALL)
             continue;
         const bool is_triggered = run->trigger == TRIGGER_MANUAL;
@@ -643,11 +643,11 @@ static enum status supersede_step(struct apply *a, struct job_marks *marks, stru
     bool is_superseded = false;
     enum status status = run_is_of_set(run) ? list_runs_of_set(a, run, &count) : list_open_runs(a, run->serial, &count);
     while (!status && !is_superseded && count > 0) {
-        status = peek_open(a, &a->state->open_runs[--count].execution, &older);
+        status = need_open(a, &a->state->open_runs[--count].execution, &older);
         if (!status && waits_beside(run, &older))
             status = step_supersede(a, &older, run, &is_superseded);
     }
-    if (status || !is_superseded || (status = need_open(a, &a->state->open_runs[count].execution, &older)))
+    if (status || !is_superseded)
         return status;
     char error[ERROR_TEXT_SIZE], id[ID_TEXT_SIZE];
     struct run_end end = plain_end(a, RUN_SKIPPED, REASON_SUPERSEDED);

@@ -195,7 +195,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     const struct run_report *report = &judged;
     struct job_spec spec;
     enum status status =
-        has_rule(a, RULE_ATTEMPT_FACTS) && given->exit_code > 0 ? glance_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
+        has_rule(a, RULE_ATTEMPT_FACTS) && given->exit_code > 0 ? load_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
     if (status && status != STATUS_NOT_FOUND)
         return status;
     const bool skips_rest = !status && report_skips_rest(&spec.rules, &judged);

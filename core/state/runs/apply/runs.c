@@ -492,7 +492,7 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     struct job_spec spec;          /* the run borrows from it what it locks */
     run.extras.fencing_number = 0; /* an edit may have taken the locks away */
     if (fits && has_rule(a, RULE_JOB_RULES) && (marks.flags & MARKS_HAS_RULES) != 0) {
-        status = marks.deleted ? STATUS_OK : peek_spec(a, run.serial, &spec);
+        status = marks.deleted ? STATUS_OK : need_spec(a, run.serial, &spec);
         if (!status && !marks.deleted)
             status = gate_pass(a, &spec, &run, &fits);
     }

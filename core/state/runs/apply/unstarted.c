@@ -318,7 +318,7 @@ enum status run_fits_node(struct apply *a, const struct open_run *run, const cha
     *ret = !status && node_has_executor(&node, run->executor);
     if (run->extras.approval.inputs.size > 0) /* it keeps its placement, so no edit concerns it */
         return or_absent(status);
-    if (!*ret || run->pinned || (status = glance_spec(a, run->serial, &spec)) || job_runs_on_hosts(&spec.rules))
+    if (!*ret || run->pinned || (status = load_spec(a, run->serial, &spec)) || job_runs_on_hosts(&spec.rules))
         return or_absent(status);
     *ret = node_is_selected(&node, &spec, NULL);
     return STATUS_OK;

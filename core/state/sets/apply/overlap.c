@@ -68,7 +68,7 @@ static enum status count_peers(struct apply *a, const struct job_spec *spec, con
     *ret = (struct peers){.overlap = REASON_NONE};
     for (uint32_t i = 0; i < count && !status; i++) {
         struct open_run other;
-        status = apply_need(a, KEY(&open_table, &a->state->open_runs[i].execution), &other);
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
         if (status || !shares_lane(run, &other))
             continue;
         ret->count++;

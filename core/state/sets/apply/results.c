@@ -24,7 +24,7 @@ enum status set_note_end(struct apply *a, const struct open_run *run, const stru
     const struct row_key *key = KEY(&set_results_table, run->serial, values);
     struct set_result old;
     struct job_spec spec;
-    enum status status = glance_spec(a, run->serial, &spec);
+    enum status status = load_spec(a, run->serial, &spec);
     if (status || !sets_find(spec.rules.sets, values, NULL) || (status = apply_get_or_zeros(a, key, &old)))
         return or_absent(status);
     const bool is_older = run->scheduled_ms < old.due_ms && old.due_ms <= a->wall_ms;
@@ -49,7 +49,7 @@ static enum status has_open_run(struct apply *a, uint64_t serial, int64_t due_ms
     while (!status && !*ret && rows_next_key(&rows)) {
         const struct id execution = key_id(&rows.key, 1);
         struct open_run run;
-        status = apply_need(a, KEY(&open_table, &execution), &run);
+        status = need_open(a, &execution, &run);
         *ret = !status && run.scheduled_ms == due_ms;
     }
     return rows_end(&rows, status);

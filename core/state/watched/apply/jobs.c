@@ -11,34 +11,18 @@
 
 enum { COST_LOOK = 8, COST_EDIT = 4 * COST_CHANGE };
 
-/* A job with its own memory, because an edit loads other specs. */
+/* A stored job, as the command that would write it. */
 struct kept_job {
     struct job_put put;
-    struct buffer spec, row;
+    struct job_row row;
 };
-
-static void kept_job_init(struct kept_job *job, const struct id *id)
-{
-    job->put = (struct job_put){.id = *id};
-    buffer_init(&job->spec, ENTRY_SIZE_MAX);
-    buffer_init(&job->row, ENTRY_SIZE_MAX);
-}
-
-static void kept_job_deinit(struct kept_job *job)
-{
-    buffer_deinit(&job->spec);
-    buffer_deinit(&job->row);
-}
 
 /* NOT_FOUND. */
 static enum status kept_job_load(struct apply *a, struct kept_job *job)
 {
-    struct job_row row;
-    const enum status status = apply_load(a, KEY(&jobs_table, &job->put.id), &job->row, &row);
-    if (status)
-        return status;
-    job->put.document = row.document;
-    return apply_need_loaded(a, KEY(&sched_table, row.serial), &job->spec, &job->put.spec);
+    TRY(apply_get(a, KEY(&jobs_table, &job->put.id), &job->row));
+    job->put.document = job->row.document;
+    return need_spec(a, job->row.serial, &job->put.spec);
 }
 
 /* Moves *at to the next job of the same user and command. NOT_FOUND. */
@@ -103,30 +87,26 @@ static enum status put_with_settings(struct apply *a, struct job_put put, const 
 
 static enum status give_settings(struct apply *a, const struct id *id, const struct job_put *source, int64_t *budget)
 {
-    struct kept_job job;
-    kept_job_init(&job, id);
+    struct kept_job job = {.put.id = *id};
     enum status status = kept_job_load(a, &job);
     *budget -= COST_LOOK;
     if (!status && !have_same_settings(job.put.document, source->document)) {
         *budget -= COST_EDIT;
         status = put_with_settings(a, job.put, source);
     }
-    kept_job_deinit(&job);
     return status;
 }
 
 enum status watched_spread_edit(struct apply *a, const struct row_key *key, int64_t *budget)
 {
     struct watched_edit edit;
-    struct kept_job source;
     enum status status = apply_need(a, key, &edit);
     if (status)
         return status;
-    kept_job_init(&source, &edit.job);
+    struct kept_job source = {.put.id = edit.job};
     status = kept_job_load(a, &source);
     while (!status && *budget > 0 && !(status = next_sibling(a, (int64_t)key_number(key, 0), &edit.last)))
         status = give_settings(a, &edit.last, &source.put, budget);
-    kept_job_deinit(&source);
     return status == STATUS_NOT_FOUND ? apply_drop(a, key) : status ? status : apply_put(a, key, &edit);
 }
 
@@ -236,7 +216,6 @@ enum status watched_create(struct apply *a, const struct line_report *item)
 {
     struct job_put put = {.id = item->job, .document = item->document};
     struct error ignored; /* the item is void */
-    struct kept_job source;
     struct buffer renamed;
     if (item->spec.size == 0 || job_spec_decode(0, item->spec, &put.spec, &ignored) || !put.spec.rules.watched ||
         !put.spec.rules.is_autonomous || !job_may_be_autonomous(&put.spec) || put.spec.name[0] == '\0' ||
@@ -244,11 +223,10 @@ enum status watched_create(struct apply *a, const struct line_report *item)
         a->state->work.jobs_count >= JOBS_MAX)
         return STATUS_NOT_FOUND;
     buffer_init(&renamed, 2 * JOB_DOCUMENT_MAX);
-    kept_job_init(&source, &item->job);
+    struct kept_job source = {.put.id = item->job};
     enum status status = find_name(a, &put, &renamed);
     if (!status)
         status = put_new(a, item, &put, &source);
-    kept_job_deinit(&source);
     buffer_deinit(&renamed);
     return status ? status : link_former(a, item, put.spec.rules.watched);
 }
