@@ -31,7 +31,6 @@ void lineage_add_depends(struct lineage *lineage, struct bytes depends);
 
 /* `at` NULL: the first one. NULL: there is none. */
 const struct relative *lineage_next(struct lineage *lineage, const struct relative *at);
-/* The spec is borrowed until the next read of the view. */
 bool lineage_read(struct lineage *lineage, uint64_t serial, struct job_spec *ret);
 bool lineage_has(struct lineage *lineage, uint64_t serial);
 /* Whether one of the jobs declares this parameter; `name` NULL: any parameter or output. */

@@ -146,7 +146,7 @@ void forecast_model_deinit(struct forecast_model *m);
 struct forecast_member *forecast_model_find(const struct forecast_model *m, uint64_t serial); /* NULL: none */
 /* Sets has_wanted, and returns the number of jobs in these groups. */
 uint32_t forecast_model_count_wanted(struct forecast_model *m);
-/* NOT_FOUND: the job does not exist on this side. The texts are borrowed until the next read of the view. */
+/* NOT_FOUND: the job does not exist on this side. */
 must_use enum status forecast_model_spec(struct forecast_model *m, const struct forecast_member *member,
                                          enum forecast_side side, struct job_spec *ret);
 must_use enum status forecast_model_calendar(struct forecast_model *m, const char *name,

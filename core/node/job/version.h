@@ -7,7 +7,7 @@
 
 /* The number in a path. NOT_FOUND: it has no number. */
 must_use enum status job_version_parse(struct bytes text, uint32_t *ret, struct error *err);
-/* NOT_FOUND, with a message, for a version that is not kept. Borrowed until the next read of the view. */
+/* NOT_FOUND, with a message, for a version that is not kept. */
 must_use enum status job_version_get(struct state_view *view, const struct id *job, uint32_t version,
                                      struct job_row *ret, struct error *err);
 /* Parses the document of a version, which may be the present one. NOT_FOUND: retention has deleted it. */

@@ -13,8 +13,7 @@ must_use enum status mute_get_job(struct state_view *view, const struct id *job,
 /* A scope sees its own mutes, and those that can cover one of its jobs. */
 bool mute_is_visible(struct state_view *view, const struct mute *mute, const struct scope *scope);
 bool mute_tags_exclude(const struct scope *tags, const struct scope *scope); /* no job can have the tags of both */
-/* Whether the scope sees a host that fits the pattern and runs the job. `job` may be NULL, and must not borrow from the
- * view. */
+/* Whether the scope sees a host that fits the pattern and runs the job. `job` may be NULL. */
 bool mute_has_host(struct state_view *view, const char *pattern, const struct scope *scope, const struct job_spec *job);
 
 /* Writes the member `mutes`. */

@@ -10,8 +10,7 @@ enum status execution_missing(const struct id *execution, struct error *err);
 must_use enum status execution_write(struct state_view *view, const struct id *execution, struct buffer *out,
                                      struct error *err);
 
-/* Whether the run has started on a node that has been away for a lease, so that nobody knows whether it still runs.
- * Both functions end what `run` borrows from the view. */
+/* Whether the run has started on a node that has been away for a lease, so that nobody knows whether it still runs. */
 must_use enum status run_read_node_away(struct state_view *view, const struct open_run *run, bool *ret,
                                         struct error *err);
 /* Adds `waiting_for` to the JSON of such a run at the end of `out`. */

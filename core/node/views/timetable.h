@@ -28,8 +28,8 @@ enum { ERA_CALENDARS_MAX = 2 * JOB_CALENDARS_MAX };
 struct timetable {
     struct state_view *view; /* borrowed */
     struct zone_table *zones;
-    struct job_row job;   /* without its document */
-    struct job_spec spec; /* the newest; without texts */
+    struct job_row job;
+    struct job_spec spec; /* the newest */
     struct job_marks marks;
     uint32_t era_count; /* at least 1; the oldest first */
     struct era *eras;

@@ -5,8 +5,7 @@
 #include "state/apply/apply_internal.h"
 #include "state/deadlines/deadlines.h"
 
-/* A new run that has its round: opens the deadline of its job, and with `has_steps` those of the jobs below it. What
- * `spec` and `run` borrow stays valid. */
+/* A new run that has its round: opens the deadline of its job, and with `has_steps` those of the jobs below it. */
 must_use enum status deadlines_begin(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                      bool has_steps);
 /* Level 4: a due time has no run. The first opens the job's deadline; the second those of the jobs below it, in the

@@ -26,7 +26,7 @@ struct job_home {
 must_use enum status state_get_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
                                     struct error *err);
 /* For views: the home to which the job's runs go, also for a job that is about to be saved. "": its placement does not
- * select the home, or chooses by another rule. `spec` must not borrow from the view. */
+ * select the home, or chooses by another rule. */
 must_use enum status state_get_used_home(struct state_view *view, const struct job_spec *spec, struct job_home *ret,
                                          struct error *err);
 
@@ -72,7 +72,7 @@ void placement_note_describe(const struct placement_note *note, bool has_ended, 
 /* The members "absent_nodes" and "placement_note". */
 void placement_note_write(struct json_writer *w, const struct placement_note *note, bool has_ended);
 
-/* Gives the notes of enabled jobs, of at most SCAN_ROWS_MAX rows. Of `job`, use nothing that it borrows. False stops
+/* Gives the notes of enabled jobs, of at most SCAN_ROWS_MAX rows. False stops
  * the walk. */
 typedef bool (*placement_note_walk)(void *arg, const struct job_spec *job, const struct placement_note *note);
 must_use enum status state_walk_placement_notes(struct state_view *view, placement_note_walk walk, void *arg,

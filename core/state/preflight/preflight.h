@@ -25,8 +25,8 @@ void early_warning_encode(uint64_t job, const struct early_warning *warning, str
 /* Appends "backup cannot start at 03:00 on db-2: ...". */
 void early_warning_describe(const char *job_name, const struct early_warning *warning, struct buffer *out);
 
-/* Gives the warnings about the present versions of enabled jobs, of at most SCAN_ROWS_MAX rows. Of `job`, use nothing
- * that it borrows. False stops the walk. */
+/* Gives the warnings about the present versions of enabled jobs, of at most SCAN_ROWS_MAX rows. False
+ * stops the walk. */
 typedef bool (*early_warning_walk)(void *arg, const struct job_spec *job, const struct early_warning *warning);
 must_use enum status state_walk_early_warnings(struct state_view *view, early_warning_walk walk, void *arg,
                                                struct error *err);

@@ -26,7 +26,7 @@ struct apply;
 struct job;
 /* After an edit has replaced the spec of a job. */
 must_use enum status trials_follow_edit(struct apply *a, uint64_t serial);
-/* After a job was deleted; its spec may borrow from an outdated row. */
+/* After a job was deleted. */
 must_use enum status trials_forget_job(struct apply *a, const struct job *job);
 
 #endif

@@ -12,7 +12,7 @@ struct called {
     bool starts_rounds; /* calls.dependents: its calls leave open runs, without waiting for them */
     char name[JOB_NAME_TEXT_SIZE];
 };
-/* The job in the path. `ret_spec` is borrowed from the view. NOT_FOUND with a message. */
+/* The job in the path. NOT_FOUND with a message. */
 must_use enum status called_find(const struct change *change, struct state_view *view, struct called *ret,
                                  struct job_spec *ret_spec, struct error *err);
 /* The same for a read, with a view of its own. */

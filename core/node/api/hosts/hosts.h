@@ -23,7 +23,7 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
 void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, struct warnings *warnings);
 
 /* Checks the `hosts` of a trigger. INVALID with a message: a pattern matches none of the job's hosts, or none is left.
- * `spec` must not borrow from the view. Any thread; it gives up when the budget is spent (lib/base/loop/budget.h). */
+ * Any thread; it gives up when the budget is spent (lib/base/loop/budget.h). */
 must_use enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
                                         struct error *err);
 /* The same for a replay of `run`, which needs only one of its chosen hosts. CONFLICT with a message. */

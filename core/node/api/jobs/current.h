@@ -4,11 +4,10 @@
 
 #include "node/api/request/context.h"
 
-/* The schedules in `spec` are borrowed from the view, so nothing else may be read from the view. */
 struct job_current {
     struct state_view view;
     struct id id;
-    struct job_row row; /* without the document */
+    struct job_row row;
     struct job_spec spec;
     struct buffer depends; /* jobs that it depends on, as in struct job_document */
     cJSON *document;

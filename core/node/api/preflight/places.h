@@ -1,4 +1,4 @@
-/* The nodes and hosts that may get a job, and the check on one of them. No spec here may borrow from the view. */
+/* The nodes and hosts that may get a job, and the check on one of them. */
 #ifndef CHRONOS_NODE_API_PREFLIGHT_PLACES_H
 #define CHRONOS_NODE_API_PREFLIGHT_PLACES_H
 

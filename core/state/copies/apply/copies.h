@@ -1,5 +1,5 @@
-/* What the rest of apply asks of copies, by the rules of apply_internal.h. These functions leave what loaded specs,
- * hosts and runs borrow as it is, and open no rollout, unless their comment says so. */
+/* What the rest of apply asks of copies, by the rules of apply_internal.h. These functions leave what a loaded host
+ * borrows as it is, and open no rollout, unless their comment says so. */
 #ifndef CHRONOS_STATE_COPIES_APPLY_COPIES_H
 #define CHRONOS_STATE_COPIES_APPLY_COPIES_H
 
