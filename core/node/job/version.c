@@ -33,7 +33,7 @@ enum status job_version_get(struct state_view *view, const struct id *job, uint3
 
 enum status job_version_read(struct state_view *view, uint64_t serial, uint32_t version, cJSON **ret, struct error *err)
 {
-    struct bytes document;
-    TRY(state_get_version(view, serial, version, &document, err));
-    return json_parse(document.data, document.size, ret, err);
+    struct job_row job;
+    TRY(state_get_version(view, serial, version, &job, err));
+    return json_parse(job.document.data, job.document.size, ret, err);
 }
