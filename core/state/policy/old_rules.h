@@ -189,8 +189,8 @@ enum rule {
 
     RULE_RETURNED_NODE = 8, /* a run of `placement: all` that began without a node says that it left out its own */
     RULE_OVERRIDES_KEEP_SCOPE = 8, /* a waiting run takes its overrides to the hosts of another scope */
-    RULE_PENDING_ROLLOUTS_REST =
-        8, /* a rollout that has not begun stays due, so the leader proposes steps without end */
+    /* A rollout that has not begun can stay due, so the leader proposes steps for it without end. */
+    RULE_PENDING_ROLLOUTS_REST = 8,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */
