@@ -6,12 +6,9 @@
 
 #include "state/calls/rows_internal.h"
 #include "state/copies/keys_internal.h"
-#include "state/hosts/keys_internal.h"
 #include "state/audit/rows.h"
 #include "state/problems/problems.h"
 #include "state/state_internal.h"
-#include "state/trends/row.h"
-#include "state/inventory/keys_internal.h"
 
 struct check {
     struct state_view view;

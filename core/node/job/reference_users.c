@@ -19,7 +19,6 @@ struct search {
     struct lineage below;
     struct lineage before, then; /* the job and those above it, before and after the edit */
     struct buffer kept;          /* texts: parameters that the edit does not take away */
-    struct buffer uses;          /* of the job that is looked at */
 };
 
 static void begin_above(struct search *s, struct lineage *lineage, bool is_edited)
@@ -107,9 +106,7 @@ static bool check_user(struct search *s, uint64_t user, struct field_errors *err
     struct job_spec spec;
     if (!lineage_read(&s->below, user, &spec))
         return true;
-    buffer_clear(&s->uses);
-    buffer_append(&s->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
-    for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;) {
+    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;) {
         if (!is_taken_away(s, use) || keeps(s, user, use))
             continue;
         if (strchr(use, '.') != NULL || is_in_scope(s, user)) {
@@ -143,7 +140,6 @@ static bool check_users(struct search *s, const struct id *job, struct field_err
     bool is_valid = true;
     memcpy(item, job->bytes, sizeof job->bytes);
     buffer_init(&s->kept, JOB_DOCUMENT_MAX);
-    buffer_init(&s->uses, JOB_DOCUMENT_MAX);
     begin_above(s, &s->before, false);
     begin_above(s, &s->then, true);
     lineage_add_depends(&s->before, (struct bytes){item, sizeof item});
@@ -154,7 +150,6 @@ static bool check_users(struct search *s, const struct id *job, struct field_err
     lineage_deinit(&s->before);
     lineage_deinit(&s->then);
     buffer_deinit(&s->kept);
-    buffer_deinit(&s->uses);
     return is_valid;
 }
 

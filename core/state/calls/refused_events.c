@@ -1,7 +1,6 @@
 /* The row and the command of refused_events.h. */
 #include "state/calls/refused_events.h"
 
-#include "state/command.h"
 #include "state/rows/fields.h"
 #include "state/state_internal.h"
 

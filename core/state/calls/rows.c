@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "state/hosts/keys_internal.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/tables.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/codec.h"
 #include "lib/base/map.h"
 #include "lib/base/time_order.h"
 #include "state/copies/read.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/base/array.h"
-#include "lib/base/encoding.h"
 
 /* --- sets --- */
 

@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "lib/base/clock.h"
-#include "state/command.h"
 #include "state/rows/fields.h"
 #include "state/state_internal.h"
 

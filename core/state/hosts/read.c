@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "state/hosts/keys_internal.h"
 #include "state/hosts/local.h"
 #include "state/policy/old_rules.h"
 #include "state/hosts/match.h"

@@ -1,7 +1,6 @@
 /* Keys, rows and readers of the inventory. */
 #include "state/inventory/keys_internal.h"
 
-#include "state/copies/keys_internal.h"
 #include "state/tables.h"
 
 static const struct member_field head_fields[] = {

@@ -8,7 +8,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
-#include "state/jobs/selection.h"
 #include "state/policy/old_rules.h"
 #include "state/preflight/preflight.h"
 #include "state/rounds/values.h"

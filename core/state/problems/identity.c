@@ -6,7 +6,6 @@
 #include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
 #include "state/rounds/values.h"
-#include "state/state_internal.h"
 #include "state/jobs/selection.h"
 
 /* --- due times that count --- */

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-#include "state/command.h"
 #include "state/rows/fields.h"
 #include "state/state_internal.h"
 

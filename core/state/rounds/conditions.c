@@ -2,8 +2,6 @@
 
 #include <stdlib.h>
 
-#include "state/state_internal.h"
-
 /* --- the walk --- */
 
 void link_walk_init(struct link_walk *walk, struct state_view *view, const struct row_table *table, uint64_t serial,

@@ -6,7 +6,6 @@
 #include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/resume.h"
-#include "state/state_internal.h"
 
 enum { LINKS_READ_MAX = 20 * RESUME_STEPS_MAX };
 

@@ -2,8 +2,6 @@
 
 #include <stdio.h>
 
-#include "lib/base/clock.h"
-#include "state/jobs/selection.h"
 #include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/inheritance.h"

@@ -1,7 +1,6 @@
 /* Moves marks back after the wall clock was set back, as due_time_mark_after_step says. */
 #include <stdlib.h>
 
-#include "state/level.h"
 #include "state/scheduler/scheduler_internal.h"
 
 enum { REWIND_LEVEL = 2 };

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/scheduler/pause_table.h"

@@ -2,7 +2,6 @@
 #include "state/sources/record.h"
 
 #include "lib/base/cleanup.h"
-#include "state/hosts/keys_internal.h"
 #include "state/jobs/selection.h"
 #include "state/state_internal.h"
 

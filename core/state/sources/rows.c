@@ -1,5 +1,4 @@
 /* The tables and the command of sources. */
-#include "state/hosts/keys_internal.h"
 #include "state/sources/sources.h"
 #include "state/state_internal.h"
 #include "state/jobs/selection.h"

@@ -4,7 +4,6 @@
 
 #include "lib/base/array.h"
 #include "lib/base/loop/budget.h"
-#include "lib/base/clock.h"
 #include "lib/base/names.h"
 #include "lib/base/scalar.h"
 #include "state/rows/members.h"

@@ -6,7 +6,6 @@
 #include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
-#include "lib/base/scalar.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/values/pattern.h"

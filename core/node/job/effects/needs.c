@@ -12,9 +12,9 @@
 struct checking {
     struct state_view *view;
     const struct needy_trigger *trigger;
-    struct buffer uses, defaults; /* copies from the job's rules */
-    struct buffer config;         /* as JSON, with the overrides; empty if there are none */
-    struct id round;              /* that the trigger repairs; zero: none */
+    const struct job_rules *rules;
+    struct buffer config; /* as JSON, with the overrides; empty if there are none */
+    struct id round;      /* that the trigger repairs; zero: none */
 };
 
 /* `key`: "job_ID.NAME". False: it has another form. */
@@ -91,8 +91,7 @@ static enum status check_param(const struct checking *c, const char *name, struc
     const struct given_values *given = c->trigger->given;
     struct value value;
     if (!id_is_zero(&c->round) || values_find(buffer_bytes(&given->params), name, &value) ||
-        values_find(buffer_bytes(&given->defaults), name, &value) ||
-        values_find(buffer_bytes(&c->defaults), name, &value))
+        values_find(buffer_bytes(&given->defaults), name, &value) || values_find(c->rules->params, name, &value))
         return STATUS_OK;
     return error_set_field(err, STATUS_INVALID, "/params",
                            "the job needs a parameter of an earlier job; trigger that job, or give the value in "
@@ -117,32 +116,25 @@ static enum status check_uses(struct checking *c, struct error *err)
         json_print(&c->config, merged);
         cJSON_Delete(merged);
     }
-    if (c->uses.failed || c->defaults.failed || c->config.failed)
+    if (c->config.failed)
         return error_no_memory(err);
     enum status status = find_repaired(c, err);
-    for (const char *use = NULL; status == STATUS_OK && (use = texts_next(texts_of(&c->uses), use)) != NULL;)
-        if (is_still_used(c, use))
+    for (const char *use = NULL; status == STATUS_OK && (use = texts_next(c->rules->value_uses, use)) != NULL;)
+        if (!texts_have(c->rules->optional_uses, use) && is_still_used(c, use))
             status = strchr(use, '.') != NULL ? check_output(c, use, err) : check_param(c, use, err);
     return status;
 }
 
 enum status needs_check(struct state_view *view, const struct needy_trigger *trigger, struct error *err)
 {
-    struct checking c = {.view = view, .trigger = trigger};
     struct job_spec spec;
-    enum status status = state_get_spec(view, trigger->serial, &spec, err);
-    if (status || spec.rules.value_uses.size == 0 || spec.rules.depends_count == 0)
-        return status;
-    buffer_init(&c.uses, JOB_DOCUMENT_MAX);
-    buffer_init(&c.defaults, RUN_PARAMS_BYTES_MAX);
+    TRY(state_get_spec(view, trigger->serial, &spec, err));
+    if (spec.rules.value_uses.size == 0 || spec.rules.depends_count == 0)
+        return STATUS_OK;
+
+    struct checking c = {.view = view, .trigger = trigger, .rules = &spec.rules};
     buffer_init(&c.config, 4 * JOB_DOCUMENT_MAX);
-    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;)
-        if (!texts_have(spec.rules.optional_uses, use))
-            texts_add(&c.uses, use);
-    buffer_append(&c.defaults, spec.rules.params.data, spec.rules.params.size);
-    status = check_uses(&c, err);
-    buffer_deinit(&c.uses);
-    buffer_deinit(&c.defaults);
+    const enum status status = check_uses(&c, err);
     buffer_deinit(&c.config);
     return status;
 }

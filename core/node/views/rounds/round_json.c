@@ -342,28 +342,24 @@ void round_find_missing_outputs(struct round_reader *r, const struct resume_requ
                                 const struct resume_plan *plan, uint64_t serial, struct buffer *ret)
 {
     char text[JOB_NAME_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX];
-    struct job_spec spec;
+    struct job_spec spec, producer;
     struct job_row job;
-    struct buffer uses;
     struct error ignored; /* likewise */
     struct id id;
     if (state_get_spec(r->view, serial, &spec, &ignored) != STATUS_OK || spec.rules.value_uses.size == 0)
         return;
-    buffer_init(&uses, ENTRY_SIZE_MAX);
-    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;)
-        if (!texts_have(spec.rules.optional_uses, use))
-            texts_add(&uses, use);
-    for (const char *use = NULL; (use = texts_next(texts_of(&uses), use)) != NULL;) {
+    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;) {
+        if (texts_have(spec.rules.optional_uses, use))
+            continue;
         const char *dot = strrchr(use, '.');
         if (dot == NULL || !id_parse(JOB_ID_PREFIX, use, (size_t)(dot - use), &id) ||
             state_get_job(r->view, &id, &job, &ignored) != STATUS_OK || !scope_has_job(r->view, job.serial, r->scope) ||
             !will_lack(r, request, plan, job.serial, dot + 1) ||
-            state_get_spec(r->view, job.serial, &spec, &ignored) != STATUS_OK)
+            state_get_spec(r->view, job.serial, &producer, &ignored) != STATUS_OK)
             continue;
-        (void)snprintf(text, sizeof text, "%s%.65s", spec.name, dot);
+        (void)snprintf(text, sizeof text, "%s%.65s", producer.name, dot);
         texts_add(ret, text);
     }
-    buffer_deinit(&uses);
 }
 
 static void write_missing(struct round_reader *r, const struct resume_request *request, const struct resume_plan *plan,

@@ -1,5 +1,4 @@
 /* Keeps the table `subscriptions`, and adds the events that only its notifiers get. */
-#include "lib/base/cleanup.h"
 #include "state/health/apply/health_internal.h"
 #include "state/health/subscriptions.h"
 
@@ -30,12 +29,7 @@ static enum status find_job(struct apply *a, uint64_t notifier, uint64_t serial)
 {
     struct job_spec spec;
     TRY(load_spec(a, notifier, &spec));
-
-    auto_buffer struct buffer tags = {.limit = ENTRY_SIZE_MAX};
-    buffer_append(&tags, spec.rules.tells_of.data, spec.rules.tells_of.size);
-    if (tags.failed)
-        return apply_buffer_failed(a, &tags, "the tags of a notifier");
-    return notifier_find_job(&a->view, spec.name, buffer_bytes(&tags), serial, a->err);
+    return notifier_find_job(&a->view, spec.name, spec.rules.tells_of, serial, a->err);
 }
 
 enum status subscriptions_note_success(struct apply *a, uint64_t serial, const struct job_result *result)

@@ -5,7 +5,6 @@
 #include "state/policy/policy.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/shared.h"
-#include "state/rounds/values.h"
 #include "state/scheduler/index/index_internal.h"
 #include "state/scheduler/messages/senders.h"
 #include "state/scheduler/nodes/connection_waits.h"
