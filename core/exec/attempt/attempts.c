@@ -65,6 +65,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->team_users);
     buffer_wipe(&attempt->order);
     buffer_deinit(&attempt->result_record);
+    free(attempt->unread_file);
     free(attempt->detaching);
     free(attempt->context);
     free(attempt->message_source);

@@ -138,6 +138,8 @@ struct attempt {
     struct attempt *queue_next, *queue_previous;
     struct attempt_queue *queue; /* NULL: none */
     struct config_files files;   /* without the lock while the attempt is in no queue */
+    char *unread_file;           /* the file of the config that has prevented the start; NULL: none */
+    int unread_errno;
 
     /* [lock] */
     struct attempt *next_posted;

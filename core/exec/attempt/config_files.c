@@ -224,6 +224,16 @@ enum status config_files_poll(struct config_files *files, const char *job_name, 
     return error_set(err, STATUS_TIMEOUT, "cannot read %.200s: its file system does not respond", path);
 }
 
+const char *config_files_unread(const struct config_files *files, int *ret_errno)
+{
+    const struct file_access *access = files->first;
+    if (access == NULL || access->kind != ACCESS_READ || access->status == STATUS_OK)
+        return NULL;
+
+    *ret_errno = access->err.sys_errno;
+    return access->path;
+}
+
 void config_files_deinit(struct config_files *files)
 {
     for (struct file_access *access = files->first, *next; access != NULL; access = next) {

@@ -25,6 +25,8 @@ must_use enum status config_files_check(void *files, const char *path, bool is_s
  * patience_ms. Logs a long wait once. */
 must_use enum status config_files_poll(struct config_files *files, const char *job_name, int64_t patience_ms,
                                        struct error *err);
+/* Returns the path that the newest access could not read, or NULL. *ret_errno 0: no system call has failed. */
+const char *config_files_unread(const struct config_files *files, int *ret_errno);
 /* Wipes what was read. A thread that hangs frees its access later. [any] */
 void config_files_deinit(struct config_files *files);
 

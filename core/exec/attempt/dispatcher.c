@@ -315,6 +315,9 @@ static bool call_start(struct dispatcher *dispatcher, struct attempt *attempt)
         run_message_deinit(&message);
         return false;
     }
+    const char *unread = config_files_unread(&attempt->files, &attempt->unread_errno);
+    if (unread != NULL && attempt->unread_file == NULL)
+        attempt->unread_file = strdup(unread);
     config_files_deinit(&attempt->files);
     if (status != STATUS_OK && attempt->is_found) {
         run_message_deinit(&message);

@@ -1,5 +1,6 @@
 #include "node/runner/node_sandbox.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/released.h"
 #include "lib/sandbox/probe.h"
 #include "lib/shell/command_uses.h"
 #include "node/runner/consent/consent.h"
@@ -550,16 +552,12 @@ static void explain(const struct node_sandbox *node, struct attempt *attempt, co
  * the error is about such a file. */
 static bool explain_file_of_config(const struct sandbox *sandbox, struct attempt *attempt)
 {
-    const char *named = strstr(attempt->message, "secret file /");
-    if (named == NULL)
+    if (attempt->unread_file == NULL || attempt->unread_file[0] != '/')
         return false;
 
-    char path[ERROR_TEXT_SIZE];
-    named = strchr(named, '/');
-    (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(named, ":"), named);
-    const enum sandbox_access access = sandbox_access(sandbox, path);
+    const enum sandbox_access access = sandbox_access(sandbox, attempt->unread_file);
     const bool is_unseen = access == SANDBOX_HIDDEN || access == SANDBOX_OWN;
-    if (!is_unseen && strstr(named, "Permission denied") == NULL)
+    if (!is_unseen && attempt->unread_errno != EACCES)
         return true;
 
     const size_t size = strlen(attempt->message);
@@ -572,7 +570,7 @@ static bool explain_file_of_config(const struct sandbox *sandbox, struct attempt
 /* A priority is no reason to make a job root's. True: the error is about the priority. */
 static bool explain_priority(struct attempt *attempt)
 {
-    if (attempt->outside_user[0] == '\0' || strstr(attempt->message, "(nice): Permission denied") == NULL)
+    if (attempt->outside_user[0] == '\0' || !released_denies_priority(attempt->message))
         return false;
 
     const size_t size = strlen(attempt->message);

@@ -139,6 +139,11 @@ char *released_find_strict_note(char *output)
     return strstr(output, "\nstrict: stopped at line ");
 }
 
+bool released_denies_priority(const char *error)
+{
+    return strstr(error, "(nice): Permission denied") != NULL;
+}
+
 static const char progress[] = "[progress: delivered ";
 
 bool released_has_progress(const char *error)

@@ -49,6 +49,8 @@ bool released_introduces_error(const char *word);
 const char *released_after_preposition(const char *text);
 /* In the output of a strict command: the line that its shell has added, with the newline before it, or NULL. */
 char *released_find_strict_note(char *output);
+/* Whether a supervisor's error says that the user's limits forbid the job's `nice`. The result has no cause for it. */
+bool released_denies_priority(const char *error);
 /* Whether the error of a message begins with its progress (plugins/progress.h), and whether that names a part that
  * has arrived. */
 bool released_has_progress(const char *error);
