@@ -150,7 +150,7 @@ class Packages(NodeCase):
     def test_a_reboot_lets_a_run_end_and_keeps_the_consent(self):
         self.shell("chronos-setup allow-user root")
         self.node.create("last", """echo x >>/srv/starts; until systemctl show -P ActiveState chronos | grep deactivating; do sleep 0.1; done
-            systemctl is-active 'chronos-commands@*' >/srv/guardian""", "--user root")
+            systemctl is-active $(grep -om1 'chronos-commands@[^/]*' /proc/self/cgroup) >/srv/guardian""", "--user root")
         self.shell("chronosctl job trigger last")
         self.node.wait_until("test -s /srv/starts")
         first_boot = self.node.process
