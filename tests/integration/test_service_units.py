@@ -145,9 +145,13 @@ class Consent(ServiceCase):
         self.assertNotIn("warning", saved("safe", "work && /srv/sticky/work && /root/all/work"))
         self.assertIn("can start", self.shell("chronosctl job check safe"))
         for number, (command, part) in enumerate(((f"{HOME}/work", HOME), ("link", HOME), ("/srv/group/work", "/srv/group"),
-                                                  ("cd /srv/all && ./work", "/srv/all"), ("true; sh /srv/own.sh", "/srv/own.sh"))):
+                                                  ("cd /srv/all && ./work", "/srv/all"), ("true; sh /srv/own.sh", "/srv/own.sh"),
+                                                  ("run-parts /srv/all", "/srv/all"))):
             self.assertIn(f"chronos-jobs can change {part},", saved(f"open-{number}", command))
         self.assertIn(f"can change {HOME},", self.shell("chronosctl job check open-0"))
+        apply = f"echo '{{name: filed, schedule: \"@daily\", user: root, command: {HOME}/work}}' | chronosctl job apply -f -"
+        self.assertIn("filed is unsafe", self.shell(apply))
+        self.assertNotIn("warning", self.shell(apply))
         self.assertNotIn("can change", self.node.create("inside", f"{HOME}/work"))
         self.assertIn("can change", self.shell("chronosctl job update inside --user root"))
 

@@ -7,6 +7,7 @@
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/open_runs.h"
+#include "ctl/commands/job/view.h"
 #include "ctl/plan/fail_on.h"
 #include "ctl/plan/plan.h"
 #include "ctl/terminal/repeats.h"
@@ -78,6 +79,27 @@ static void warn_of_absent_hosts(const struct plan *plan)
     cJSON_Delete(names);
 }
 
+/* Checks the saved jobs that have a user, because only a check finds a missing home or an unsafe script. */
+static void check_jobs_with_users(const struct plan *plan)
+{
+    enum { CHECKS_MAX = 20 }; /* Each check starts a process on each node. */
+    int count = 0;
+    for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++) {
+        const cJSON *job = json_get(entry->json, "document");
+        const bool is_saved = !plan_entry_is(entry, "delete") && json_has_string(entry->json, "result", "done");
+        if (entry->kind != KIND_JOB || !is_saved || !job_has_user_on_nodes(job))
+            continue;
+
+        count++;
+        if (count <= CHECKS_MAX)
+            job_view_check_start(plan->invocation, job);
+    }
+
+    if (count > CHECKS_MAX)
+        complain(NULL, "only %d of the %d saved jobs with a user were checked; chronosctl job check -f FILE checks all",
+                 CHECKS_MAX, count);
+}
+
 static void report(const struct plan *plan)
 {
     repeats_begin();
@@ -103,6 +125,8 @@ static int show_results(const struct plan *plan, bool is_dry_run)
     if (code == EXIT_CODE_OK)
         code = invocation_print(plan->invocation);
     warn_of_absent_hosts(plan);
+    if (!is_dry_run)
+        check_jobs_with_users(plan);
     if (plan->stopped != NULL)
         complain(NULL, "%s", plan->stopped);
     return is_refused || plan->stopped != NULL ? EXIT_CODE_REFUSED : code;

@@ -378,13 +378,17 @@ void job_view_change(struct invocation *invocation, const cJSON *job, const char
     card_end(invocation);
 }
 
+bool job_has_user_on_nodes(const cJSON *job)
+{
+    return json_get(json_get(job, "config"), "user") != NULL && job_hosts(job) == NULL;
+}
+
 void job_view_check_start(struct invocation *invocation, const cJSON *job)
 {
     /* The checks of other executors connect to the job's target, which the user has not asked for. */
     const bool is_saved = !arguments_switch(&invocation->arguments, "dry-run", false);
     /* Only the check finds a missing home or an unsafe script of an allowed user, so scripts get it for these jobs. */
-    const bool has_user = json_get(json_get(job, "config"), "user") != NULL && job_hosts(job) == NULL;
-    const bool has_reader = complain_is_for_people() || has_user;
+    const bool has_reader = complain_is_for_people() || job_has_user_on_nodes(job);
     const bool is_wanted = has_reader && is_saved && json_has_string(job, "executor", "shell");
     if (!is_wanted)
         return;
@@ -407,7 +411,8 @@ void job_view_check_start(struct invocation *invocation, const cJSON *job)
     int count = 0;
     cJSON_ArrayForEach(place, json_get(check, "places")) {
         if (json_has_true(place, "rewritable"))
-            complain(NULL, "warning: on %s, %s", json_get_text(place, "name"), json_get_text(place, "message"));
+            complain(NULL, "warning: %s is unsafe on %s: %s", name, json_get_text(place, "name"),
+                     json_get_text(place, "message"));
         if (!json_has_string(place, "result", "cannot_start") || json_has_true(place, "avoided"))
             continue;
         if (count++ < PLACES_SHOWN)

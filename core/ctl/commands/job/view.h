@@ -16,6 +16,7 @@ bool job_view_covers(const char *member); /* the card has this member of a job a
 /* Reports a change, such as "created". `schedule` is in words. It and `overview` may be NULL. */
 void job_view_change(struct invocation *invocation, const cJSON *job, const char *what, const char *schedule,
                      const cJSON *overview, enum shown_urls shown);
+bool job_has_user_on_nodes(const cJSON *job);
 /* Asks the machines of a saved job whether its command can start, and warns if it cannot. */
 void job_view_check_start(struct invocation *invocation, const cJSON *job);
 

@@ -90,7 +90,10 @@ const char probe_argument_functions[] =
     "  done\n"
     "}\n"
     "note() { unchecked=${unchecked:-$1}; }\n"
-    "argument() { whole \"$2\"; [ -e \"$path\" ] || note \"the check did not find $path, which $1 may need\"; }\n";
+    "argument() { whole \"$2\"; [ -e \"$path\" ] || note \"the check did not find $path, which $1 may need\"\n"
+    "  [ \"$1\" = run-parts ] || return 0\n"
+    "  set +f; set -- \"$path\" \"$path\"/*; set -f; for file do guard \"$file\"; done\n"
+    "}\n";
 
 const char probe_stamp_functions[] =
     "stamp() { printf %s \"$(command -p stat -L -c '%.3Y %n // -%.3Z %n // ' \"$1\" 2>/dev/null)\"; }\n"
