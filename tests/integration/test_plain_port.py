@@ -50,8 +50,12 @@ class PlainPort(ManualCase):
         self.assertIn(advice, warning)
         self.assertIn(advice, STEPS["token create"])
 
-        host.shell("chronosctl job trigger mark")
-        wait_for(lambda: "has no TLS" in host.shell("journalctl -u 'chronos-commands@*'"), "the refusal")
+        self.assertIn("has no TLS", host.shell("chronosctl job trigger mark --wait", 4))
+        self.assertIn("has no TLS", host.shell("chronosctl job check mark", 1))
+
+        # Root's service does not rely on the node's own refusal.
+        host.shell("rm /run/chronos/plain-port; chronosctl job trigger mark")
+        wait_for(lambda: "would gain the allowed accounts" in host.shell("journalctl -u 'chronos-commands@*'"), "the refusal")
         host.shell(f"test ! -e /etc/marked; {advice}; chronos-setup allow-user backup")
         wait_for(lambda: host.get("jobs/mark/executions")["executions"][0]["status"] not in ("pending", "running"), "the end of the refused run")
         host.shell(TRIGGER)

@@ -1,5 +1,6 @@
 /* Decides whether an attempt runs outside the sandbox, inside it, or not at all. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "lib/base/cleanup.h"
@@ -50,6 +51,17 @@ static enum status refuse(const struct runner *runner, const struct attempt *att
     return error_set(err, STATUS_FORBIDDEN, "%s", text.data);
 }
 
+/* The service for commands refuses such a node too, but only its journal would name the reason. */
+static enum status check_node_port(struct error *err)
+{
+    const char *mark = getenv("SERVICE_PLAIN_PORT_MARK");
+    if (mark == NULL || access(mark, F_OK) != 0)
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN,
+                     "commands of allowed users cannot start, because the node's port for other nodes has no TLS; see "
+                     "docs/operation/security.md#add-tls-to-a-running-cluster");
+}
+
 static enum status decide(const struct runner *runner, struct attempt *attempt, const struct team *team,
                           bool must_leave_sandbox, bool *ret_is_first, struct error *err)
 {
@@ -64,6 +76,7 @@ static enum status decide(const struct runner *runner, struct attempt *attempt, 
 
     const struct job_user user = runner_job_user(runner, json_get_string(config, "user"), team);
     if (user.is_outside) {
+        TRY(check_node_port(err));
         (void)snprintf(attempt->outside_user, sizeof attempt->outside_user, "%s", user.name);
         attempt->is_user_inherited = user.is_inherited;
         *ret_is_first = is_of_job && !must_leave_sandbox;
