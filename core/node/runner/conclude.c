@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "exec/attempt/params.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "node/runner/node_sandbox.h"
@@ -19,12 +21,25 @@ bool attempt_is_command(const struct attempt *attempt)
     return is_of_run && executor_uses_node_files(dispatcher_component(attempt->dispatcher)->id);
 }
 
+/* Returns what node_sandbox_explain needs of the command that has run. The user stays that of the job, because the
+ * overrides also hold a user that the job inherits from its team. */
+static cJSON *command_of_attempt(const struct attempt *attempt)
+{
+    if (attempt->overrides == NULL)
+        return node_sandbox_command(attempt->job->config);
+
+    auto_json cJSON *overrides = cJSON_ParseWithLength(attempt->overrides, attempt->overrides_size);
+    cJSON_DeleteItemFromObjectCaseSensitive(overrides, "user");
+    auto_json cJSON *config = overrides != NULL ? config_merge(attempt->job->config, overrides) : NULL;
+    return config != NULL ? node_sandbox_command(config) : NULL;
+}
+
 /* The dispatcher has finished with the attempt. */
 static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
 {
     attempt->in_dispatcher = false;
     if (runner->sandbox != NULL && attempt->job != NULL)
-        attempt->command = node_sandbox_command(attempt->job->config);
+        attempt->command = command_of_attempt(attempt);
     job_unref(attempt->job);
     attempt->job = NULL;
     buffer_deinit(&attempt->variables);
