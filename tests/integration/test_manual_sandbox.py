@@ -172,11 +172,11 @@ class Remedy(ManualCase):
             self.assertIn(f"run on each node: {REMEDY} &&", said)
 
     def test_the_failure_of_a_trigger_with_its_own_command(self):
-        self.create("touch /etc/saved")
-        self.host.shell("""chronosctl job trigger backup --config '{"command": "touch /opt/given"}' --wait >/root/said 2>&1 || true""")
+        self.create("touch /var/backups/saved")
+        self.host.shell("""chronosctl job trigger backup --config '{"command": "echo x >/etc/given"}' --wait >/root/said 2>&1 || true""")
         said = self.host.shell("cat /root/said")
-        self.assertRegex(said, "sandbox.*/opt")
-        self.assertNotIn("/etc/saved", said)
+        self.assertRegex(said, "sandbox.*/etc/given")
+        self.assertNotIn("/var/backups", said)
 
     def test_the_user_root(self):
         self.follow(self.create(self.COMMAND, "--user root", code=1))
