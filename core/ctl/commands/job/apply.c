@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
@@ -12,6 +13,7 @@
 #include "ctl/plan/plan.h"
 #include "ctl/terminal/repeats.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
@@ -79,20 +81,41 @@ static void warn_of_absent_hosts(const struct plan *plan)
     cJSON_Delete(names);
 }
 
+static bool has_saved_job_with_user(const struct plan_entry *entry)
+{
+    const bool is_saved = !plan_entry_is(entry, "delete") && json_has_string(entry->json, "result", "done");
+    if (entry->kind != KIND_JOB || !is_saved || entry->item == NULL)
+        return false;
+
+    /* A file may have the options at the top level of the job. */
+    const cJSON *job = entry->item->json;
+    return job_has_user_on_nodes(job) || (json_get(job, "user") != NULL && job_hosts(job) == NULL);
+}
+
+static void check_saved_job(struct invocation *invocation, const char *id)
+{
+    auto_buffer struct buffer path = {.limit = OUT_BYTES_MAX};
+    buffer_appendf(&path, "/api/v1/jobs/%s", id);
+    if (path.failed)
+        return;
+
+    auto_json cJSON *job = rest_try(invocation, &(struct request){.method = "GET", .path = path.data});
+    if (job != NULL)
+        job_view_check_start(invocation, job);
+}
+
 /* Checks the saved jobs that have a user, because only a check finds a missing home or an unsafe script. */
 static void check_jobs_with_users(const struct plan *plan)
 {
     enum { CHECKS_MAX = 20 }; /* Each check starts a process on each node. */
     int count = 0;
     for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++) {
-        const cJSON *job = json_get(entry->json, "document");
-        const bool is_saved = !plan_entry_is(entry, "delete") && json_has_string(entry->json, "result", "done");
-        if (entry->kind != KIND_JOB || !is_saved || !job_has_user_on_nodes(job))
+        if (!has_saved_job_with_user(entry))
             continue;
 
         count++;
         if (count <= CHECKS_MAX)
-            job_view_check_start(plan->invocation, job);
+            check_saved_job(plan->invocation, json_get_text(entry->json, "id"));
     }
 
     if (count > CHECKS_MAX)
