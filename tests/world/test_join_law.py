@@ -7,7 +7,7 @@ import unittest
 import world  # noqa: F401 (it comes before the harness)
 
 import simulation
-from work_law.joins import JoinStory
+from work_law.joins import JoinStory, displaced_runs
 
 SEEDS = 12
 KEPT_SEEDS = (263877570, 733851965)  # each has failed once
@@ -29,6 +29,11 @@ class JoinLaw(unittest.TestCase):
         for seed in (*range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))), *kept):
             if failure := failure_of(seed):
                 self.fail(failure)
+
+    def test_triggers_take_no_scheduled_run_from_a_join(self):
+        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+            self.assertEqual(list(displaced_runs(seed)), [], f"CHRONOS_TEST_SEED={seed}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Joins across rounds whose parents have parameters, and the backfill of a join."""
 import unittest
 
-from world import START
+from world import START, Node
 
 from harness import rfc3339
 from laws.inbox import Inbox
@@ -137,6 +137,99 @@ class Values(JoinCase):
         self.trigger("b")
         self.trigger("a", params={"text": next(texts)})
         self.assertEqual((len(self.problems()), len(self.node.get("/api/v1/jobs/report").json["join"])), (1, 1))
+
+
+class Triggers(JoinCase):
+    """A person runs one of two daily parents once more. The join notes the day and the hour of each result."""
+    SHAPES = {"plain": {}, "default": {"params": REGION}, "sets": {"each": [{"region": "eu"}, {"region": "us"}]}}
+
+    def pipeline(self, a="0 1 * * *", b="0 9 * * *", **fields):
+        for name, schedule in ("a", a), ("b", b):
+            self.node.create(name=name, schedule=schedule, outputs=["file"], missed_run_policy="ignore", **fields,
+                             command=f'sleep $(cat {self.folder}/slow-{name} || echo 0); '
+                             f'echo "file=$(echo $CHRONOS_SCHEDULED_TIME | cut -c10-13)" >>$CHRONOS_OUTPUTS; test ! -e {self.folder}/bad-{name}')
+        self.node.create(name="report", depends_on=["a", "b"], env={"A": "${output:a.file}", "B": "${output:b.file}"}, command=self.command("$A+$B"))
+
+    def play(self, words):
+        """`2T09` passes that hour of the second day, and `1T19b` also triggers b. Returns the runs of the join, each with its word."""
+        joined = []
+        for word in words.split():
+            self.go_to(int(word[0]), int(word[2:4]))
+            if word[4:]:
+                self.node.trigger(word[4:])
+                self.node.clock.step(2)
+            joined += [f"{word}:{one}" for one in sorted(set(self.did()))]
+        return " ".join(joined)
+
+    def each_shape(self):
+        for fields in self.SHAPES.values():
+            with self.new_node() as self.node:
+                yield fields
+
+    def next_report(self):
+        span = f"from={rfc3339(int(self.node.clock.now()) + 1)}&until={rfc3339(int(self.node.clock.now()) + DAY)}"
+        return [run["start"][9:13] for run in self.node.get(f"/api/v1/forecast?{span}").json["runs"] if run["name"] == "report"]
+
+    def test_the_join_waits_for_the_scheduled_run_and_the_forecast_knows_that(self):
+        for fields in self.each_shape():
+            self.pipeline(**fields)
+            self.assertEqual(self.play("1T01 1T09 1T19b 1T23b"), "1T09:1T01+1T09")
+            self.assertEqual(self.next_report(), ["2T09"])
+            self.assertEqual(self.play("2T01 2T09 3T01 3T09"), "2T09:2T01+2T09 3T09:3T01+3T09")
+
+    def test_so_it_does_before_the_first_due_time(self):
+        self.pipeline("0 2 * * *")
+        self.assertEqual(self.play("1T01b 1T02 1T09"), "1T09:1T02+1T09")
+
+    def test_so_it_does_with_uneven_schedules(self):
+        self.pipeline("0 2,3 * * *", "0 9,10 * * *")
+        self.play("1T02 1T03 1T09 1T10")
+        self.assertEqual(self.play("1T23b 2T02"), "")
+
+    def test_a_trigger_replaces_the_result_that_the_join_would_have_taken(self):
+        for fields in self.each_shape():
+            self.pipeline(**fields)
+            self.assertEqual(self.play("1T01 1T05a 1T09"), "1T09:1T05+1T09")
+
+    def test_a_trigger_for_a_waiting_join_counts(self):
+        for fields in self.each_shape():
+            self.pipeline(**fields)
+            self.assertEqual(self.play("1T01 1T05b 1T09 2T01 2T09"), "1T05b:1T01+1T05 2T09:2T01+2T09")
+
+    def test_a_trigger_that_ends_after_the_other_parent_does_not(self):
+        for fields in self.each_shape():
+            self.pipeline(**fields)
+            self.play("1T01 1T09")
+            (self.folder / "slow-b").write_text("30")
+            self.play("2T00b")
+            (self.folder / "slow-b").unlink()
+            self.assertEqual(self.next_report(), ["2T09"])
+            self.play("2T01")
+            self.node.clock.step(70)
+            self.assertEqual(self.play("2T09"), "2T09:2T01+2T09")
+
+    def test_a_retry_counts_and_so_does_a_trigger_that_repairs(self):
+        self.pipeline()
+        for day, repair, joined in (1, lambda: self.retry("b"), "1T01+1T09"), (2, lambda: self.play("2T19b"), "2T19b:2T01+2T19"):
+            self.fail_for("b")
+            self.assertEqual(self.play(f"{day}T01 {day}T09"), "")
+            self.fail_for()
+            self.assertIn(joined, [repair(), *self.did()])
+
+    def test_a_parent_with_another_period_gives_its_newest_result(self):
+        self.pipeline("0 1,7,13,19 * * *")
+        self.assertEqual(self.play("1T01 1T07 1T08a 1T09 1T10b 1T13"), "1T09:1T08+1T09 1T13:1T13+1T10")
+
+    def test_a_disabled_parent_has_no_run_to_come(self):
+        self.pipeline()
+        self.play("1T01 1T09 1T19b")
+        self.node.patch("/api/v1/jobs/b", {"enabled": False})
+        self.assertEqual(self.play("2T01"), "2T01:2T01+1T19")
+
+    def test_level_7_takes_the_nearer_result(self):
+        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "7"}) as self.node:
+            self.pipeline()
+            self.assertEqual(self.play("1T01 1T09 1T19b 2T01"), "1T09:1T01+1T09 2T01:2T01+1T19")
 
 
 class Batches(JoinCase):

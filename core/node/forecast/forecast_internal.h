@@ -95,6 +95,7 @@ struct forecast_result {
     const struct forecast_job *source; /* NULL: not known */
     int64_t due_ms, next_ms;           /* of the source; 0: it has no further due time */
     int64_t period_ms;                 /* only without `source` */
+    int64_t stands_for_ms;             /* as in link_row */
 };
 
 struct forecast_tie {

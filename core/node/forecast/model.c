@@ -260,7 +260,8 @@ static enum status load_ties(struct forecast_model *m)
                           .is_as_asked = step_verdict((enum link_on)link.on, &link.end) == VERDICT_RUNS,
                           .due_ms = link.scheduled_ms,
                           .next_ms = link.times.next_ms,
-                          .period_ms = link.times.period_ms}};
+                          .period_ms = link.times.period_ms,
+                          .stands_for_ms = link.stands_for_ms}};
         if (child->tie_count++ == 0)
             child->first_tie = m->tie_count;
         status = add_tie(m, (uint32_t)(child - m->members), &tie);

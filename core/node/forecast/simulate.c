@@ -138,6 +138,8 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
         .source = source,
         .due_ms = open->scheduled_ms,
         .next_ms = source != NULL ? forecast_job_next(source, open->scheduled_ms) : NEVER,
+        .is_triggered = open->trigger == TRIGGER_MANUAL ||
+                        (open->extras.round_flags & (ROUND_IS_MANUAL | ROUND_IS_REPAIR)) == ROUND_IS_MANUAL,
         .has_turn = source != NULL && source != job && source->has_one_round,
         .sets = 1};
     struct forecast_run *run = open->phase != PHASE_APPROVAL ? forecast_run_new(s, job, &round) : NULL;

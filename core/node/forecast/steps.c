@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "node/forecast/simulate_internal.h"
+#include "state/rounds/triggered.h"
 
 enum {
     LINKS_MAX = 100,       /* that one search follows upwards */
@@ -188,8 +189,7 @@ static bool is_worth_waiting(const struct forecast_link *link, const struct fore
     if (own->source != NULL &&
         (other->source == own->source || reaches(own->source, link->parent, &(uint32_t){LINKS_MAX})))
         return true;
-    const int64_t period_ms = period_of(other);
-    if (period_ms > 0 && (own_period_ms == 0 || period_ms < own_period_ms - own_period_ms / 5))
+    if (period_is_shorter(period_of(other), own_period_ms))
         return false;
     for (const struct forecast_run *run = link->parent->first_run; run != NULL; run = run->next)
         if (run->round.due_ms > other->due_ms && llabs(run->round.due_ms - own->due_ms) < distance_ms)
@@ -205,6 +205,38 @@ static void forget(struct forecast_link *link)
     link->child->collected -= !link->collected.is_there;
 }
 
+static struct link_row as_link(const struct forecast_result *result)
+{
+    return (struct link_row){.scheduled_ms = result->due_ms,
+                             .times = {.next_ms = result->next_ms, .period_ms = period_of(result)},
+                             .stands_for_ms = result->stands_for_ms};
+}
+
+/* As in apply: forgets the triggered results that the join would use in place of scheduled runs. */
+static void wait_for_scheduled(struct forecast_job *join, const struct forecast_round *arrived)
+{
+    struct forecast_link *const last = join->parents + join->parent_count;
+    bool has_triggered = false;
+    for (const struct forecast_link *link = join->parents; link < last; link++)
+        has_triggered |= link->collected.stands_for_ms != 0;
+    if (!has_triggered)
+        return;
+
+    struct link_row pace = {.on = 0};
+    for (const struct forecast_link *link = join->parents; link < last; link++) {
+        const struct link_row end = as_link(&link->collected);
+        join_pace_add(&pace, &end);
+    }
+    if (arrived->is_triggered && arrived->due_ms >= pace.scheduled_ms)
+        return; /* The join was waiting for this trigger. */
+
+    for (struct forecast_link *link = join->parents; link < last; link++) {
+        const struct link_row end = as_link(&link->collected);
+        if (triggered_end_displaces(&end, &pace))
+            forget(link);
+    }
+}
+
 static void collect(struct forecast_simulation *s, struct forecast_link *own, const struct forecast_round *round,
                     enum forecast_end end)
 {
@@ -214,6 +246,7 @@ static void collect(struct forecast_simulation *s, struct forecast_link *own, co
     struct forecast_round alone = *round;
     if (own->collected.due_ms > round->due_ms) /* a newer result has overtaken it */
         return;
+    const struct forecast_result before = own->collected;
     join->collected += !own->collected.is_there;
     own->collected = (struct forecast_result){.is_there = true,
                                               .is_as_asked = end == END_SUCCEEDED,
@@ -221,6 +254,12 @@ static void collect(struct forecast_simulation *s, struct forecast_link *own, co
                                               .source = round->source,
                                               .due_ms = round->due_ms,
                                               .next_ms = round->next_ms != NEVER ? round->next_ms : 0};
+    if (round->is_triggered) {
+        const struct link_row new_end = as_link(&own->collected), earlier_end = as_link(&before);
+        own->collected.stands_for_ms = triggered_end_due_time(&new_end, &earlier_end);
+    }
+    if (join->collected == join->parent_count)
+        wait_for_scheduled(join, round);
     if (join->collected < join->parent_count)
         return;
     const int64_t period_ms = period_of(&own->collected);

@@ -191,6 +191,7 @@ enum rule {
     RULE_OVERRIDES_KEEP_SCOPE = 8, /* a waiting run takes its overrides to the hosts of another scope */
     /* A rollout that has not begun can stay due, so the leader proposes steps for it without end. */
     RULE_PENDING_ROLLOUTS_REST = 8,
+    RULE_JOIN_AWAITS_SCHEDULE = 8, /* a join takes a triggered result in place of a scheduled run that is further off */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

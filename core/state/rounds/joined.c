@@ -18,6 +18,7 @@ static const struct member_field end_fields[] = {
     INT(11, joined_end, link.source),
     INT(12, joined_end, link.times.next_ms),
     INT(13, joined_end, link.times.period_ms),
+    INT(14, joined_end, link.stands_for_ms),
     BYTES(20, joined_end, params),
     INT(21, joined_end, flags),
     INT(22, joined_end, number),

@@ -191,6 +191,7 @@ static const struct member_field link_fields[] = {
     INT(11, link_row, source),
     INT(12, link_row, times.next_ms),
     INT(13, link_row, times.period_ms),
+    INT(14, link_row, stands_for_ms),
 };
 static const struct member_field event_fields[] = {
     INT(1, event_row, kind),        INT(2, event_row, serial),     INT(3, event_row, at_ms),

@@ -298,6 +298,7 @@ struct link_row {
     struct id of_round;
     int64_t scheduled_ms, source;
     struct source_times times;
+    int64_t stands_for_ms; /* level 8, of a triggered end: see state/rounds/triggered.h; 0: it is another end */
 };
 
 /* Table `events`, key = index of the entry, number within it: what follows from something that happened, until the

@@ -8,6 +8,8 @@ import random
 
 from world import START, Node
 
+from harness import instant
+
 BEAT_S, BEATS = 20, 5
 SCHEDULES = {"a": f"*/{BEAT_S} * * * * *", "b": f"2-59/{BEAT_S} * * * * *"}
 SHAPES = {"none": {}, "default": {"params": {"region": {"default": "eu"}}}}
@@ -124,3 +126,28 @@ class JoinStory(contextlib.ExitStack):
             self.node.clock.step(BEAT_S - (self.node.clock.now() - 5) % BEAT_S)
             found = list(self.violations())
             assert not found, "\n".join(found)
+
+
+def displaced_runs(seed):
+    """Two equal pipelines have parents that are due each minute, and a person triggers the parents of one. Its join runs whenever that of the
+    undisturbed twin does, unless a trigger has started it since the twin's previous run."""
+    numbers = random.Random(seed)
+    first = numbers.randrange(0, 60, 4)
+    seconds = [(first + gap) % 60 for gap in numbers.sample(range(0, 30, 4), numbers.choice((2, 3)))]  # so the partners are clear
+    shape = SHAPES[numbers.choice(list(SHAPES))]
+    with Node(now=START + 1) as node:
+        for side in "own", "twin":
+            for second in seconds:
+                node.create(name=f"{side}-{second}", schedule=f"{second} * * * * *", command="true", **shape)
+            node.create(name=side, depends_on=[f"{side}-{second}" for second in seconds], command="true")
+        node.clock.step(120)
+        triggers = []
+        for _ in range(4):
+            node.clock.step(numbers.randrange(8, 90, 4))  # never at a due time
+            triggers.append(node.trigger(f"own-{numbers.choice(seconds)}")["id"])
+        node.clock.step(90)
+        own = [(instant(run["started_at"]), run["round"] in triggers) for run in node.executions("own")]
+        twin = sorted(instant(run["started_at"]) for run in node.executions("twin"))
+    for previous, start in zip(twin, twin[1:]):
+        if not any(abs(at - start) < 0.5 or (is_triggered and previous < at < start) for at, is_triggered in own):
+            yield f"parents at the seconds {seconds}: the join lacks its run at {start - START:.0f} s; it has {[(round(at - START), by_hand) for at, by_hand in own]}"

@@ -9,15 +9,32 @@
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
 #include "state/rounds/apply/pairs.h"
+#include "state/rounds/triggered.h"
 #include "state/runs/ended.h"
+#include "state/sets/sets.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
 
-static enum status put_end(struct collection *c, int64_t on, int64_t number)
+enum status collect_note_trigger(struct apply *a, const struct step *arrived, const struct link_row *earlier_end,
+                                 struct link_row *end)
+{
+    if ((arrived->row.flags & ROUND_IS_MANUAL) == 0 || !has_rule(a, RULE_JOIN_AWAITS_SCHEDULE))
+        return STATUS_OK;
+
+    /* A retry keeps the due time of its round. A trigger begins a round, or repairs one with a time of its own. */
+    struct round_row round;
+    TRY(need_round(a, &arrived->round, &round));
+    if (round.trigger == TRIGGER_MANUAL || round.scheduled_ms != arrived->row.scheduled_ms)
+        end->stands_for_ms = triggered_end_due_time(end, earlier_end);
+    return STATUS_OK;
+}
+
+/* Replaces `earlier_end` by the arrival, as a part of the collection with this number. */
+static enum status put_end(struct collection *c, const struct link_row *earlier_end, int64_t number)
 {
     const struct step *step = &c->arrival->step;
     const struct row_key *key = KEY(&parents_table, c->serial, step->serial);
-    struct link_row link = {.on = on,
+    struct link_row link = {.on = earlier_end->on,
                             .round = number,
                             .execution = run_id_bytes(&step->row.execution),
                             .end = step->row.end,
@@ -25,6 +42,7 @@ static enum status put_end(struct collection *c, int64_t on, int64_t number)
                             .scheduled_ms = step->row.scheduled_ms,
                             .source = step->row.source,
                             .times = c->arrival->times};
+    TRY(collect_note_trigger(c->a, step, earlier_end, &link));
     return apply_put(c->a, key, &link);
 }
 
@@ -34,13 +52,6 @@ static bool is_nearer(const struct collection *c, int64_t other_ms, const struct
 {
     const int64_t at_ms = c->arrival->step.row.scheduled_ms;
     return llabs(other_ms - at_ms) < llabs(link->scheduled_ms - at_ms);
-}
-
-/* Days of 23 hours, and months of 28 days, are not more often. */
-static bool is_due_more_often(const struct collection *c, const struct link_row *link)
-{
-    const int64_t own_ms = c->arrival->times.period_ms;
-    return link->times.period_ms > 0 && (own_ms == 0 || link->times.period_ms < own_ms - own_ms / 5);
 }
 
 static bool has_values_of_other(const struct collection *c, struct bytes params)
@@ -83,7 +94,7 @@ enum status collect_is_worth_waiting(struct collection *c, uint64_t parent, cons
         return STATUS_OK;
     bool is_repair = (arrived->row.flags & ROUND_IS_REPAIR) != 0; /* the rest of its round does not run again */
     enum status status = is_repair ? STATUS_OK : round_reaches(c->a, arrived, parent, ret);
-    if (status || *ret || is_due_more_often(c, link))
+    if (status || *ret || period_is_shorter(link->times.period_ms, c->arrival->times.period_ms))
         return status;
     status = has_coming_run(c, link, ret);
     return status || *ret ? status : has_open_run(c, parent, link, ret);
@@ -108,6 +119,72 @@ static enum status wait_for_nearer(struct collection *c)
         status = apply_put(c->a, key, &(struct link_row){.on = link.on});
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- a triggered end in place of a scheduled run --- */
+
+/* A retry counts at once, and so does a trigger for a join that was waiting with the end `pace` already. */
+static bool is_asked_for(const struct collection *c, const struct link_row *pace)
+{
+    const struct step_row *arrived = &c->arrival->step.row;
+    if ((arrived->flags & ROUND_IS_MANUAL) == 0)
+        return false;
+    return (arrived->flags & ROUND_IS_REPAIR) != 0 || arrived->scheduled_ms >= pace->scheduled_ms;
+}
+
+enum status collect_awaits_schedule(struct collection *c, const struct link_row *link, const struct link_row *pace,
+                                    bool *ret)
+{
+    *ret = false;
+    if (!triggered_end_displaces(link, pace) || is_asked_for(c, pace))
+        return STATUS_OK;
+
+    struct job_spec source;
+    const enum status status = load_spec(c->a, (uint64_t)link->source, &source);
+    if (status)
+        return or_absent(status);
+
+    /* No scheduled run has the values that only a person gives. */
+    const uint64_t values = c->other != NULL ? c->other->values : 0;
+    const bool has_scheduled_values = values == 0 || sets_find(source.rules.sets, values, NULL);
+    *ret = source.enabled && spec_has_schedule(&source) && has_scheduled_values;
+    return STATUS_OK;
+}
+
+static enum status find_pace(struct collection *c, struct link_row *ret)
+{
+    struct rows rows = apply_rows(c->a, KEY(&parents_table, c->serial));
+    struct link_row link;
+    *ret = (struct link_row){.on = 0};
+    while (rows_next(&rows, &link))
+        join_pace_add(ret, &link);
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* Takes the triggered ends out of a complete collection if it would use them in place of scheduled runs. */
+static enum status wait_for_scheduled(struct collection *c)
+{
+    if (!has_rule(c->a, RULE_JOIN_AWAITS_SCHEDULE))
+        return STATUS_OK;
+
+    struct link_row pace;
+    TRY(find_pace(c, &pace));
+
+    for (uint64_t parent = 0;;) {
+        const enum status status = next_link(c->a, &parents_table, c->serial, parent, &parent);
+        if (status)
+            return or_absent(status);
+
+        struct link_row link;
+        bool waits = false;
+        TRY(need_parent_link(c->a, c->serial, parent, &link));
+        TRY(collect_awaits_schedule(c, &link, &pace, &waits));
+        if (!waits)
+            continue;
+
+        c->tally.collected--;
+        TRY(apply_put(c->a, KEY(&parents_table, c->serial, parent), &(struct link_row){.on = link.on}));
+    }
 }
 
 /* --- parents that catch up at different speeds --- */
@@ -291,7 +368,7 @@ static enum status complete(struct collection *c)
         c->tally.collected--;
         status = need_parent_link(c->a, c->serial, c->arrival->step.serial, &link);
         if (!status)
-            status = put_end(c, link.on, 0);
+            status = put_end(c, &link, 0);
         return status ? status : save_tally(c->a, c->serial, &c->tally);
     }
     bool is_blocked = survey.verdict == VERDICT_BLOCKED;
@@ -371,7 +448,7 @@ static enum status repair(struct collection *c, struct link_row *link, bool *ret
         return status;
     c->tally.collected -= was_kept;
     link->round = c->tally.blocked_round;
-    status = put_end(c, link->on, link->round);
+    status = put_end(c, link, link->round);
     if (!status)
         status = survey_links(c, c->tally.blocked_round, &survey);
     *ret = survey.is_complete;
@@ -449,7 +526,9 @@ static enum status collect(struct collection *c, uint32_t parent_count)
         return status;
     c->tally.round += c->tally.round == 0;
     c->tally.collected += link.round != c->tally.round;
-    status = put_end(c, link.on, c->tally.round);
+    status = put_end(c, &link, c->tally.round);
+    if (!status && c->tally.collected >= parent_count)
+        status = wait_for_scheduled(c);
     if (!status && c->tally.collected >= parent_count && !c->tally.has_waited)
         status = wait_for_nearer(c);
     if (status)

@@ -30,6 +30,13 @@ struct survey {
 /* Whether the parent is about to end for a time that is nearer to that of the arrived end. */
 must_use enum status collect_is_worth_waiting(struct collection *c, uint64_t parent, const struct link_row *link,
                                               bool *ret);
+/* Sets `stands_for_ms` in the new `end` of the arrived step, if a person has triggered it. */
+must_use enum status collect_note_trigger(struct apply *a, const struct step *arrived,
+                                          const struct link_row *earlier_end, struct link_row *end);
+/* Whether the join must pass over the triggered end in `link`, and wait for that parent's next scheduled run. `pace`
+ * comes from join_pace_add. */
+must_use enum status collect_awaits_schedule(struct collection *c, const struct link_row *link,
+                                             const struct link_row *pace, bool *ret);
 /* A trigger that repairs the join may also be the first of a person's next batch. Its end then counts once more, or the
  * join would stay one batch behind. Sets *ret if the parent of `link` is likely to follow it: the person triggered that
  * parent after the failed run, which was due at `failed_ms`, or it is running. */

@@ -7,6 +7,7 @@
 
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/collect.h"
+#include "state/rounds/triggered.h"
 
 enum { ENDS_PER_LINK = 16 }; /* that cost as much as a link in the budget of an entry */
 
@@ -192,6 +193,29 @@ static struct collection collection_of(const struct pairing *p)
     return (struct collection){.a = p->a, .arrival = p->arrival, .serial = p->serial};
 }
 
+/* Passes over the triggered ends that the pair would use in place of scheduled runs. */
+static enum status wait_for_scheduled(struct pairing *p, const struct pair *pair, bool *ret)
+{
+    struct link_row pace = {.on = 0};
+    for (uint32_t i = 0; i < p->parent_count; i++)
+        join_pace_add(&pace, &end_of(pair, i)->link);
+
+    struct collection c = collection_of(p);
+    for (uint32_t i = 0; i < p->parent_count; i++) {
+        struct joined_end *end = end_of(pair, i);
+        bool waits = false;
+        c.other = end;
+        TRY(collect_awaits_schedule(&c, &end->link, &pace, &waits));
+        if (!waits)
+            continue;
+
+        *ret = true;
+        end->flags |= END_IS_PASSED;
+        TRY(ends_save(p, end));
+    }
+    return STATUS_OK;
+}
+
 /* Passes over the ends of the parents that are about to end again, once for each pair. */
 static enum status wait_for_nearer(struct pairing *p, const struct pair *pair, bool *ret)
 {
@@ -281,6 +305,11 @@ static enum status take_pair(struct taking *t, const struct pair *pair, bool is_
     const struct joined_end *place = NULL;
     struct survey survey;
     bool waits = false, is_taken = false;
+    if (!is_repair && !t->is_resumed)
+        TRY(wait_for_scheduled(p, pair, &waits));
+    if (waits)
+        return STATUS_OK;
+
     enum status status = is_repair ? STATUS_OK : wait_for_nearer(p, pair, &waits);
     p->own->flags |= waits ? END_HAS_WAITED : 0;
     if (status || waits || (status = survey_pair(p, pair, &sourceless, &survey)))
@@ -450,6 +479,8 @@ static enum status store_arrival(struct taking *t, struct joined_end *own, bool 
         return status;
     if (t->is_resumed) /* a resume knows no times of the schedule */
         own->link.times = of_round->link.times;
+    TRY(collect_note_trigger(p->a, arrived, earlier != NULL ? &earlier->link : &(struct link_row){.on = 0},
+                             &own->link));
     fits |= of_round != NULL;
     if (!fits && (status = ends_make_space(p, own->parent, own->params.size, &fits)))
         return status;
