@@ -1,9 +1,9 @@
-"""Due times that wait for a drained node. integration/test_failover_wait.py has the rules that need several nodes."""
+"""Due times that wait for a drained node or a silent host. integration/test_failover_wait.py has the rules that need several nodes."""
 import unittest
 
-from world import CtlCase
+from world import CtlCase, Fleet, Node, listens
 
-from harness import instant
+from harness import TestCase, instant
 
 MINUTE = 60
 
@@ -89,6 +89,55 @@ class Backlog(CtlCase):
         self.ctl("job", "update", "job", "--failover-after", "")
         self.assertNotIn("failover_after", self.out("job", "export"))
         self.assertEqual(self.node.patch("/api/v1/jobs/job", {"failover_after": "8d"}).status, 422)
+
+
+class SilentHost(TestCase):
+    """The agent is gone for some time. The cluster calls its host lost only after 33 s."""
+
+    def play(self, silent_s, jobs, hosts=("web-1",), level="8"):
+        """Returns the runs of each job, the oldest first."""
+        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": level}) as node, Fleet(node) as fleet:
+            fleet.add(*hosts)
+            for name, fields in jobs.items():
+                node.create(name=name, **{"schedule": "@every 3s", "command": "true", "placement": {"hosts": ["web-*"]}, **fields})
+            node.clock.step(7)
+            node.stop()  # so that it does not see the link close
+            fleet.agents["web-1"].kill9()
+            node.start()
+            node.clock.step(silent_s)
+            fleet.agents["web-1"].start()
+            node.clock.step(7)
+            return {name: node.executions(name)[::-1] for name in jobs}
+
+    def most_in_one_interval(self, runs):
+        starts = [instant(run["started_at"]) for run in runs if run["started_at"]]
+        return max(sum(first <= other < first + 2.9 for other in starts) for first in starts)
+
+    def test_only_the_newest_due_time_waits(self):
+        jobs = {"any": {}, "named": {"placement": {"hosts": ["web-1"]}}, "all": {"placement": {"hosts": ["web-1"], "all": True}},
+                "lock": {"locks": ["db"]}, "queue": {"concurrency": "queue"}, "set": {"each": [{"region": "eu"}]}}
+        for silent_s, hosts in (25, ["web-1"]), (45, ["web-1"]), (45, ["web-1", "web-2"]):
+            for name, runs in self.play(silent_s, jobs, hosts).items():
+                with self.subTest(name, silent_s=silent_s, hosts=hosts):
+                    self.assertLessEqual(self.most_in_one_interval(runs), 3)
+                    self.assertEqual(runs[-2]["status"], "success")
+
+    def test_a_skipped_time_says_why_and_does_not_count_for_max_runs(self):
+        runs = self.play(25, {"job": {"max_runs": 8}})["job"]
+        self.assertEqual({(run["reason"], run["error"]) for run in runs if run["status"] != "success"},
+                         {("overlap", "a newer due time came while an earlier run was waiting for its host")})
+        self.assertGreaterEqual(sum(run["status"] == "success" for run in runs), 6)
+
+    def test_due_times_that_count_all_run(self):
+        jobs = {"all": {"missed_run_policy": "execute_all"}, "counts": {"every_run_counts": True}, "queue_all": {"concurrency": "queue_all"}}
+        for name, runs in self.play(25, jobs).items():
+            self.assertEqual({run["status"] for run in runs[:-1]}, {"success"}, name)
+
+    def test_a_few_seconds_skip_nothing(self):
+        self.assertEqual({run["status"] for run in self.play(8, {"job": {}})["job"][:-1]}, {"success"})
+
+    def test_at_level_7_they_pile_up(self):
+        self.assertGreater(self.most_in_one_interval(self.play(25, {"job": {}}, level="7")["job"]), 6)
 
 
 if __name__ == "__main__":

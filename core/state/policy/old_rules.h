@@ -192,6 +192,7 @@ enum rule {
     /* A rollout that has not begun can stay due, so the leader proposes steps for it without end. */
     RULE_PENDING_ROLLOUTS_REST = 8,
     RULE_JOIN_AWAITS_SCHEDULE = 8, /* a join takes a triggered result in place of a scheduled run that is further off */
+    RULE_HOST_BACKLOG = 8,         /* under `forbid`, due times pile up behind a run that its host has not started */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -1,6 +1,7 @@
 /* Due times that wait for a node that is down or drained. They follow `missed_run_policy` as if the cluster had been
  * down, except that the newest one always stays. The leader starts those that stay in turn (scheduler/nodes/waits.c).
- */
+ *
+ * The same holds for the due times of a job with `forbid` that wait behind a run which its host does not start. */
 #include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
@@ -56,17 +57,25 @@ static enum status read_backlog(struct apply *a, uint64_t job, const struct open
     return STATUS_OK;
 }
 
+/* A skipped run does not count for max_runs. */
+static enum status uncount_run(struct apply *a, const struct job_spec *spec)
+{
+    if (spec->rules.max_runs == 0)
+        return STATUS_OK;
+
+    struct job_tally tally;
+    TRY(load_tally(a, spec->serial, &tally));
+    tally.runs -= tally.runs > 0;
+    return save_tally(a, spec->serial, &tally);
+}
+
 static enum status miss(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                         const struct open_run *run)
 {
-    /* A skipped run does not count for max_runs. Under `placement: all`, other nodes have run its due time. */
+    /* Under `placement: all`, other nodes have run its due time. */
     const bool has_siblings = run->pinned && run->node[0] != '\0';
-    if (spec->rules.max_runs != 0 && !has_siblings) {
-        struct job_tally tally;
-        TRY(load_tally(a, spec->serial, &tally));
-        tally.runs -= tally.runs > 0;
-        TRY(save_tally(a, spec->serial, &tally));
-    }
+    if (!has_siblings)
+        TRY(uncount_run(a, spec));
 
     struct run_end end = plain_end(a, RUN_SKIPPED, kept_times(spec) > 1 ? REASON_CATCHUP_LIMIT : REASON_MISSED);
     if (has_siblings)
@@ -118,4 +127,60 @@ enum status backlog_admit(struct apply *a, const struct job_spec *spec, struct j
         run->extras.round_flags |= RUN_HAS_OTHER_WORK;
     run->extras.wait.takes_turns = is_due_time(run);
     return is_due_time(run) ? supersede_oldest(a, spec, marks, run, backlog) : STATUS_OK;
+}
+
+/* --- behind a host --- */
+
+/* Whether the run has had its turn for long, and its host has not reported a start. The command may be running, or the
+ * host may never have got it. Due times wait behind a backfill by plan, so that does not count. */
+static bool is_stuck_on_host(const struct apply *a, const struct open_run *run)
+{
+    const bool is_unstarted =
+        run->extras.on_hosts == ON_ONE_HOST && run->phase == PHASE_ASSIGNED && run->started_ms == 0;
+    const bool delays_due_times = run->trigger == TRIGGER_BACKFILL || run_delays_due_times(run);
+    return is_unstarted && !delays_due_times && a->now_ms - run->created_ms > BACKLOG_LATE_MS;
+}
+
+static enum status skip_behind_host(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                    const struct open_run *run)
+{
+    TRY(uncount_run(a, spec));
+
+    struct run_end end = plain_end(a, RUN_SKIPPED, REASON_OVERLAP);
+    end.error = "a newer due time came while an earlier run was waiting for its host";
+    begin_runs_of_job(a); /* the lanes are counted again */
+    return finish_run(a, run, true, marks, &end);
+}
+
+enum status backlog_supersede_behind_host(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                          const struct open_run *run)
+{
+    const bool keeps_only_newest = spec->concurrency == CONCURRENCY_FORBID && !spec->rules.every_run_counts &&
+                                   spec->missed_policy != MISSED_POLICY_EXECUTE_ALL;
+    const bool is_plain_due_time = run->trigger == TRIGGER_SCHEDULE && spec->rules.set_count == 0;
+    if (!keeps_only_newest || !is_plain_due_time || !has_rule(a, RULE_HOST_BACKLOG))
+        return STATUS_OK;
+
+    uint32_t count = 0;
+    bool is_stuck = false;
+    TRY(list_open_runs(a, spec->serial, &count));
+    for (uint32_t i = 0; i < count && !is_stuck; i++) {
+        struct open_run other;
+        TRY(need_open(a, &a->state->open_runs[i].execution, &other));
+        is_stuck = is_stuck_on_host(a, &other);
+    }
+    if (!is_stuck)
+        return STATUS_OK;
+
+    /* The end of a run may list the open runs of its job again, so this walks the index. */
+    struct rows rows = apply_rows(a, KEY(&open_by_job_table, spec->serial));
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run other;
+        status = need_open(a, &execution, &other);
+        if (!status && may_supersede(run, &other) && !run_keeps_turn(&other))
+            status = skip_behind_host(a, spec, marks, &other);
+    }
+    return rows_end(&rows, status);
 }

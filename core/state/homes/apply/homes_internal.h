@@ -44,6 +44,10 @@ must_use enum status step_note_frequency(struct apply *a, const struct job_spec 
  * times, or queues behind them. */
 must_use enum status backlog_admit(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                    struct open_run *run);
+/* Call it for a new run that will wait for its turn. If the run in front has been waiting for its host for long, a due
+ * time ends the older ones that wait. Otherwise they would all start in a row once the host is back or lost. */
+must_use enum status backlog_supersede_behind_host(struct apply *a, const struct job_spec *spec,
+                                                   struct job_marks *marks, const struct open_run *run);
 
 /* left_out.c */
 

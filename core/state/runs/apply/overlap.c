@@ -788,6 +788,11 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     if (is_skipped(&n))
         return begin_skipped(a, marks, run, n.admission.skipped_as, n.admission.why);
 
+    if (n.admission.waits && n.is_on_hosts) {
+        TRY(backlog_supersede_behind_host(a, spec, marks, run));
+        whole = whole_job(marks);
+    }
+
     TRY(enter_lane(a, &n));
     if (n.admission.waits)
         return begin_waiting(a, spec, marks, n.lane, run);
