@@ -55,16 +55,6 @@ static enum status delete_alerts_or_leave_pauses(struct apply *a, const struct j
     return pauses_follow_name(a, job->spec.name, NULL);
 }
 
-static enum status delete_tally(struct apply *a, uint64_t serial)
-{
-    return apply_drop(a, KEY(&tallies_table, serial));
-}
-
-static enum status delete_lapses(struct apply *a, uint64_t serial)
-{
-    return apply_drop(a, KEY(&lapses_table, serial));
-}
-
 static enum status delete_lockouts(struct apply *a, uint64_t serial)
 {
     return apply_delete_all(a, KEY(&lockouts_table, serial));
@@ -73,6 +63,7 @@ static enum status delete_lockouts(struct apply *a, uint64_t serial)
 static const struct job_deletion_reaction {
     enum status (*by_serial)(struct apply *a, uint64_t serial);
     enum status (*by_job)(struct apply *a, const struct job *job);
+    const struct row_table *table; /* instead of a function: the job loses its one row in this table */
     enum rule since;
 } on_job_deleted[] = {
     {.by_job = delete_source},
@@ -89,11 +80,11 @@ static const struct job_deletion_reaction {
     {.by_job = delete_alerts_or_leave_pauses, .since = RULE_NAMES_FOLLOW},
     {.by_job = job_delete_links, .since = RULE_JOB_RULES},
     {.by_serial = forget_backfills, .since = RULE_JOB_RULES},
-    {.by_serial = delete_tally, .since = RULE_JOB_RULES},
+    {.table = &tallies_table, .since = RULE_JOB_RULES},
     {.by_job = trends_forget_job},
     {.by_serial = history_forget_job},
     {.by_serial = preflight_forget_job},
-    {.by_serial = delete_lapses, .since = RULE_LAPSES},
+    {.table = &lapses_table, .since = RULE_LAPSES},
     {.by_serial = delete_lockouts, .since = RULE_LOCKOUTS},
     {.by_serial = homes_forget_job},
     {.by_job = trials_forget_job},
@@ -107,7 +98,9 @@ enum status react_to_job_deletion(struct apply *a, const struct job *job)
         const struct job_deletion_reaction *reaction = &on_job_deleted[i];
         if (!has_rule(a, reaction->since))
             continue;
-        if (reaction->by_job != NULL)
+        if (reaction->table != NULL)
+            TRY(apply_drop(a, KEY(reaction->table, job->row.serial)));
+        else if (reaction->by_job != NULL)
             TRY(reaction->by_job(a, job));
         else
             TRY(reaction->by_serial(a, job->row.serial));
