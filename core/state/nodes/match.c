@@ -23,7 +23,8 @@ bool node_names_have(const char *names, const char *name)
     return false;
 }
 
-bool node_stands_for(const struct node_row *node, const char *name)
+/* Whether the node has this name, or has replaced the node that had it (state/nodes/replacement.h). */
+static bool node_stands_for(const struct node_row *node, const char *name)
 {
     return strcmp(node->name, name) == 0 || node_names_have(node->replaced, name);
 }

@@ -14,8 +14,6 @@ struct team;
 const char *tag_named_node(const char *tag);              /* NULL: it is a real tag */
 const char *spec_named_node(const struct job_spec *spec); /* NULL: the job is not pinned */
 
-/* Whether the node has this name, or has replaced the node that had it (state/nodes/replacement.h). */
-bool node_stands_for(const struct node_row *node, const char *name);
 bool node_names_have(const char *names, const char *name); /* each of `names` is followed by a space */
 bool node_has_tag(const struct node_row *node, const char *tag);
 bool node_has_executor(const struct node_row *node, const char *executor);

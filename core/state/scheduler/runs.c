@@ -77,7 +77,8 @@ bool run_shares_turn(const struct run *run, int node)
     return node < 0 || !run->pinned || run->node < 0 || run->node == node;
 }
 
-bool run_is_reported(const struct run *run)
+/* The run happens elsewhere, and no node gets it. */
+static bool run_is_reported(const struct run *run)
 {
     return run->job != NULL && run->job->rules != NULL && run->job->rules->given.ping_grace_ms > 0;
 }

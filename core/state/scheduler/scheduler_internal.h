@@ -737,7 +737,6 @@ void delays_follow_clock(struct scheduler *s);
 void timers_follow_clock(struct scheduler *s, int64_t back_ms); /* the wall clock was set back by so much */
 void timers_follow_pauses(struct scheduler *s);
 void warning_watch(struct scheduler *s, struct ruled_run *ruled);
-void silence_watch(struct scheduler *s, struct rules *rules);
 must_use enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void notes_propose(struct scheduler *s, int64_t now_ms);
 void note_clear_in_flight(struct scheduler *s, const struct id *item);
@@ -769,7 +768,6 @@ struct run *job_oldest_run(const struct job *job);            /* the others foll
 bool run_is_under_way(const struct run *run);
 bool run_is_asked_for(const struct run *run); /* by a person, so no pause holds it */
 bool run_is_deferred(const struct run *run);  /* its node has it, and it waits for a connection */
-bool run_is_reported(const struct run *run);  /* it runs elsewhere, and no node gets it */
 /* A node got a run of the job and does not start it. The job may have crashed that node, so no other one gets it
  * now. */
 bool job_awaits_start(const struct scheduler *s, const struct job *job);

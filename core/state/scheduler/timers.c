@@ -47,7 +47,7 @@ void warning_watch(struct scheduler *s, struct ruled_run *ruled)
         s->again = true; /* out of memory: the next change of the run tries again */
 }
 
-void silence_watch(struct scheduler *s, struct rules *rules)
+static void silence_watch(struct scheduler *s, struct rules *rules)
 {
     int64_t most_ms = rules->given.max_silence_ms;
     if (most_ms == 0 || rules->is_silent || rules->note_in_flight || !rules->job->enabled || rules->since_ms == 0)

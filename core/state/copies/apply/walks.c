@@ -8,20 +8,10 @@
 
 enum { COST_LOOK = 2, COST_OPEN = 6 };
 
-static enum status ask_for_step(struct apply *a)
-{
-    struct host_census census;
-    enum status status = load_census(a, &census);
-    if (status || census.visit_ms != 0)
-        return status;
-    census.visit_ms = a->now_ms;
-    return save_census(a, &census);
-}
-
 enum status walk_job_later(struct apply *a, const struct id *job)
 {
     enum status status = apply_put_key(a, KEY(&job_walks_table, job));
-    return status ? status : ask_for_step(a);
+    return status ? status : ask_for_census_step(a);
 }
 
 static enum status save_host_walk(struct apply *a, uint32_t host, const struct host_walk_row *walk)
@@ -32,7 +22,7 @@ static enum status save_host_walk(struct apply *a, uint32_t host, const struct h
 enum status walk_host_later(struct apply *a, uint32_t host)
 {
     enum status status = save_host_walk(a, host, &(struct host_walk_row){.changed_ms = a->wall_ms});
-    return status ? status : ask_for_step(a);
+    return status ? status : ask_for_census_step(a);
 }
 
 enum status host_changed_at(struct job_of_copies *j, uint32_t host, int64_t *ret_ms)
@@ -164,7 +154,7 @@ enum status copies_step(struct apply *a, int64_t budget)
         if (status == STATUS_NOT_FOUND)
             status = apply_first_key(a, KEY(&host_walks_table), &walk);
         if (status || budget <= 0)
-            return status ? or_absent(status) : ask_for_step(a);
+            return status ? or_absent(status) : ask_for_census_step(a);
         status = (walk.table == &job_walks_table    ? walk_job
                   : walk.table == &host_walks_table ? walk_host
                                                     : watched_spread_edit)(a, &walk, &budget);

@@ -127,7 +127,9 @@ static enum status note_result(struct apply *a, uint64_t job, uint32_t host, con
     return apply_put(a, key, &health);
 }
 
-enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
+/* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
+ * its next count_job_result. */
+static enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
 {
     return note_result(a, job, host, result, false);
 }

@@ -215,9 +215,6 @@ struct host_result {
     uint64_t values; /* values_key of the run */
     bool is_narrowed;
 };
-/* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
- * its next count_job_result. */
-must_use enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
 /* The same for what an agent reports: also a due time that it has left out by plan. */
 must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
 /* An agent whose clock is ahead has reported this due time before it has come. A time that it has missed is ignored. */
