@@ -234,11 +234,9 @@ static enum status find_user_of_parents(const struct state *state, const struct 
     const size_t count = depends->size / DEPENDS_ITEM_SIZE;
     for (size_t i = 0; i < count && i < DEPENDS_INLINE_MAX && ret[0] == '\0'; i++) {
         struct id id;
-        struct job_row row;
         struct job_spec parent;
         memcpy(&id, depends->data + i * DEPENDS_ITEM_SIZE, sizeof id);
-        TRY(state_get_job(&view, &id, &row, err));
-        TRY(state_get_spec(&view, row.serial, &parent, err));
+        TRY(state_get_spec_by_id(&view, &id, &parent, err));
         (void)snprintf(ret, REMEDY_USER_SIZE, "%s", parent.rules.user);
     }
     return STATUS_OK;

@@ -262,11 +262,9 @@ static void bind_config(struct binding *b, cJSON *config)
 
 static void read_known(struct binding *b, const struct id *job)
 {
-    struct job_row row;
     struct job_spec spec;
     struct error ignored; /* a new job */
-    if (job != NULL && state_get_job(b->above.view, job, &row, &ignored) == STATUS_OK &&
-        state_get_spec(b->above.view, row.serial, &spec, &ignored) == STATUS_OK)
+    if (job != NULL && state_get_spec_by_id(b->above.view, job, &spec, &ignored) == STATUS_OK)
         buffer_append(&b->known, spec.rules.value_uses.data, spec.rules.value_uses.size);
 }
 

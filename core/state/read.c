@@ -68,6 +68,20 @@ enum status state_get_spec(struct state_view *view, uint64_t serial, struct job_
     return row_get(view, KEY(&sched_table, serial), ret, err);
 }
 
+enum status state_get_spec_by_id(struct state_view *view, const struct id *id, struct job_spec *ret, struct error *err)
+{
+    struct job_row job;
+    TRY(state_get_job(view, id, &job, err));
+    return state_get_spec(view, job.serial, ret, err);
+}
+
+enum status state_get_job_by_serial(struct state_view *view, uint64_t serial, struct job_row *ret, struct error *err)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(view, serial, &spec, err));
+    return state_get_job(view, &spec.id, ret, err);
+}
+
 enum status state_get_version_row(struct state_view *view, uint64_t serial, uint32_t version, struct job_row *ret,
                                   struct error *err)
 {

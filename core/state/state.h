@@ -166,6 +166,11 @@ must_use enum status state_get_job(struct state_view *view, const struct id *id,
 must_use enum status state_get_marks(struct state_view *view, uint64_t serial, struct job_marks *ret,
                                      struct error *err);
 must_use enum status state_get_spec(struct state_view *view, uint64_t serial, struct job_spec *ret, struct error *err);
+/* Each of these reads both rows, because job rows are stored by id and specs by serial. */
+must_use enum status state_get_spec_by_id(struct state_view *view, const struct id *id, struct job_spec *ret,
+                                          struct error *err);
+must_use enum status state_get_job_by_serial(struct state_view *view, uint64_t serial, struct job_row *ret,
+                                             struct error *err);
 /* The current or an old version of a job, as runs refer to it. */
 must_use enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t version, struct job_row *ret,
                                        struct error *err);

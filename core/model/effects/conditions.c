@@ -49,9 +49,7 @@ static bool has_condition(const struct buffer *depends, bool (*is_such)(enum lin
 
 static bool find_job(struct check *c, const struct id *id, struct job_spec *ret)
 {
-    struct job_row row;
-    return state_get_job(&c->view, id, &row, &c->err) == STATUS_OK &&
-           state_get_spec(&c->view, row.serial, ret, &c->err) == STATUS_OK;
+    return state_get_spec_by_id(&c->view, id, ret, &c->err) == STATUS_OK;
 }
 
 /* --- `on: any` --- */

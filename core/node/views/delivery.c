@@ -212,10 +212,8 @@ static enum status read_pause(struct inquiry *q, const struct health_reader *rea
     if (reader->pause_count == 0 || !problem_serial_is_job(q->serial))
         return STATUS_OK;
 
-    struct job_spec spec;
     struct job_row job;
-    TRY(state_get_spec(q->view, q->serial, &spec, q->err));
-    TRY(state_get_job(q->view, &spec.id, &job, q->err));
+    TRY(state_get_job_by_serial(q->view, q->serial, &job, q->err));
     q->facts.is_paused = health_is_paused(reader, job.document, NULL);
     return STATUS_OK;
 }
@@ -319,10 +317,8 @@ enum status delivery_write_of_warning(const struct health_reader *reader, struct
 /* NOT_FOUND: the notifier sends no failure of the job. */
 static enum status find_listener(const struct inquiry *q, const struct id *id, uint64_t *ret_serial)
 {
-    struct job_row row;
     struct job_spec notifier;
-    TRY(state_get_job(q->view, id, &row, q->err));
-    TRY(state_get_spec(q->view, row.serial, &notifier, q->err));
+    TRY(state_get_spec_by_id(q->view, id, &notifier, q->err));
 
     int64_t events = 0;
     if (notifier.enabled)

@@ -13,13 +13,6 @@ static struct bytes tags_of(const struct scope *scope)
     return (struct bytes){scope->tags, scope->tags_size};
 }
 
-enum status mute_get_job(struct state_view *view, const struct id *job, struct job_spec *ret, struct error *err)
-{
-    struct job_row row;
-    TRY(state_get_job(view, job, &row, err));
-    return state_get_spec(view, row.serial, ret, err);
-}
-
 bool mute_tags_exclude(const struct scope *tags, const struct scope *scope)
 {
     for (const char *tag = NULL; (tag = texts_next(tags_of(tags), tag)) != NULL;)
@@ -79,7 +72,7 @@ void mute_subject(struct state_view *view, const struct mute *mute, char out[MUT
     if (!id_is_zero(&mute->job)) {
         struct job_spec job;
         struct error ignored;
-        const enum status status = mute_get_job(view, &mute->job, &job, &ignored);
+        const enum status status = state_get_spec_by_id(view, &mute->job, &job, &ignored);
         buffer_appendf(&text, ", job %s", status == STATUS_OK ? job.name : "(deleted)");
     }
     if (!scope_is_all(&mute->tags))

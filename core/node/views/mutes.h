@@ -7,8 +7,6 @@
 enum { MUTE_SUBJECT_SIZE = 3 * SCOPE_TEXT_SIZE + HOST_NAME_TEXT_SIZE };
 /* "job backup, host db-1", with the job's present name. */
 void mute_subject(struct state_view *view, const struct mute *mute, char out[MUTE_SUBJECT_SIZE]);
-must_use enum status mute_get_job(struct state_view *view, const struct id *job, struct job_spec *ret,
-                                  struct error *err);
 
 /* A scope sees its own mutes, and those that can cover one of its jobs. */
 bool mute_is_visible(struct state_view *view, const struct mute *mute, const struct scope *scope);

@@ -26,11 +26,9 @@ const struct row_table senders_table = {
 
 enum status senders_read(struct state_view *view, uint64_t notifier, struct senders_row *ret, struct error *err)
 {
-    struct job_spec spec;
     struct job_row job;
     TRY(row_get_or_zeros(view, KEY(&senders_table, notifier), ret, err));
-    TRY(state_get_spec(view, notifier, &spec, err));
-    TRY(state_get_job(view, &spec.id, &job, err));
+    TRY(state_get_job_by_serial(view, notifier, &job, err));
 
     const struct bytes config = document_member(job.document, "config");
     const int64_t destination = (int64_t)(hash64(0, config.data, config.size) >> 1);

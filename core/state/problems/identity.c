@@ -58,10 +58,8 @@ enum status state_find_round_to_repair(struct state_view *view, uint64_t serial,
 static enum status find_indistinct(struct state_view *view, uint64_t serial, const char *name, bool *is_found,
                                    struct error *err)
 {
-    struct job_spec spec;
     struct job_row job;
-    TRY(state_get_spec(view, serial, &spec, err));
-    TRY(state_get_job(view, &spec.id, &job, err));
+    TRY(state_get_job_by_serial(view, serial, &job, err));
     const struct bytes text = document_member(job.document, "params");
     if (text.size == 0)
         return STATUS_OK;

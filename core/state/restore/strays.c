@@ -60,13 +60,10 @@ static bool may_have_moved(const struct job_spec *spec, const struct host_row *h
 /* NOT_FOUND: no such job, or it may not use the host. On another host than the job's, the work becomes unknown. */
 static enum status find_plan(struct apply *a, struct stray *stray, const struct host_row *host, struct job_spec *ret)
 {
-    struct job_row job;
     struct id id;
     enum status status = state_find_job(&a->view, stray->job, strlen(stray->job), &id, a->err);
     if (!status)
-        status = apply_get(a, KEY(&jobs_table, &id), &job);
-    if (!status)
-        status = load_spec(a, job.serial, ret);
+        status = state_get_spec_by_id(&a->view, &id, ret, a->err);
     const bool is_placed = !status && job_runs_on_hosts(&ret->rules) && host_matches(host, ret);
     if (status || !(is_placed || may_have_moved(ret, host)))
         return status ? status : STATUS_NOT_FOUND;

@@ -76,10 +76,9 @@ static enum status drop_indistinct_of(struct state_view *view, uint64_t serial, 
                                       struct error *err)
 {
     static const char member[] = "\"distinct\":false";
-    struct job_spec spec;
     struct job_row job;
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status || (status = state_get_job(view, &spec.id, &job, err)))
+    const enum status status = state_get_job_by_serial(view, serial, &job, err);
+    if (status)
         return or_absent(status);
     const struct bytes text = document_member(job.document, "params");
     if (text.size == 0 || memmem(text.data, text.size, member, sizeof member - 1) == NULL)

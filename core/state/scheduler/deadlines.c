@@ -357,11 +357,9 @@ static enum status read_stop(struct outlook_reader *r, const struct job *job, in
     if (job == NULL || job->enabled || job->schedule == NULL)
         return STATUS_NOT_FOUND;
 
-    struct job_spec spec;
     struct job_row row;
     TRY(row_find(r->view, KEY(&problems_table, job->serial, 0, PROBLEM_STOPPED, 0), r->err));
-    TRY(state_get_spec(r->view, job->serial, &spec, r->err));
-    TRY(state_get_job(r->view, &spec.id, &row, r->err));
+    TRY(state_get_job_by_serial(r->view, job->serial, &row, r->err));
     *ret_ms = row.disabled_ms;
     return STATUS_OK;
 }

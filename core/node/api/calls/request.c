@@ -8,13 +8,10 @@
 static enum status find_job(const struct api *api, const struct scope *scope, struct state_view *view,
                             struct bytes reference, struct called *ret, struct job_spec *ret_spec, struct error *err)
 {
-    struct job_row job;
-    enum status status = scope_lookup(view, reference, scope, &ret->id, err);
-    if (status || (status = state_get_job(view, &ret->id, &job, err)) ||
-        (status = state_get_spec(view, job.serial, ret_spec, err)))
-        return status;
-    ret->serial = job.serial;
-    ret->has_calls = scheduler_job_calls(api->config.scheduler, job.serial) != NULL;
+    TRY(scope_lookup(view, reference, scope, &ret->id, err));
+    TRY(state_get_spec_by_id(view, &ret->id, ret_spec, err));
+    ret->serial = ret_spec->serial;
+    ret->has_calls = scheduler_job_calls(api->config.scheduler, ret->serial) != NULL;
     ret->starts_rounds = ret_spec->rules.calls_dependents != 0;
     memcpy(ret->name, ret_spec->name, sizeof ret->name);
     return STATUS_OK;

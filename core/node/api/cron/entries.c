@@ -153,14 +153,10 @@ void cron_write_entry(struct cron_request *r, size_t names_max)
 
 enum status cron_job_name_of(struct cron_request *r, const struct id *job, char out[JOB_NAME_TEXT_SIZE])
 {
-    struct job_row row;
     struct job_spec spec;
-    enum status status = state_get_job(r->view, job, &row, r->err);
-    if (status == STATUS_OK)
-        status = state_get_spec(r->view, row.serial, &spec, r->err);
-    if (status == STATUS_OK)
-        memcpy(out, spec.name, JOB_NAME_TEXT_SIZE);
-    return status;
+    TRY(state_get_spec_by_id(r->view, job, &spec, r->err));
+    memcpy(out, spec.name, JOB_NAME_TEXT_SIZE);
+    return STATUS_OK;
 }
 
 enum status cron_write_job(struct cron_request *r)

@@ -28,18 +28,13 @@ static enum status list_all(struct cron_request *r)
 static enum status add_named(struct cron_request *r, const char *name)
 {
     struct id job;
-    struct job_row row;
     struct job_spec spec;
-    enum status status = job_lookup(r->view, (struct bytes){name, strlen(name)}, &job, r->err);
-    if (status == STATUS_OK)
-        status = state_get_job(r->view, &job, &row, r->err);
-    if (status == STATUS_OK)
-        status = state_get_spec(r->view, row.serial, &spec, r->err);
-    if (status == STATUS_OK && (spec.rules.cron_entry.size == 0 || spec.rules.watched))
+    TRY(job_lookup(r->view, (struct bytes){name, strlen(name)}, &job, r->err));
+    TRY(state_get_spec_by_id(r->view, &job, &spec, r->err));
+    if (spec.rules.cron_entry.size == 0 || spec.rules.watched)
         return error_set(r->err, STATUS_CONFLICT, "the job \"%s\" was not adopted from cron", spec.name);
-    if (status == STATUS_OK)
-        buffer_append(&r->listed, &job, sizeof job);
-    return status;
+    buffer_append(&r->listed, &job, sizeof job);
+    return STATUS_OK;
 }
 
 /* `is_all`: the job loses its last host. Then it stays only for the jobs that depend on it. */

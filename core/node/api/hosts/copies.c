@@ -155,11 +155,10 @@ static void append_handover(const struct api *api, const struct scope *scope, co
 static void append_linked(struct state_view *view, const struct scope *scope, const char *key, const struct id *job,
                           struct buffer *out)
 {
-    struct job_row row;
     struct job_spec spec;
     struct error ignored; /* retention has deleted it */
-    if (!id_is_zero(job) && !state_get_job(view, job, &row, &ignored) && scope_has_job(view, row.serial, scope) &&
-        !state_get_spec(view, row.serial, &spec, &ignored))
+    if (!id_is_zero(job) && !state_get_spec_by_id(view, job, &spec, &ignored) &&
+        scope_has_job(view, spec.serial, scope))
         buffer_appendf(out, ",\"%s\":\"%s\"", key, spec.name);
 }
 

@@ -128,12 +128,10 @@ static enum status write_renewal(struct edit *edit, const struct job_current *pr
 static enum status build_allowance(struct change *change, struct state_view *view, struct error *err)
 {
     struct id job;
-    struct job_row row;
     struct job_spec spec;
     TRY(job_lookup_any(view, change->match.params[0], &job, err));
-    TRY(state_get_job(view, &job, &row, err));
-    TRY(consent_check_return(change->api, view, row.serial, err));
-    TRY(state_get_spec(view, row.serial, &spec, err));
+    TRY(state_get_spec_by_id(view, &job, &spec, err));
+    TRY(consent_check_return(change->api, view, spec.serial, err));
 
     char id[ID_TEXT_SIZE];
     id_format(JOB_ID_PREFIX, &job, id);

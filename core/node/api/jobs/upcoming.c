@@ -127,13 +127,10 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
 static enum status search(struct api *api, struct state_view *view, struct upcoming *u, struct buffer *out,
                           struct error *err)
 {
-    struct job_row row;
     struct job_spec spec;
     struct schedule *schedule = NULL;
     struct json_writer w = json_writer_on(out);
-    enum status status = state_get_job(view, &u->job, &row, err);
-    if (status == STATUS_OK)
-        status = state_get_spec(view, row.serial, &spec, err);
+    enum status status = state_get_spec_by_id(view, &u->job, &spec, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "the job was deleted during this request");
     if (status == STATUS_OK)

@@ -142,12 +142,10 @@ static void name_job(struct state_view *view, const struct scope *scope, const c
     const struct bytes text = {quote + 1, strcspn(quote + 1, "\"")};
     char named[TEXT_SIZE];
     struct error ignored; /* then the id stays */
-    struct job_row row;
     struct job_spec spec;
     struct id id;
     if (scope_lookup(view, text, scope, &id, &ignored) != STATUS_OK ||
-        state_get_job(view, &id, &row, &ignored) != STATUS_OK ||
-        state_get_spec(view, row.serial, &spec, &ignored) != STATUS_OK)
+        state_get_spec_by_id(view, &id, &spec, &ignored) != STATUS_OK)
         return;
     const int length =
         snprintf(named, sizeof named, "%.*s\"%s%s", (int)(quote - message), message, spec.name, quote + 1 + text.size);

@@ -83,7 +83,7 @@ static enum status write_job(const struct change *change, struct state_view *vie
     json_member_string(w, "job_id", text);
 
     struct job_spec spec;
-    TRY(mute_get_job(view, &id, &spec, err));
+    TRY(state_get_spec_by_id(view, &id, &spec, err));
     json_member_string(w, "job", spec.name);
     return STATUS_OK;
 }

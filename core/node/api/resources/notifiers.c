@@ -178,10 +178,8 @@ static enum status review_coverage(struct resource_edit *edit, struct state_view
     if (present == NULL || edit->change.part != NULL)
         return STATUS_OK;
 
-    struct job_row row;
     struct job_spec stored;
-    TRY(state_get_job(view, &present->job, &row, err));
-    TRY(state_get_spec(view, row.serial, &stored, err));
+    TRY(state_get_spec_by_id(view, &present->job, &stored, err));
     const bool loses_events = (stored.rules.tells & ~edit->events) != 0;
     if (!loses_events && !edit->changes_tags)
         return STATUS_OK;

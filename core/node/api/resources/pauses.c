@@ -29,13 +29,12 @@ static bool name_jobs(const struct resource_edit *edit, struct state_view *view)
     cJSON *job;
     cJSON_ArrayForEach(job, json_get(edit->change.json, "jobs")) {
         const char *text = cJSON_IsString(job) ? job->valuestring : "";
-        struct job_row row;
         struct job_spec spec;
         struct error ignored; /* check_jobs refuses what is not found */
         struct id id;
-        if (id_parse(JOB_ID_PREFIX, text, strlen(text), &id) && state_get_job(view, &id, &row, &ignored) == STATUS_OK &&
-            scope_has_job(view, row.serial, &edit->change.caller->scope) &&
-            state_get_spec(view, row.serial, &spec, &ignored) == STATUS_OK &&
+        if (id_parse(JOB_ID_PREFIX, text, strlen(text), &id) &&
+            state_get_spec_by_id(view, &id, &spec, &ignored) == STATUS_OK &&
+            scope_has_job(view, spec.serial, &edit->change.caller->scope) &&
             cJSON_SetValuestring(job, spec.name) == NULL)
             return false;
     }
@@ -230,11 +229,9 @@ static enum status take_job_out(struct resource_edit *edit, struct state_view *v
                                 bool *ret_is_last, struct error *err)
 {
     struct id id;
-    struct job_row row;
     struct job_spec spec;
     TRY(scope_lookup(view, edit->change.match.params[1], &edit->change.caller->scope, &id, err));
-    TRY(state_get_job(view, &id, &row, err));
-    TRY(state_get_spec(view, row.serial, &spec, err));
+    TRY(state_get_spec_by_id(view, &id, &spec, err));
 
     auto_json cJSON *pause = NULL;
     TRY(json_parse(document.data, document.size, &pause, err));

@@ -64,11 +64,8 @@ enum status resource_check_unused(struct state_view *view, enum resource_kind ki
 /* Free *ret. */
 static enum status read_job(struct state_view *view, uint64_t serial, cJSON **ret, struct error *err)
 {
-    struct job_spec spec;
     struct job_row row;
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &spec.id, &row, err);
+    const enum status status = state_get_job_by_serial(view, serial, &row, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, STATUS_CORRUPT, "a row of the table links leads to no job");
     return status == STATUS_OK ? json_parse(row.document.data, row.document.size, ret, err) : status;

@@ -13,6 +13,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/job/masks.h"
+#include "node/job/version.h"
 #include "model/references.h"
 #include "node/views/private_params.h"
 #include "node/views/run_json.h"
@@ -130,11 +131,10 @@ enum status approval_append_config(struct state_view *view, const struct id *exe
                                    struct buffer *out, struct error *err)
 {
     struct run_version run = {.overrides = NULL};
-    struct job_row job;
     cJSON *document = NULL;
     enum status status = read_run_version(view, execution, &run, err);
-    if (status == STATUS_OK && (status = state_get_version(view, run.serial, run.version, &job, err)) == STATUS_OK)
-        status = json_parse(job.document.data, job.document.size, &document, err);
+    if (status == STATUS_OK)
+        status = job_version_read(view, run.serial, run.version, &document, err);
     if (status == STATUS_OK && out->failed == STATUS_OK) {
         out->size--; /* the closing brace */
         if ((status = append_changed(view, &run, json_get(document, "config"), out, err)) == STATUS_OK)

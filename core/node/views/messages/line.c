@@ -90,10 +90,8 @@ static enum status add_command(const struct message_reader *r, const struct job_
 
 enum status message_add_warned_line(const struct message_reader *r, const struct id *job, cJSON *event)
 {
-    struct job_row row;
     struct job_spec spec;
-    TRY(state_get_job(r->view, job, &row, r->err));
-    TRY(state_get_spec(r->view, row.serial, &spec, r->err));
+    TRY(state_get_spec_by_id(r->view, job, &spec, r->err));
     TRY(add_command(r, &spec, event));
 
     const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
