@@ -434,10 +434,8 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->row, ROW_BYTES_MAX);
     buffer_init(&state->json, ROW_BYTES_MAX);
     buffer_init(&state->scratch, ROW_BYTES_MAX);
-    buffer_init(&state->event_row, ROW_BYTES_MAX);
     buffer_init(&state->context, ROW_BYTES_MAX);
     buffer_init(&state->alerted, ROW_BYTES_MAX);
-    buffer_init(&state->host_row, ROW_BYTES_MAX);
     buffer_init(&state->params, ROW_BYTES_MAX);
     buffer_init(&state->people, ROW_BYTES_MAX);
     buffer_init(&state->own_params, ROW_BYTES_MAX);
@@ -470,10 +468,8 @@ void state_free(struct state *state)
     buffer_deinit(&state->json);
     buffer_deinit(&state->scratch);
     row_copies_free(&state->copies);
-    buffer_deinit(&state->event_row);
     buffer_deinit(&state->context);
     buffer_deinit(&state->alerted);
-    buffer_deinit(&state->host_row);
     buffer_deinit(&state->params);
     buffer_deinit(&state->people);
     buffer_deinit(&state->own_params);

@@ -149,13 +149,13 @@ struct state_view {
     struct state_position applied;
     int64_t stamp_ms;        /* the newest applied stamp */
     struct buffer completed; /* the newest row that a read has completed (struct partial_rows) */
-    struct row_copy *copies; /* the bytes of the specs, job rows and open runs that were read */
+    struct row_copy *copies; /* the bytes of the rows that own them (state/table.h) */
 };
 must_use enum status state_view_begin(const struct state *state, struct state_view *ret, struct error *err);
 void state_view_end(struct state_view *view); /* accepts a closed view */
 
 /* NOT_FOUND leaves err unchanged. A spec, a job row and an open run stay valid as long as their variable and the view.
- * Other rows are borrowed until the next read of the view (state/table.h). */
+ * So do the rows of other tables with `owns_bytes`; the rest is borrowed until the next read (state/table.h). */
 must_use enum status state_find_job(struct state_view *view, const char *name, size_t size, struct id *ret,
                                     struct error *err);
 /* The job with this ping_key. Takes no longer for a key that is nearly right. */

@@ -72,10 +72,8 @@ struct state {
     struct state_meta work;           /* with the changes of the current batch */
     struct buffer row;                /* a row that is being written */
     struct buffer json, scratch;      /* the JSON of a run */
-    struct buffer event_row;          /* the newest loaded event_row or backfill_row borrows from it */
     struct buffer context;            /* of a run that events start */
     struct buffer alerted;            /* of such a run: run_extras.alerts */
-    struct buffer host_row;           /* the newest loaded host borrows from it */
     struct buffer params, people;     /* the run that is being created borrows from them */
     struct buffer own_params, inputs; /* likewise */
     struct buffer document;           /* of the JOB_PUT that is being applied, unpacked */

@@ -194,25 +194,20 @@ static enum status keep_and_decode(const struct row_key *key, struct bytes bytes
     return decode(key->table, key, buffer_bytes(kept), ret, err) ? key_wrap_error(key, err) : STATUS_OK;
 }
 
-/* A partial row needs a copy, because its completion reads the store. That goes to `kept`, or else to `completed`. */
+/* A partial row needs a copy, because its completion reads the store. The copy goes to `completed`. */
 static inline enum status take_row(struct state_view *view, const struct row_key *key, struct bytes bytes,
-                                   struct buffer *kept, struct buffer *completed, void *ret, struct error *err)
+                                   struct buffer *completed, void *ret, struct error *err)
 {
     const struct partial_rows *partial = key->table->partial;
-    enum status status = STATUS_OK;
-    if (kept != NULL)
-        status = keep_and_decode(key, bytes, kept, 0, ret, err);
-    else if (decode(key->table, key, bytes, ret, err))
-        status = key_wrap_error(key, err);
-    if (status || partial == NULL || !partial->is_partial(ret))
-        return status;
-    if (kept == NULL && completed->limit == 0)
+    if (decode(key->table, key, bytes, ret, err))
+        return key_wrap_error(key, err);
+    if (partial == NULL || !partial->is_partial(ret))
+        return STATUS_OK;
+
+    if (completed->limit == 0)
         buffer_init(completed, STORE_VALUE_MIN + partial->size_max);
-    struct buffer *copy = kept != NULL ? kept : completed;
-    status = keep_and_decode(key, bytes, copy, partial->size_max, ret, err);
-    if (status)
-        return status;
-    return partial->complete(view, key, ret, copy, err) ? key_wrap_error(key, err) : STATUS_OK;
+    TRY(keep_and_decode(key, bytes, completed, partial->size_max, ret, err));
+    return partial->complete(view, key, ret, completed, err) ? key_wrap_error(key, err) : STATUS_OK;
 }
 
 static inline enum status get(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
@@ -236,23 +231,29 @@ enum status row_get_bytes(struct state_view *view, const struct row_key *key, st
     return get(view, key, ret, err);
 }
 
-enum status row_get_sized(struct state_view *view, const struct row_key *key, struct buffer *kept, void *ret,
-                          size_t size, struct error *err)
+enum status row_get_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size, struct error *err)
 {
     struct bytes bytes;
     assert(size == key->table->row_size);
-    enum status status = get(view, key, &bytes, err);
-    if (status)
-        return status;
-    if (key->table->owns_bytes && kept == NULL)
+    TRY(get(view, key, &bytes, err));
+    if (key->table->owns_bytes)
         return take_own_row(view, key, bytes, ret, err);
-    return take_row(view, key, bytes, kept, &view->completed, ret, err);
+    return take_row(view, key, bytes, &view->completed, ret, err);
+}
+
+enum status row_load_sized(struct state_view *view, const struct row_key *key, struct buffer *kept, void *ret,
+                           size_t size, struct error *err)
+{
+    struct bytes bytes;
+    assert(size == key->table->row_size && key->table->partial == NULL);
+    TRY(get(view, key, &bytes, err));
+    return keep_and_decode(key, bytes, kept, 0, ret, err);
 }
 
 enum status row_get_or_zeros_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size,
                                    struct error *err)
 {
-    enum status status = row_get_sized(view, key, NULL, ret, size, err);
+    enum status status = row_get_sized(view, key, ret, size, err);
     if (status)
         memset(ret, 0, size);
     return or_absent(status);
@@ -384,10 +385,10 @@ bool rows_next_key(struct rows *rows)
 bool rows_decode_sized(struct rows *rows, bool borrows, void *ret, size_t size)
 {
     assert(size == rows->key.table->row_size);
-    if (rows->key.table->owns_bytes && rows->kept == NULL && !borrows)
+    if (rows->key.table->owns_bytes && !borrows)
         rows->status = take_own_row(rows->view, &rows->key, rows->bytes, ret, rows->err);
     else
-        rows->status = take_row(rows->view, &rows->key, rows->bytes, rows->kept, &rows->completed, ret, rows->err);
+        rows->status = take_row(rows->view, &rows->key, rows->bytes, &rows->completed, ret, rows->err);
     return rows->status == STATUS_OK;
 }
 

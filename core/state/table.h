@@ -11,10 +11,10 @@
  * NOT_FOUND leaves `err` and the row unchanged. Any other error names table and key, and leaves the row in any state.
  * state/apply/apply_internal.h has the writes.
  *
- * A spec, a job row and an open run own their texts (`owns_bytes`). The texts are valid until the variable that got the
- * row leaves its scope or gets another row, and at most until the view or the log entry ends. The view holds one copy
- * for each such variable, so the caller frees nothing, and a loop reuses the memory. An assigned struct borrows from
- * the original. Any other row borrows its texts from the store until the next read or write. */
+ * The rows of a table with `owns_bytes`, such as specs, job rows, open runs and hosts, own their texts. These are valid
+ * until the variable that got the row leaves its scope or gets another row, and at most until the view or the log entry
+ * ends. The view holds one copy for each such variable, so the caller frees nothing, and a loop reuses the memory. An
+ * assigned struct borrows from the original. Any other row borrows from the store until the next read or write. */
 #ifndef CHRONOS_STATE_TABLE_H
 #define CHRONOS_STATE_TABLE_H
 
@@ -163,9 +163,10 @@ enum status key_wrap_error(const struct row_key *key, struct error *err);
 
 /* --- single rows. `ret` points to the table's struct; each call asserts its size --- */
 
-#define row_get(view, key, ret, err) row_get_sized(view, key, NULL, ret, sizeof *(ret), err)
-/* The row borrows from a copy in `kept`, so it outlives further reads and writes, and also the view. */
-#define row_load(view, key, kept, ret, err) row_get_sized(view, key, kept, ret, sizeof *(ret), err)
+#define row_get(view, key, ret, err) row_get_sized(view, key, ret, sizeof *(ret), err)
+/* The row borrows from a copy in `kept`, so it outlives further reads and writes, and also the view. Not for
+ * tables with partial rows. */
+#define row_load(view, key, kept, ret, err) row_load_sized(view, key, kept, ret, sizeof *(ret), err)
 /* Zeros where there is no row. */
 #define row_get_or_zeros(view, key, ret, err) row_get_or_zeros_sized(view, key, ret, sizeof *(ret), err)
 must_use enum status row_get_bytes(struct state_view *view, const struct row_key *key, struct bytes *ret,
@@ -185,9 +186,8 @@ must_use enum status row_exists(struct state_view *view, const struct row_key *k
 struct rows {
     struct row_key key; /* of the present row; a copy, which stays after the end */
     struct bytes bytes; /* the present row, encoded; borrowed until the next row or write */
-    /* The caller may set these before the first row: */
-    struct buffer *kept; /* as in row_load */
-    bool has_all_tables; /* it gives the rows of other tables too; see `key.table` */
+    /* The caller may set this before the first row, to get the rows of other tables too; see `key.table`. */
+    bool has_all_tables;
 
     const struct row_table *table;
     struct state_view *view;
@@ -248,8 +248,10 @@ struct row_key *key_add_id(struct row_key *key, const struct id *id);
 struct row_key *key_add_fixed(struct row_key *key, const uint8_t *bytes);
 struct row_key *key_add_text(struct row_key *key, const char *text);
 struct row_key *key_add_bytes(struct row_key *key, struct bytes value);
-must_use enum status row_get_sized(struct state_view *view, const struct row_key *key, struct buffer *kept, void *ret,
-                                   size_t size, struct error *err);
+must_use enum status row_get_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size,
+                                   struct error *err);
+must_use enum status row_load_sized(struct state_view *view, const struct row_key *key, struct buffer *kept, void *ret,
+                                    size_t size, struct error *err);
 must_use enum status row_get_or_zeros_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size,
                                             struct error *err);
 must_use enum status row_decode_sized(const struct row_table *table, const struct row_key *key, struct bytes bytes,

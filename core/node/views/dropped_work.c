@@ -395,8 +395,7 @@ enum status dropped_with_host(const struct dropping *d, uint32_t serial, const s
         return dropped_with_hosts(d, &serial, 1);
 
     struct host_row before;
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    TRY(row_load(d->view, KEY(&hosts_table, serial), &kept, &before, d->err));
+    TRY(state_get_host(d->view, serial, &before, d->err));
     return name_left_problems(&(struct closing){.d = d, .host_before = &before, .host_after = after},
                               KEY(&problems_table));
 }

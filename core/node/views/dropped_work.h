@@ -28,7 +28,7 @@ must_use enum status dropped_with_run(const struct dropping *d, const struct id 
 must_use enum status dropped_with_key(const struct dropping *d, uint64_t serial, const char *key);
 void dropped_call_add(struct warnings *warnings, const struct call *call);
 
-/* A problem forgets a host that leaves its job. `after` must not borrow from the view; NULL: the host is removed. */
+/* A problem forgets a host that leaves its job. `after` NULL: the host is removed. */
 must_use enum status dropped_with_host(const struct dropping *d, uint32_t serial, const struct host_row *after);
 /* These hosts are removed together. Also names the commands that are running on them. */
 must_use enum status dropped_with_hosts(const struct dropping *d, const uint32_t *serials, size_t count);

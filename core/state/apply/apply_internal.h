@@ -66,13 +66,11 @@ static inline bool has_rule(const struct apply *a, enum rule rule)
 /* The reads of state/table.h. */
 #define apply_get(a, key, ret) row_get(&(a)->view, key, ret, (a)->err)
 #define apply_get_or_zeros(a, key, ret) row_get_or_zeros(&(a)->view, key, ret, (a)->err)
-#define apply_load(a, key, kept, ret) row_load(&(a)->view, key, kept, ret, (a)->err)
 #define apply_find(a, key) row_find(&(a)->view, key, (a)->err)
 #define apply_exists(a, key, ret) row_exists(&(a)->view, key, ret, (a)->err)
 #define apply_rows(a, prefix) rows_of(&(a)->view, prefix, (a)->err)
-/* As apply_get and apply_load, but CORRUPT if there is no such row. */
-#define apply_need(a, key, ret) apply_need_sized(a, key, NULL, ret, sizeof *(ret))
-#define apply_need_loaded(a, key, kept, ret) apply_need_sized(a, key, kept, ret, sizeof *(ret))
+/* As apply_get, but CORRUPT if there is no such row. */
+#define apply_need(a, key, ret) apply_need_sized(a, key, ret, sizeof *(ret))
 /* The first key with the prefix, and the first one after `after`. NOT_FOUND: there is none. */
 must_use enum status apply_first_key(struct apply *a, const struct row_key *prefix, struct row_key *ret);
 must_use enum status apply_next_key(struct apply *a, const struct row_key *prefix, const struct row_key *after,
@@ -123,8 +121,7 @@ enum status apply_missing(struct apply *a, const struct row_key *key);
 enum status apply_buffer_failed(struct apply *a, const struct buffer *buffer, const char *what);
 
 /* For the macros. */
-must_use enum status apply_need_sized(struct apply *a, const struct row_key *key, struct buffer *kept, void *ret,
-                                      size_t size);
+must_use enum status apply_need_sized(struct apply *a, const struct row_key *key, void *ret, size_t size);
 must_use enum status apply_put_sized(struct apply *a, const struct row_key *key, const void *row, size_t size,
                                      uint32_t flags);
 must_use enum status apply_put_published_sized(struct apply *a, enum state_change_kind kind, const struct row_key *key,

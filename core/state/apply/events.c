@@ -48,7 +48,7 @@ enum status add_event(struct apply *a, const struct event_row *event)
 enum status load_event(struct apply *a, const struct event_key *key, struct event_row *ret)
 {
     const struct row_key at = event_row_key(key);
-    return apply_load(a, &at, &a->state->event_row, ret);
+    return apply_get(a, &at, ret);
 }
 
 enum status remove_event(struct apply *a, const struct event_key *key)

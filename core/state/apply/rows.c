@@ -29,9 +29,9 @@ static uint32_t store_of(const struct apply *a, const struct row_key *key)
 
 /* --- read --- */
 
-enum status apply_need_sized(struct apply *a, const struct row_key *key, struct buffer *kept, void *ret, size_t size)
+enum status apply_need_sized(struct apply *a, const struct row_key *key, void *ret, size_t size)
 {
-    enum status status = row_get_sized(&a->view, key, kept, ret, size, a->err);
+    enum status status = row_get_sized(&a->view, key, ret, size, a->err);
     if (status == STATUS_NOT_FOUND)
         return apply_missing(a, key);
     return status;

@@ -39,7 +39,6 @@ struct call_queue {
     int64_t group_max; /* of the job; 0: it gives none */
     bool has_ordered_hook;
     bool has_new_turns;
-    struct buffer row;       /* the newest loaded call borrows from it */
     struct buffer withdrawn; /* ids of the runs that withdrawn_end must stop */
 };
 /* Call queue_close also after an error, with that status. It saves the counts if `status` is OK. */
@@ -65,7 +64,7 @@ struct withdrawn {
     uint32_t ended;     /* calls */
     uint32_t under_way; /* calls whose attempt goes on, as their last one */
 };
-/* Deletes the waiting ones, and notes the runs of the others. May change any group, and q->row. */
+/* Deletes the waiting ones, and notes the runs of the others. May change any group. */
 must_use enum status withdraw_calls(struct call_queue *q, const struct call *call, enum withdrawal which,
                                     struct withdrawn *ret);
 /* Stops the noted runs. Call it after queue_close, with that status, and when the marks of the job are saved. */
@@ -101,7 +100,7 @@ must_use enum status group_end_turn(struct call_queue *q, struct call_group *gro
 must_use enum status group_save(struct call_queue *q, const char *name, struct call_group *group);
 /* Only saves it, because nothing has changed that its turn depends on. */
 must_use enum status group_store(struct call_queue *q, const char *name, const struct call_group *group);
-/* Its first call, which borrows from q->row. NOT_FOUND: it has none. */
+/* Its first call. NOT_FOUND: it has none. */
 must_use enum status group_first(struct call_queue *q, const char *name, struct call *ret);
 
 #endif

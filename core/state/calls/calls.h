@@ -108,10 +108,6 @@ bool calls_take_is_purge(struct bytes command); /* accepts any command; true: it
 
 /* --- reading, by the rules of state.h --- */
 
-/* The next job with calls after *serial, which may be deleted. NOT_FOUND: there is none. */
-must_use enum status state_next_call_counts(struct state_view *view, uint64_t *serial, struct buffer *ret_row,
-                                            struct error *err);
-
 /* NOT_FOUND: the job has no such failed call. */
 must_use enum status state_find_failed_call(struct state_view *view, uint64_t serial, const struct call *call,
                                             struct error *err);

@@ -57,13 +57,11 @@ static enum status read_job(struct search *s, uint64_t serial)
 enum status state_oldest_call(struct state_view *view, int64_t *at_ms, struct error *err)
 {
     struct search s = {.view = view, .at_ms = *at_ms, .groups_left = GROUPS_READ, .err = err};
+    struct rows jobs = rows_of(view, KEY(&call_counts_table), err);
     enum status status = STATUS_OK;
-    uint64_t serial = 0;
-    for (int i = 0; !status && i < JOBS_READ; i++)
-        if (!(status = state_next_call_counts(view, &serial, NULL, err)))
-            status = read_job(&s, serial);
-    if (status && status != STATUS_NOT_FOUND)
-        return status;
+    for (int i = 0; !status && i < JOBS_READ && rows_next_key(&jobs); i++)
+        status = read_job(&s, key_number(&jobs.key, 0));
+    TRY(rows_end(&jobs, status));
     *at_ms = s.at_ms;
     return STATUS_OK;
 }

@@ -1,18 +1,6 @@
 /* Finds and lists calls. */
 #include "state/calls/rows_internal.h"
 
-enum status state_next_call_counts(struct state_view *view, uint64_t *serial, struct buffer *ret_row, struct error *err)
-{
-    struct rows rows = rows_after(view, KEY(&call_counts_table), KEY(&call_counts_table, *serial), err);
-    struct call_counts counts;
-    rows.kept = ret_row;
-    enum status status = rows_first(&rows, &counts);
-    if (status)
-        return status;
-    *serial = key_number(&rows.key, 0);
-    return STATUS_OK;
-}
-
 enum status state_find_failed_call(struct state_view *view, uint64_t serial, const struct call *call, struct error *err)
 {
     return row_find(view, KEY(&failed_calls_table, serial, call->key, &call->id), err);
@@ -23,7 +11,6 @@ enum status state_find_failed_call(struct state_view *view, uint64_t serial, con
 struct listing {
     struct state_view *view;
     const struct call_query *query;
-    struct buffer row;
     struct open_run run;
     struct error *err;
 };
@@ -49,7 +36,6 @@ static struct rows list_begin(struct listing *l)
     const struct row_key prefix = prefix_of(query);
     const struct row_key from = key_extended(&prefix, (struct bytes){query->cursor, query->cursor_size});
     struct rows rows = rows_from(l->view, &prefix, &from, l->err);
-    rows.kept = &l->row;
     rows.has_all_tables = true; /* the rows of groups count as examined */
     return rows;
 }
@@ -81,7 +67,7 @@ static enum status read_stored(struct listing *l, struct rows *rows, struct call
     if (!rows_decode(rows, &place))
         return rows->status;
     const struct row_key *key = KEY(&waiting_calls_table, l->query->serial, place.group, place.at_ms, &place.id);
-    return row_load(l->view, key, &l->row, ret, l->err);
+    return row_get(l->view, key, ret, l->err);
 }
 
 /* *ret has no key if the row is no call. */
@@ -110,14 +96,12 @@ enum status state_list_calls(struct state_view *view, struct call_query *query, 
     struct listing l = {.view = view, .query = query, .err = err};
     struct call call;
     enum status status = STATUS_OK;
-    buffer_init(&l.row, ENTRY_SIZE_MAX);
     struct rows rows = list_begin(&l);
     for (uint32_t examined = 0; rows_next_key(&rows) && examined < CALLS_EXAMINED_MAX; examined++) {
         status = read_call(&l, &rows, &call);
         if (status || (is_wanted(query, &call) && !visit(arg, &call)))
             break;
     }
-    buffer_deinit(&l.row);
     query->cursor_size = status || rows.status ? 0 : rows.key.size - rows.prefix_size;
     memcpy(query->cursor, rows.key.bytes + rows.prefix_size, query->cursor_size);
     return or_absent(rows_end(&rows, status));

@@ -276,6 +276,7 @@ const struct row_table waiting_calls_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(3), KEY_U64, KEY_TEXT(0, CALL_GROUP_MAX), KEY_U64, KEY_ID},
     ROW_FIELDS(call, queued_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; its job", &sched_table},
     .take_key = take_place,
     .is_valid = has_valid_params,
@@ -318,6 +319,7 @@ const struct row_table failed_calls_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(5), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
     ROW_FIELDS(call, call_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_AGE | LIMIT_COUNT | LIMIT_OWNER, "SWEEP has the age; CALLS_PER_JOB_MAX; its job", &sched_table},
     .is_valid = has_valid_params,
 };

@@ -98,17 +98,14 @@ static enum status may_send(struct state_view *view, const struct copy_row *copy
 {
     struct host_row host;
     struct job_spec spec;
-    struct buffer kept;
     *ret = false;
     if (all->serial == 0 || copy->epoch < all->dropped_epoch)
         return STATUS_OK;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = row_load(view, KEY(&hosts_table, copy->host), &kept, &host, err);
+    enum status status = state_get_host(view, copy->host, &host, err);
     if (!status)
         status = state_get_spec(view, (uint64_t)all->serial, &spec, err);
     *ret = !status && (spec.rules.is_autonomous || job_runs_once(&spec.rules)) && !spec.rules.watched &&
            host_matches(&host, &spec) && !must_wait(copy, all, &spec);
-    buffer_deinit(&kept);
     return or_absent(status);
 }
 

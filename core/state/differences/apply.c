@@ -191,16 +191,13 @@ static enum status follow_lists(struct apply *a, uint32_t host, enum difference_
 static enum status replace_list(struct apply *a, uint32_t host, enum difference_kind kind, struct bytes list)
 {
     const struct row_key *key = KEY(&differences_table, host, kind);
-    struct bytes before = NO_BYTES;
-    struct buffer kept;
-    buffer_init(&kept, 2 * DIFFERENCES_LIST_MAX);
-    enum status status = or_absent(apply_load(a, key, &kept, &before));
-    if (!status)
-        status = follow_lists(a, host, kind, before, list);
-    if (!status && (list.size > 0 || before.size > 0))
-        status = list.size > 0 ? apply_put(a, key, &list) : apply_delete(a, key);
-    buffer_deinit(&kept);
-    return status;
+    struct bytes before;
+    TRY(apply_get_or_zeros(a, key, &before));
+    TRY(follow_lists(a, host, kind, before, list));
+
+    if (list.size > 0)
+        return apply_put(a, key, &list);
+    return before.size > 0 ? apply_delete(a, key) : STATUS_OK;
 }
 
 enum status differences_forget_host(struct apply *a, uint32_t host)

@@ -17,6 +17,7 @@ const struct row_table differences_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(211), KEY_U32, KEY_RANGE(1, 0, DIFFERENCE_KIND_COUNT - 1)},
     ROW_TEXT,
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each sort of list of its host", &hosts_table},
     .needs = {&hosts_table, {0}, NULL},
 };

@@ -29,6 +29,7 @@ const struct row_table unfit_nodes_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(183), KEY_U64},
     ROW_FIELDS(unfit_nodes, unfit_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_OWNER, "its job", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };
@@ -38,6 +39,7 @@ const struct row_table placement_notes_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(184), KEY_U64},
     ROW_FIELDS(placement_note, note_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_OWNER, "its job", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };
@@ -151,9 +153,7 @@ void unfit_node_encode(uint64_t job, const char *node, const char *cause, struct
 
 enum status state_walk_placement_notes(struct state_view *view, placement_note_walk walk, void *arg, struct error *err)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct rows rows = rows_of(view, KEY(&placement_notes_table), err);
-    rows.kept = &kept;
 
     struct placement_note note;
     for (int count = 0; count < SCAN_ROWS_MAX && rows_next(&rows, &note); count++) {

@@ -59,7 +59,7 @@ enum status state_find_host_token(struct state_view *view, const char *name, str
     enum status status = rows_end(&rows, rows.status);
     if (status)
         return status;
-    return row_get(view, &rows.key, ret, err); /* `token` has borrowed from the cursor */
+    return row_get(view, &rows.key, ret, err); /* the texts of `token` end with this function */
 }
 
 /* --- joining --- */

@@ -1,5 +1,5 @@
-/* Reads hosts and their runs from a view, by the rules of state.h: NOT_FOUND leaves err unchanged, rows are borrowed
- * until the next read, and a callback returns false to stop.
+/* Reads hosts and their runs from a view, by the rules of state.h: NOT_FOUND leaves err unchanged, hosts and their
+ * tokens own their texts, other rows are borrowed until the next read, and a callback returns false to stop.
  *
  * An assignment consists of the host run (attempt, latest_start_ms, incarnation, is_movable, cancel), the ordinary run
  * (state_get_open) and the document of its version (state_get_version). If the ordinary run has ended, there is none.

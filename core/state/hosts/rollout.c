@@ -561,6 +561,7 @@ const struct row_table output_groups_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(8), KEY_U32},
     ROW_FIELDS(output_group, group_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_BYTES | LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_OUTPUT_BYTES_MAX and ROLLOUT_GROUPS_MAX; its rollout",
               &rollouts_table},
     .is_possible = group_is_possible,

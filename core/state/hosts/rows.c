@@ -124,6 +124,7 @@ const struct row_table hosts_table = {
     .store = STATE_HOSTS,
     .key = {KEY_U32},
     ROW_FIELDS(host_row, host_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT, "HOSTS_MAX", NULL},
     .take_key = take_host_key,
     .is_possible = host_is_possible,
@@ -162,6 +163,7 @@ const struct row_table host_tokens_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(4), KEY_FIXED(HOST_DIGEST_SIZE)},
     ROW_FIELDS(host_token, token_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT, "HOST_TOKENS_MAX", NULL},
 };
 

@@ -11,6 +11,7 @@ const struct row_table replacements_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(185), KEY_NAME(1, NODE_NAME_MAX)},
     ROW_FIELDS(replacement, replacement_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT, "REPLACEMENTS_MAX", NULL},
 };
 

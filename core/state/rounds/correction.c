@@ -24,6 +24,7 @@ const struct row_table corrections_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(181), KEY_ID},
     ROW_FIELDS(correction, correction_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_OWNER, "its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
@@ -68,12 +69,10 @@ void correction_describe(const struct correction *correction, char ret[ERROR_TEX
 enum status shown_correction_init(struct shown_correction *ret, struct state_view *view, const struct id *round,
                                   uint64_t serial, struct error *err)
 {
-    *ret = (struct shown_correction){.stored.size = 0};
-    buffer_init(&ret->stored, ENTRY_SIZE_MAX);
-    enum status status = row_load(view, KEY(&corrections_table, round), &ret->stored, &ret->row, err);
-    if (status || (status = params_split_init(&ret->before, view, serial, 0, ret->row.before, err)) ||
-        (status = params_split_init(&ret->after, view, serial, 0, ret->row.after, err)))
-        return status;
+    *ret = (struct shown_correction){.row.approval_role = 0};
+    TRY(row_get(view, KEY(&corrections_table, round), &ret->row, err));
+    TRY(params_split_init(&ret->before, view, serial, 0, ret->row.before, err));
+    TRY(params_split_init(&ret->after, view, serial, 0, ret->row.after, err));
     ret->row.before = buffer_bytes(&ret->before.kept);
     ret->row.after = buffer_bytes(&ret->after.kept);
     return STATUS_OK;
@@ -81,7 +80,6 @@ enum status shown_correction_init(struct shown_correction *ret, struct state_vie
 
 void shown_correction_deinit(struct shown_correction *correction)
 {
-    buffer_deinit(&correction->stored);
     params_split_deinit(&correction->before);
     params_split_deinit(&correction->after);
 }

@@ -36,7 +36,6 @@ void correction_describe(const struct correction *correction, char ret[ERROR_TEX
 /* A correction with only the values that one job gets. */
 struct shown_correction {
     struct correction row;
-    struct buffer stored;
     struct params_split before, after;
 };
 /* `serial` 0: with all values. NOT_FOUND: the round has none. Call shown_correction_deinit also after an error. */

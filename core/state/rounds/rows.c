@@ -295,6 +295,7 @@ const struct row_table round_outputs_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(5), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };

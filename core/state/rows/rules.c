@@ -533,6 +533,7 @@ const struct row_table events_table = {
     .store = STATE_EVENTS,
     .key = {KEY_U64, KEY_U32},
     ROW_FIELDS(event_row, event_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_WORK, "the leader's work on it", NULL},
     .is_possible = event_is_possible,
 };
@@ -553,6 +554,7 @@ const struct row_table backfills_table = {
     .store = STATE_BACKFILLS,
     .key = {KEY_U64, KEY_ID},
     ROW_FIELDS(backfill_row, backfill_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job", &sched_table},
     .is_possible = backfill_is_possible,
     .needs = {&sched_table, {0}, "its job is not there"},

@@ -83,17 +83,12 @@ enum status calls_changed(struct scheduler *s, uint64_t serial, struct bytes row
 
 enum status calls_load(struct scheduler *s, struct state_view *view, struct error *err)
 {
-    struct buffer row;
-    enum status status;
-    buffer_init(&row, ENTRY_SIZE_MAX);
-    for (uint64_t serial = 0; (status = state_next_call_counts(view, &serial, &row, err)) == STATUS_OK;) {
-        if (calls_changed(s, serial, buffer_bytes(&row)) != STATUS_OK) {
-            status = error_set(err, STATUS_CORRUPT, "a row of calls is damaged");
-            break;
-        }
-    }
-    buffer_deinit(&row);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct rows rows = rows_of(view, KEY(&call_counts_table), err);
+    struct call_counts counts; /* decoded only so that damage names its row */
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &counts))
+        status = calls_changed(s, key_number(&rows.key, 0), rows.bytes);
+    return rows_end(&rows, status);
 }
 
 void calls_follow_job(struct scheduler *s, uint64_t serial)

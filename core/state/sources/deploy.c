@@ -85,9 +85,8 @@ static enum status begin(struct apply *a)
 static enum status copy_absence(struct apply *a, const char *source, unsigned kind, const char *name,
                                 const char *new_name)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct source_absence absence;
-    const enum status status = apply_load(a, KEY(&absences_table, source_hash(source), kind, name), &kept, &absence);
+    const enum status status = apply_get(a, KEY(&absences_table, source_hash(source), kind, name), &absence);
     if (status)
         return or_absent(status);
     return absence_put(a, kind, new_name, &absence);

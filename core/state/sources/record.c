@@ -47,6 +47,7 @@ const struct row_table absences_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(248), KEY_U64, KEY_DOCUMENT},
     ROW_FIELDS(source_absence, absence_fields),
+    .owns_bytes = true,
     .limit = {LIMIT_COUNT, "SOURCE_ABSENCES_MAX for each scope", NULL},
 };
 

@@ -301,8 +301,6 @@ static enum status build_patch(struct change *change, struct state_view *view, s
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
     TRY(find_wanted(change, view, &host, err));
 
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX}; /* the texts of the host must outlive further reads */
-    TRY(row_load(view, KEY(&hosts_table, host.serial), &kept, &host, err));
     if (!host.is_draining && json_has_true(body, "draining"))
         TRY(planned_stop_warn_of_host(change, view, &host, err));
     if (encode_patch(change, view, &host, changes) || change->is_dry_run || change->command->failed)

@@ -11,7 +11,7 @@ must_use enum status planned_stop_warn_of_pause(const struct change *change, str
 /* For a job that is being saved: warns if it is one-off, and due in a stored pause. */
 void planned_stop_warn_of_one_off(const struct change *change, const struct job_spec *job, struct bytes document,
                                   struct warnings *warnings);
-/* These add to the warnings of the change. `host` and `node` must not borrow from the view. */
+/* These add to the warnings of the change. `node` must not borrow from the view. */
 must_use enum status planned_stop_warn_of_host(struct change *change, struct state_view *view,
                                                const struct host_row *host, struct error *err);
 must_use enum status planned_stop_warn_of_node(struct change *change, struct state_view *view,

@@ -98,10 +98,9 @@ static enum status check_backfill(struct retry_planner *p, uint64_t serial, cons
 {
     if (id_compare(id, &p->walk.backfill) != 0 || p->walk.at_ms > due_ms)
         p->walk = (struct backfill_walk){*id, row->cursor_ms, row->position};
-    enum status status = walk_backfill(p, serial, row, due_ms);
-    if (status || p->walk.at_ms != due_ms ||
-        (status = row_get(p->view, KEY(&backfills_table, serial, id), row, p->err))) /* `left_out` is borrowed */
-        return status;
+    TRY(walk_backfill(p, serial, row, due_ms));
+    if (p->walk.at_ms != due_ms)
+        return STATUS_OK;
     const size_t position = (size_t)p->walk.count - 1;
     const uint8_t *bits = row->left_out.data;
     if (position / 8 < row->left_out.size && (bits[position / 8] >> position % 8 & 1) != 0)

@@ -426,11 +426,10 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
 {
     const struct resume_step *const end = plan->steps + plan->count;
     struct correction stored = {.approval_role = 0};
-    struct buffer kept;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    enum status status = r->round.row.is_corrected
-                             ? row_load(r->view, KEY(&corrections_table, &r->round.id), &kept, &stored, r->err)
-                             : STATUS_OK;
+    if (r->round.row.is_corrected)
+        TRY(row_get(r->view, KEY(&corrections_table, &r->round.id), &stored, r->err));
+
+    enum status status = STATUS_OK;
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action == RESUME_RUN)
             status = add_running_step(words, r, step, correction != NULL ? correction : &stored);
@@ -440,6 +439,5 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action == RESUME_FOLLOW)
             status = warn_of_cleanup(words, r, plan, step->serial);
-    buffer_deinit(&kept);
     return status ? status : plan_words_add_joins(words, r);
 }

@@ -147,8 +147,7 @@ enum status apply_calls(struct apply *a)
     else if (!status)
         status = change_calls(&q, action);
     if (status || (a->result->status != STATUS_OK && a->result->stale_count == a->item_count)) {
-        buffer_deinit(&q.row); /* a refused entry publishes no change */
-        buffer_deinit(&q.withdrawn);
+        buffer_deinit(&q.withdrawn); /* a refused entry publishes no change */
         return status;
     }
     return withdrawn_end(&q, action == CALLS_DELETE ? REASON_USER : REASON_REPLACED, queue_close(&q, STATUS_OK));

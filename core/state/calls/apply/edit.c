@@ -19,10 +19,9 @@ enum status calls_judge_edit(struct apply *a, const struct job_spec *before, con
     struct call_queue q;
     if (!has_rule(a, RULE_CALLS) || takes_calls(after) || !takes_calls(before))
         return STATUS_OK;
-    const enum status status = queue_open(a, before, &q);
-    buffer_deinit(&q.row);
-    if (status || (q.counts.of[CALL_WAITING] | q.counts.of[CALL_RUNNING] | q.counts.of[CALL_FAILED]) == 0)
-        return status;
+    TRY(queue_open(a, before, &q));
+    if ((q.counts.of[CALL_WAITING] | q.counts.of[CALL_RUNNING] | q.counts.of[CALL_FAILED]) == 0)
+        return STATUS_OK;
     return apply_refuse(a, STATUS_STALE);
 }
 
@@ -34,11 +33,9 @@ enum status calls_follow_edit(struct apply *a, const struct job_spec *before, co
          before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
          calls_interval_us(&before->rules) == calls_interval_us(&after->rules)))
         return STATUS_OK;
-    const enum status status = queue_open(a, after, &q);
-    if (status || q.counts.tickets == 0) { /* it has no groups */
-        buffer_deinit(&q.row);
-        return status;
-    }
+    TRY(queue_open(a, after, &q));
+    if (q.counts.tickets == 0) /* it has no groups */
+        return STATUS_OK;
     q.counts.is_reviewing = 1;
     q.counts.review_from[0] = '\0';
     q.has_new_turns = true;

@@ -23,7 +23,7 @@ enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms
 
 enum status failed_remove(struct call_queue *q, const struct row_key *at, bool repeats, struct call *ret)
 {
-    enum status status = apply_load(q->a, at, &q->row, ret);
+    enum status status = apply_get(q->a, at, ret);
     if (status)
         return status;
     const bool is_dismissed = call_is_dismissed(&q->counts, ret);

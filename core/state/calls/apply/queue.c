@@ -10,7 +10,6 @@ enum status queue_open(struct apply *a, const struct job_spec *spec, struct call
 {
     *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
     ret->has_ordered_hook = spec->rules.hook_in_order && has_rule(a, RULE_HOOK_EVENTS);
-    buffer_init(&ret->row, ENTRY_SIZE_MAX);
     buffer_init(&ret->withdrawn, ENTRY_SIZE_MAX); /* holds the ids of all open runs of a job */
     enum status status = apply_get(a, KEY(&call_counts_table, spec->serial), &ret->counts);
     ret->counts.most = spec->max_concurrent > 0 ? spec->max_concurrent : JOB_CONCURRENT_MAX;
@@ -34,7 +33,6 @@ enum status queue_close(struct call_queue *q, enum status status)
     const struct row_key *key = KEY(&call_counts_table, q->serial);
     const struct call_counts *counts = &q->counts;
     struct apply *a = q->a;
-    buffer_deinit(&q->row);
     if (status || (q->has_new_turns && (status = find_next_turn(q)) != STATUS_OK))
         return status;
     const bool is_empty = (counts->of[CALL_WAITING] | counts->of[CALL_RUNNING] | counts->of[CALL_FAILED] |
@@ -68,7 +66,6 @@ static struct rows calls_of_group(struct call_queue *q, const char *name)
 enum status group_first(struct call_queue *q, const char *name, struct call *ret)
 {
     struct rows rows = calls_of_group(q, name);
-    rows.kept = &q->row;
     return rows_first(&rows, ret);
 }
 
@@ -178,8 +175,7 @@ enum status queue_load(struct call_queue *q, const struct row_key *at, struct ca
     const enum status status = apply_get(q->a, at, &place);
     if (status)
         return status;
-    return apply_need_loaded(q->a, KEY(&waiting_calls_table, q->serial, place.group, place.at_ms, &place.id), &q->row,
-                             ret);
+    return apply_need(q->a, KEY(&waiting_calls_table, q->serial, place.group, place.at_ms, &place.id), ret);
 }
 
 enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret)

@@ -9,9 +9,8 @@
 /* It drops the nodes that have left, so the row stays small. */
 static enum status list_others(struct apply *a, uint64_t job, const char *node, struct buffer *causes)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
-    struct unfit_nodes before = {.causes = {NULL, 0}};
-    TRY(or_absent(row_load(&a->view, KEY(&unfit_nodes_table, job), &kept, &before, a->err)));
+    struct unfit_nodes before;
+    TRY(apply_get_or_zeros(a, KEY(&unfit_nodes_table, job), &before));
 
     for (struct node_pair other = {NULL, NULL}; node_pairs_next(before.causes, &other);) {
         bool is_member = false;

@@ -55,11 +55,9 @@ enum status group_find(struct rollout *r, const struct host_run *run, const stru
 enum status group_restate(struct rollout *r, struct host_run *run)
 {
     struct output_group group;
-    struct buffer kept;
     if (run->group == 0)
         return STATUS_OK;
-    buffer_init(&kept, r->a->state->host_row.limit);
-    enum status status = apply_load(r->a, KEY(&output_groups_table, &r->id, run->group), &kept, &group);
+    enum status status = apply_get(r->a, KEY(&output_groups_table, &r->id, run->group), &group);
     if (!status)
         status = group_find(r, run,
                             &(struct run_report){.outcome = run->outcome,
@@ -68,7 +66,6 @@ enum status group_restate(struct rollout *r, struct host_run *run)
                                                  .output_bytes = (uint64_t)group.output_bytes,
                                                  .output_truncated = group.is_truncated != 0},
                             &run->group);
-    buffer_deinit(&kept);
     return or_absent(status);
 }
 

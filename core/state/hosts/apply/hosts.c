@@ -9,7 +9,7 @@
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
-    return apply_load(a, KEY(&hosts_table, serial), &a->state->host_row, ret);
+    return apply_get(a, KEY(&hosts_table, serial), ret);
 }
 
 static void count_host(struct host_census *census, const struct host_row *host, int64_t step)
@@ -136,13 +136,10 @@ static enum status apply_items(struct apply *a, enum status (*apply_item)(struct
 
 /* --- HOST_JOIN --- */
 
-/* *ret borrows from state->event_row. */
 static enum status use_token(struct apply *a, const uint8_t digest[HOST_DIGEST_SIZE], struct host_token *ret)
 {
     const struct row_key *key = KEY(&host_tokens_table, digest);
-    enum status status = apply_load(a, key, &a->state->event_row, ret);
-    if (status)
-        return status;
+    TRY(apply_get(a, key, ret));
     ret->used++;
     return ret->replaces != 0 ? apply_drop(a, key) : apply_put(a, key, ret);
 }

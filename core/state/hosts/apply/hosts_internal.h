@@ -47,7 +47,7 @@ must_use enum status ask_for_census_step(struct apply *a);
 
 /* --- hosts.c --- */
 
-/* Borrows from state->host_row until the next one is loaded. NOT_FOUND. */
+/* NOT_FOUND: there is no such host. */
 must_use enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret);
 /* `before` NULL: a new host. Keeps indexes and census. */
 must_use enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after);

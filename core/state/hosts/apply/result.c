@@ -93,6 +93,7 @@ enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
 
 struct ending {
     struct run_end end;
+    struct output_group output; /* `end` borrows from it */
     struct shown_texts texts;
     char error[ERROR_TEXT_SIZE], warning[ERROR_TEXT_SIZE];
 };
@@ -328,17 +329,15 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
     return !status && e->end.status == RUN_SUCCESS && r->row.left_out > 0 ? end_with_unknown(r, run, e) : status;
 }
 
-static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
+static enum status take_output(struct rollout *r, uint32_t number, struct ending *e)
 {
-    const struct row_key *key = KEY(&output_groups_table, &r->id, number);
-    struct output_group group;
-    enum status status = apply_load(r->a, key, &r->a->state->host_row, &group);
+    const enum status status = apply_get(r->a, KEY(&output_groups_table, &r->id, number), &e->output);
     if (status)
         return or_absent(status);
-    end->output_head = group.head;
-    end->output_tail = group.tail;
-    end->output_bytes = (uint64_t)group.output_bytes;
-    end->output_truncated = group.is_truncated != 0;
+    e->end.output_head = e->output.head;
+    e->end.output_tail = e->output.tail;
+    e->end.output_bytes = (uint64_t)e->output.output_bytes;
+    e->end.output_truncated = e->output.is_truncated != 0;
     return STATUS_OK;
 }
 
@@ -360,7 +359,7 @@ static enum status end_of_one(struct rollout *r, struct open_run *run, struct en
         e->end.duration_ms =
             one->started_ms <= run->started_ms ? one->duration_ms : one->completed_ms - run->started_ms;
     }
-    return one->group != 0 ? take_output(r, one->group, &e->end) : STATUS_OK;
+    return one->group != 0 ? take_output(r, one->group, e) : STATUS_OK;
 }
 
 /* A restore has kept the run, and no host has reported it. */

@@ -241,8 +241,6 @@ static enum status select_named(struct rollout *r, const char *name)
     struct host_row host;
     end_selection(r);
     enum status status = name != NULL ? state_find_host(&r->a->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
-    if (!status)
-        status = load_host(r->a, host.serial, &host);
     if (status || !host_matches(&host, &r->plan) || !is_chosen(r, &host))
         return or_absent(status);
     r->row.host = host.serial;

@@ -57,9 +57,7 @@ enum status replacement_begin(struct apply *a, const char *node, const struct id
 
 enum status replacement_admit(struct apply *a, const char *node, const struct id *token)
 {
-    auto_buffer struct buffer kept = {.limit = ENTRY_SIZE_MAX};
     struct rows rows = apply_rows(a, KEY(&replacements_table));
-    rows.kept = &kept;
 
     struct replacement row;
     enum status status = STATUS_OK;

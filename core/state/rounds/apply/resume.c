@@ -343,16 +343,9 @@ static enum status pass_items(struct apply *a, const struct id *round, struct by
 
 enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget)
 {
-    struct values_row stored;
-    struct buffer items;
-    buffer_init(&items, ENTRY_SIZE_MAX);
-    enum status status = row_get_or_zeros(&a->view, KEY(&round_outputs_table, round, 0), &stored, a->err);
-    if (!status)
-        status = apply_keep(a, &items, stored.list);
-    if (!status)
-        status = pass_items(a, round, buffer_bytes(&items), budget);
-    buffer_deinit(&items);
-    return status;
+    struct values_row items;
+    TRY(apply_get_or_zeros(a, KEY(&round_outputs_table, round, 0), &items));
+    return pass_items(a, round, items.list, budget);
 }
 
 /* --- the command --- */

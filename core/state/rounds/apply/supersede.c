@@ -128,12 +128,10 @@ static void take_result(struct step_row *step, const struct step_row *newest)
 
 static enum status take_outputs(struct apply *a, const struct id *round, const struct step *newest)
 {
-    struct buffer *list = &a->state->scratch;
     struct values_row outputs;
-    enum status status = apply_get(a, KEY(&round_outputs_table, &newest->round, newest->serial), &outputs);
-    if (status || (status = apply_keep(a, list, outputs.list)))
+    const enum status status = apply_get(a, KEY(&round_outputs_table, &newest->round, newest->serial), &outputs);
+    if (status)
         return or_absent(status);
-    outputs.list = buffer_bytes(list);
     return round_put_values(a, &round_outputs_table, round, newest->serial, &outputs);
 }
 

@@ -12,11 +12,6 @@
 #include "state/runs/apply/runs_internal.h"
 #include "state/sets/apply/sets_internal.h"
 
-static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
-{
-    return apply_load(a, key, &a->state->event_row, ret);
-}
-
 static enum status save(struct apply *a, const struct row_key *key, const struct backfill_row *backfill)
 {
     return apply_put_published(a, CHANGE_BACKFILL, key, backfill);
@@ -127,7 +122,7 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
                          struct job_spec *spec, const struct row_key *key)
 {
     struct backfill_row backfill;
-    enum status status = load(a, key, &backfill);
+    enum status status = apply_get(a, key, &backfill);
     if (status == STATUS_NOT_FOUND)
         return apply_refuse(a, STATUS_NOT_FOUND);
     if (status)
@@ -136,15 +131,12 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
         (backfill.joined.size > 0 &&
          command->row.position != backfill.position + 1)) /* a time can have several items */
         return apply_refuse(a, STATUS_STALE);
-    struct buffer row = a->state->event_row; /* `backfill` borrows from it, and runs use that buffer, too */
-    buffer_init(&a->state->event_row, row.limit);
     backfill.cursor_ms = command->row.cursor_ms;
     backfill.position = command->row.position;
-    status = begin_runs(a, command, due_times, spec, &backfill);
-    if (!status && !a->result->status) /* a refused entry leaves the cursor */
-        status = is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
-    buffer_deinit(&row);
-    return status;
+    TRY(begin_runs(a, command, due_times, spec, &backfill));
+    if (a->result->status) /* a refused entry leaves the cursor */
+        return STATUS_OK;
+    return is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
 }
 
 static enum status has_room(struct apply *a, bool *ret)
@@ -194,7 +186,7 @@ static enum status resume(struct apply *a, const struct row_key *key, const stru
         return apply_malformed(a);
 
     struct backfill_row backfill;
-    const enum status status = load(a, key, &backfill);
+    const enum status status = apply_get(a, key, &backfill);
     TRY(or_absent(status));
     if (status || backfill.stopped_ms == 0)
         return apply_refuse(a, STATUS_STALE);
@@ -243,7 +235,7 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
         return STATUS_OK;
     memcpy(id.bytes, run->extras.backfill.data, sizeof id.bytes);
     const struct row_key *key = KEY(&backfills_table, run->serial, &id);
-    enum status status = load(a, key, &backfill);
+    enum status status = apply_get(a, key, &backfill);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was ended before its runs */
     backfill.active -= backfill.active > 0;
@@ -259,7 +251,7 @@ enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id,
 {
     const struct row_key *key = KEY(&backfills_table, serial, id);
     struct backfill_row backfill;
-    enum status status = load(a, key, &backfill);
+    enum status status = apply_get(a, key, &backfill);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     backfill.active += holds ? 1 : -(backfill.active > 0);
@@ -270,7 +262,7 @@ enum status count_backfill_failure(struct apply *a, uint64_t serial, const struc
 {
     const struct row_key *key = KEY(&backfills_table, serial, id);
     struct backfill_row backfill;
-    const enum status status = load(a, key, &backfill);
+    const enum status status = apply_get(a, key, &backfill);
     if (status)
         return or_absent(status);
     backfill.failed++;
@@ -294,7 +286,7 @@ enum status forget_backfill(struct apply *a, uint64_t serial, const struct id *i
 static enum status keep_schedule(struct apply *a, const struct row_key *key, const struct job_spec *before)
 {
     struct backfill_row backfill;
-    TRY(load(a, key, &backfill));
+    TRY(apply_get(a, key, &backfill));
     if (backfill.schedule.size + backfill.joined.size > 0)
         return STATUS_OK;
 
@@ -324,7 +316,7 @@ enum status backfills_follow_schedule(struct apply *a, const struct job_spec *be
 static enum status stop(struct apply *a, const struct row_key *key)
 {
     struct backfill_row backfill;
-    enum status status = load(a, key, &backfill);
+    enum status status = apply_get(a, key, &backfill);
     if (status || backfill.stopped_ms != 0)
         return status;
     backfill.stopped_ms = a->wall_ms;

@@ -118,15 +118,11 @@ static const struct listed *list(struct world *w, enum call_status status)
 
 static struct call_counts counts_of(struct world *w)
 {
-    struct call_counts counts = {.next_ms = 0};
+    struct call_counts counts;
     struct state_view view;
-    struct buffer row = command_buffer();
-    uint64_t serial = w->serial - 1;
     OK(state_view_begin(w->f->state, &view, &failure));
-    if (state_next_call_counts(&view, &serial, &row, &failure) == STATUS_OK)
-        OK(row_decode(&call_counts_table, buffer_bytes(&row), &counts, &failure));
+    OK(row_get_or_zeros(&view, KEY(&call_counts_table, w->serial), &counts, &failure));
     state_view_end(&view);
-    buffer_deinit(&row);
     return counts;
 }
 
