@@ -25,6 +25,7 @@ struct scanner {
     uint64_t keys_left; /* keys to pass until the scan stops; 0: it does not stop */
     const char *found;  /* the key at which it stopped */
     bool is_limited;    /* JSON_MEMBERS_MAX and JSON_VALUES_MAX apply */
+    bool is_one_line;   /* errors name only the column */
     uint32_t values;
     bool keeps_numbers; /* json_print would write one of the numbers differently */
     const char *bad_at; /* position and reason of the first error */
@@ -283,11 +284,11 @@ static bool scan_document(struct scanner *s)
 }
 
 /* Columns count characters, not bytes. */
-static enum status refused_at(struct error *err, enum status code, const char *begin, const char *at,
+static enum status refused_at(struct error *err, enum status code, const struct scanner *s, const char *at,
                               const char *problem)
 {
     size_t line = 1, column = 1;
-    for (const char *c = begin; c < at; c++) {
+    for (const char *c = s->begin; c < at; c++) {
         if (*c == '\n') {
             line++;
             column = 1;
@@ -295,6 +296,8 @@ static enum status refused_at(struct error *err, enum status code, const char *b
             column++;
         }
     }
+    if (s->is_one_line)
+        return error_set(err, code, "column %zu: %s", column, problem);
     return error_set(err, code, "line %zu, column %zu: %s", line, column, problem);
 }
 
@@ -308,7 +311,7 @@ static enum status refuse_scanned(const struct scanner *s, struct error *err)
     (void)snprintf(problem, sizeof problem, "%s%s", s->problem, is_comment ? "; JSON has no comments" : "");
     if (found != NULL)
         lookalike_explain(problem, sizeof problem, s->bad_at, left);
-    return refused_at(err, s->code, s->begin, s->bad_at, problem);
+    return refused_at(err, s->code, s, s->bad_at, problem);
 }
 
 /* Counts keys in the order in which they stand in the text, over all objects. */
@@ -392,35 +395,38 @@ static enum status check_tree(const cJSON *value, struct key_check *check)
 }
 
 /* Scans again up to that key to find its position; only for texts that are refused. */
-static enum status refuse_duplicate(const char *text, size_t size, const struct key_check *check, struct error *err)
+static enum status refuse_duplicate(const struct scanner *first, const struct key_check *check, struct error *err)
 {
-    struct scanner s = {.begin = text, .at = text, .end = text + size, .keys_left = check->duplicate};
+    struct scanner s = {.begin = first->begin, .at = first->begin, .end = first->end, .keys_left = check->duplicate};
     (void)scan_document(&s); /* returns false because it stops at the key */
     assert(s.found);
     char problem[128];
     size_t kept = utf8_cut(check->name, strlen(check->name), 64);
     (void)snprintf(problem, sizeof problem, "the key \"%.*s\" is repeated", (int)kept, check->name);
-    return refused_at(err, STATUS_MALFORMED, text, s.found, problem);
+    return refused_at(err, STATUS_MALFORMED, first, s.found, problem);
 }
 
-static enum status parse(const char *text, size_t size, bool is_limited, bool checks_keys, cJSON **ret,
-                         struct error *err)
+enum { PARSE_LIMITED = 1, PARSE_UNIQUE_KEYS = 2, PARSE_ONE_LINE = 4 };
+
+static enum status parse(const char *text, size_t size, unsigned flags, cJSON **ret, struct error *err)
 {
+    struct scanner s = {.begin = text, .is_limited = flags & PARSE_LIMITED, .is_one_line = flags & PARSE_ONE_LINE};
     if (text_is_utf16(text, size))
-        return error_set(err, STATUS_MALFORMED, "line 1, column 1: this is UTF-16; save or send it as UTF-8");
+        return refused_at(err, STATUS_MALFORMED, &s, s.begin, "this is UTF-16; save or send it as UTF-8");
     struct bytes content = text_without_mark(text, size);
     text = content.data;
     size = content.size;
     if (size == 0)
-        return error_set(err, STATUS_MALFORMED, "line 1, column 1: expected a value");
-    struct scanner s = {.begin = text, .at = text, .end = text + size, .is_limited = is_limited};
+        return refused_at(err, STATUS_MALFORMED, &s, s.begin, "expected a value");
+    s.begin = s.at = text;
+    s.end = text + size;
     if (!scan_document(&s))
         return refuse_scanned(&s, err);
     cJSON *tree = cJSON_ParseWithLength(text, size);
     if (!tree)
         return error_set(err, STATUS_NO_MEMORY, "read JSON of %zu bytes: out of memory", size);
     struct key_check check = {0};
-    enum status status = checks_keys ? check_tree(tree, &check) : STATUS_OK;
+    enum status status = (flags & PARSE_UNIQUE_KEYS) != 0 ? check_tree(tree, &check) : STATUS_OK;
     if (status == STATUS_OK && s.keeps_numbers && !scalar_keep_numbers(tree, text, size))
         status = STATUS_NO_MEMORY;
     if (status != STATUS_OK) {
@@ -428,7 +434,7 @@ static enum status parse(const char *text, size_t size, bool is_limited, bool ch
         goto delete_tree;
     }
     if (check.duplicate) {
-        status = refuse_duplicate(text, size, &check, err);
+        status = refuse_duplicate(&s, &check, err);
         goto delete_tree;
     }
     *ret = tree;
@@ -441,12 +447,17 @@ delete_tree:
 
 enum status json_parse(const char *text, size_t size, cJSON **ret, struct error *err)
 {
-    return parse(text, size, false, true, ret, err);
+    return parse(text, size, PARSE_UNIQUE_KEYS, ret, err);
+}
+
+enum status json_parse_line(const char *text, size_t size, cJSON **ret, struct error *err)
+{
+    return parse(text, size, PARSE_UNIQUE_KEYS | PARSE_ONE_LINE, ret, err);
 }
 
 enum status json_parse_request(const char *text, size_t size, cJSON **ret, struct error *err)
 {
-    return parse(text, size, true, true, ret, err);
+    return parse(text, size, PARSE_LIMITED | PARSE_UNIQUE_KEYS, ret, err);
 }
 
 /* The replacement is as long as the escape, so errors keep their columns. True: the text has changed. */
@@ -475,7 +486,7 @@ static bool repair_escapes(char *text, size_t size)
 enum status json_parse_foreign(const char *text, size_t size, cJSON **ret, bool *ret_is_repaired, struct error *err)
 {
     *ret_is_repaired = false;
-    enum status status = parse(text, size, true, false, ret, err);
+    enum status status = parse(text, size, PARSE_LIMITED, ret, err);
     if (status != STATUS_MALFORMED || size == 0)
         return status;
 
@@ -485,7 +496,7 @@ enum status json_parse_foreign(const char *text, size_t size, cJSON **ret, bool 
     memcpy(copy, text, size);
     *ret_is_repaired = repair_escapes(copy, size);
     if (*ret_is_repaired)
-        status = parse(copy, size, true, false, ret, err);
+        status = parse(copy, size, PARSE_LIMITED, ret, err);
     free(copy);
     return status;
 }

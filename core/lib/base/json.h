@@ -16,6 +16,8 @@
  * characters (cJSON would cut them). STATUS_MALFORMED for all of these; STATUS_NO_MEMORY. Free *ret with cJSON_Delete.
  * Skips a byte order mark. Numbers keep the text that was written (lib/base/scalar.h). */
 must_use enum status json_parse(const char *text, size_t size, cJSON **ret, struct error *err);
+/* As json_parse, for one line of a longer text. An error names only the column, and the caller adds the line. */
+must_use enum status json_parse_line(const char *text, size_t size, cJSON **ret, struct error *err);
 /* As json_parse, for requests of clients, which the event loop handles. Refuses an object of more than JSON_MEMBERS_MAX
  * members, and more than JSON_VALUES_MAX values, with STATUS_TOO_LARGE, before it builds a tree. */
 must_use enum status json_parse_request(const char *text, size_t size, cJSON **ret, struct error *err);

@@ -41,13 +41,9 @@ static void set_line(cJSON *value, uint32_t line)
 static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t line, const char *label,
                             struct error *err)
 {
-    static const char first[] = "line 1, "; /* json_parse counts lines from the beginning of its input */
     cJSON *json;
-    if (json_parse(at, size, &json, err) != STATUS_OK) {
-        size_t skip = strncmp(err->message, first, strlen(first)) == 0 ? strlen(first) : 0;
-        memmove(err->message, err->message + skip, strlen(err->message + skip) + 1);
+    if (json_parse_line(at, size, &json, err) != STATUS_OK)
         return error_wrap(err, "%s:%u", label, line);
-    }
     set_line(json, line);
     if (cJSON_AddItemToArray(lines, json))
         return STATUS_OK;
