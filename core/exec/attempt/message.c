@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/base/messages/released.h"
 #include "lib/base/scalar.h"
 #include "state/problems/problems.h"
 #include "state/rows/record.h"
@@ -294,7 +295,7 @@ static void append_cron_problem(struct buffer *out, const cJSON *event)
     const char *error = json_get_text(event, "error");
     const int others = number_of(event, "host_count") - 1;
     problem_subject("Cron has a problem", json_get_text(event, "about"), "", out);
-    buffer_appendf(out, " on %.*s", (int)strcspn(error, ":"), error);
+    buffer_appendf(out, " on %.*s", (int)released_host_size(error), error);
     if (others > 0)
         buffer_appendf(out, " and %d more", others);
 }
@@ -408,11 +409,9 @@ static const char *error_of(const cJSON *event)
 {
     const char *error = json_get_text(event, "error");
     const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
-    const size_t size = host != NULL ? strlen(host) : 0;
-    if (is_about_cron(event) && strstr(error, ": ") != NULL)
-        return strstr(error, ": ") + 2;
-    return size > 0 && strncmp(error, host, size) == 0 && strncmp(error + size, ": ", 2) == 0 ? error + size + 2
-                                                                                              : error;
+    if (is_about_cron(event))
+        return released_after_host(error, NULL);
+    return host != NULL && host[0] != '\0' ? released_after_host(error, host) : error;
 }
 
 static void append_cause(struct buffer *out, const cJSON *event, size_t size_max)

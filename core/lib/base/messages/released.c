@@ -124,6 +124,18 @@ struct bytes released_find_failed_hosts(const char *text)
     return (struct bytes){text, 0};
 }
 
+size_t released_host_size(const char *error)
+{
+    return strcspn(error, ":");
+}
+
+const char *released_after_host(const char *error, const char *host)
+{
+    const char *colon = host != NULL ? after(error, host) : strstr(error, ": ");
+    const char *text = colon != NULL ? after(colon, ": ") : NULL;
+    return text != NULL ? text : error;
+}
+
 bool released_introduces_error(const char *word)
 {
     return after(word, "failed:") != NULL;

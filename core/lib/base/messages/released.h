@@ -43,6 +43,10 @@ char *released_find_late_step(char *text);
 bool released_blames_lost_run(const char *text);
 /* In a text with the error of a run on hosts: the words "1 of 2 hosts failed: ". Size 0 if it lacks them. */
 struct bytes released_find_failed_hosts(const char *text);
+/* The error of a backlog or of a host's cron is "HOST: TEXT". These return the size of the host's name, and the text.
+ * `host` NULL: any host. An error of another host or form stays whole. */
+size_t released_host_size(const char *error);
+const char *released_after_host(const char *error, const char *host);
 /* Whether the error of a job follows this word of a sentence. */
 bool released_introduces_error(const char *word);
 /* The text after "at ", which is how a sentence introduces a time; otherwise NULL. */
