@@ -9,7 +9,6 @@
 #include "model/fields.h"
 #include "model/values.h"
 #include "state/level.h"
-#include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"

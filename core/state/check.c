@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdalign.h>
-#include <string.h>
 
 #include "state/calls/rows_internal.h"
 #include "state/copies/keys_internal.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "exec/attempt/attempts.h"
-#include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/messages/released.h"

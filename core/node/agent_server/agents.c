@@ -6,7 +6,6 @@
 #include "lib/base/logging.h"
 #include "node/agent_server/checks.h"
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 #include "state/tables.h"
 
 enum {

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "node/forecast/effects_internal.h"
-#include "state/hosts/match.h"
 
 struct host_list {
     uint32_t count;

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/base/array.h"
-#include "state/rows/members.h"
 
 enum {
     BLOCK_BYTES = 4000,

@@ -11,7 +11,6 @@
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/rounds/inheritance.h"
-#include "state/rounds/read.h"
 #include "state/rows/members.h"
 #include "state/sets/sets.h"
 #include "state/values/outputs.h"

@@ -8,7 +8,6 @@
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 #include "state/tables.h"
 
 enum { STRIKES_LEVEL = 2, JOBS_LOGGED_MAX = 16 };

@@ -7,14 +7,12 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "model/notifier_scope.h"
-#include "model/resource_scope.h"
 #include "node/views/problems.h"
 #include "state/health/delivery.h"
 #include "state/health/mutes.h"
 #include "state/health/subscriptions.h"
 #include "state/level.h"
 #include "state/problems/system.h"
-#include "state/rows/members.h"
 #include "state/tables.h"
 
 enum { SUMMARY_MAX = 1024 };

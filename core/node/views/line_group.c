@@ -8,7 +8,6 @@
 #include "model/scope.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
-#include "state/hosts/rollout.h"
 #include "state/tables.h"
 #include "state/watched/watched.h"
 

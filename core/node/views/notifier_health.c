@@ -4,7 +4,6 @@
 
 #include "model/notifier_scope.h"
 #include "node/views/shown_state.h"
-#include "state/rows/members.h"
 #include "state/tables.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };

@@ -16,7 +16,6 @@
 #include "state/runs/waiting_retry.h"
 #include "state/hosts/rollout.h"
 #include "state/rounds/inheritance.h"
-#include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"

@@ -1,6 +1,5 @@
 /* Events: a durable queue of notifications to send and jobs to start. An event stays until the leader has handled it,
  * so a new leader continues where the old one stopped. */
-#include <string.h>
 
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"

@@ -1,5 +1,4 @@
 /* Raises the feature level of the cluster. */
-#include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"

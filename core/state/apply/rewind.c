@@ -1,6 +1,5 @@
 /* REWIND: the wall clock was set back, so marks ahead of it move back. Also records how far that clock is behind the
  * stamps. */
-#include <string.h>
 
 #include "state/problems/apply/problems_internal.h"
 #include "state/restore/apply_internal.h"

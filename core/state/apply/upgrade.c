@@ -1,6 +1,5 @@
 /* The entry that brings feature level 3 reads every job once. Jobs that are in trouble get their rows of `health`, and
  * what level 2 has reported counts as delivered, under the alert key of that level: the job's name. */
-#include <stdio.h>
 #include <string.h>
 
 #include "state/health/apply/health_internal.h"

@@ -1,6 +1,5 @@
 /* Writes the audit log: the entry of a change that names its action also writes the row, so neither exists without the
  * other. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "lib/base/json.h"

@@ -1,6 +1,5 @@
 #include "state/audit/rows.h"
 
-#include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* Encodes the keys, rows and commands of calls. */
 #include "state/calls/rows_internal.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 #include "state/rounds/values.h"

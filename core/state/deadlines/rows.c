@@ -1,8 +1,6 @@
 /* Keys, rows and the command of deadlines.h. */
 #include "state/deadlines/deadlines.h"
 
-#include <string.h>
-
 #include "state/state_internal.h"
 
 static const struct member_field row_fields[] = {

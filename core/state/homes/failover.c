@@ -1,8 +1,6 @@
 /* The length of a wait. Apply uses it, so a change of any result here needs a feature level. */
 #include "state/homes/failover.h"
 
-#include <string.h>
-
 #include "lib/schedule/interval.h"
 #include "state/homes/homes.h"
 #include "state/state_internal.h"

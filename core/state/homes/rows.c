@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/cleanup.h"
 #include "state/homes/homes.h"
 #include "state/nodes/match.h"
 #include "state/nodes/replacement.h"

@@ -1,5 +1,4 @@
 /* Reads problems, and derives them from what feature levels 1 to 3 have stored. */
-#include <stdio.h>
 
 #include "state/level.h"
 #include "state/problems/problems.h"

@@ -1,8 +1,6 @@
 /* The rows of feature level 3: rounds.h, health.h and alerts.h. */
 #include "state/rounds/rows.h"
 
-#include <string.h>
-
 #include "state/health/alerts.h"
 #include "state/rounds/shared.h"
 #include "state/rows/members.h"

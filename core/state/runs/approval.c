@@ -1,8 +1,6 @@
 /* The command APPROVE, and what readers see of approvals. */
 #include "state/runs/approval.h"
 
-#include <string.h>
-
 #include "state/command_decode.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"

@@ -1,7 +1,5 @@
 /* Makes decisions about due times, from the job's mark to now, by the rules of lib/schedule/walk.h. */
 #include <stddef.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"

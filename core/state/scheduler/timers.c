@@ -1,6 +1,5 @@
 /* Events that only the leader's clock detects: a run that takes too long, a job without a success. */
 #include <stddef.h>
-#include <string.h>
 
 #include "lib/base/time_order.h"
 #include "state/policy/policy.h"

@@ -3,7 +3,6 @@
  * file.
  */
 #include <pthread.h>
-#include <string.h>
 
 #include "lib/base/relay.h"
 #include "state/snapshot/format.h"

@@ -2,7 +2,6 @@
 #include <openssl/evp.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/base/file.h"
 #include "lib/base/relay.h"

@@ -1,6 +1,5 @@
 /* DEPLOY, and the fence around the writes of a deployment. The node that wants the lock decides whether its holder has
  * gone. A wrong decision is safe: the holder's next write is refused, and the new deployment plans after its last. */
-#include "lib/base/cleanup.h"
 #include "state/apply/apply_internal.h"
 #include "state/sources/record.h"
 

@@ -1,6 +1,5 @@
 #include "state/sources/jobs_file.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/cleanup.h"

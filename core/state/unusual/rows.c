@@ -1,5 +1,4 @@
 /* Encodes, checks and reads the rows about unusual runs. */
-#include <string.h>
 
 #include "state/state_internal.h"
 #include "state/unusual/rows_internal.h"

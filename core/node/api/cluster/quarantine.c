@@ -1,7 +1,6 @@
 /* POST /executors/{executor}/release: nodes use the executor again, although jobs have crashed it. */
 #include "node/api/request/change.h"
 #include "node/api/request/route.h"
-#include "state/rows/members.h"
 
 static enum status build_release(struct change *change, struct state_view *view, struct error *err)
 {

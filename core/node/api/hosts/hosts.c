@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"

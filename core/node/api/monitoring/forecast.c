@@ -8,7 +8,6 @@
 #include "node/api/request/scan.h"
 #include "node/forecast/forecast.h"
 #include "state/hosts/match.h"
-#include "state/rows/members.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 

@@ -8,7 +8,6 @@
 #include "node/api/plans/plan.h"
 #include "node/api/request/team_rules.h"
 #include "model/dependencies.h"
-#include "state/jobs/selection.h"
 #include "state/tables.h"
 
 /* Serials of new jobs: above all real ones, also those that others create meanwhile. */

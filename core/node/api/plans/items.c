@@ -7,7 +7,6 @@
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/problem.h"
-#include "state/jobs/selection.h"
 
 enum { PROBLEM_BYTES_MAX = 16 * 1024, DETAILS_BYTES_MAX = API_ANSWER_MAX / 2 };
 

@@ -3,7 +3,6 @@
 #include "lib/base/array.h"
 #include "lib/base/cleanup.h"
 #include "node/api/plans/renames.h"
-#include "state/jobs/selection.h"
 #include "state/tables.h"
 
 static enum status read_head(struct plan *plan, struct state_view *view, struct error *err)

@@ -1,6 +1,5 @@
 #include "node/api/request/name_hints.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "state/health/mutes.h"
 
 #include "lib/base/cleanup.h"
-#include "lib/base/json_get.h"
 #include "model/scope.h"
 #include "model/tags.h"
 #include "node/api/request/answer.h"

@@ -1,5 +1,4 @@
 /* The type of notifiers, which are jobs with a name that users can't give, and their requests. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/api/cluster/consent.h"

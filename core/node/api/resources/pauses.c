@@ -3,11 +3,9 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/request/context.h"
-#include "node/api/request/job_scope.h"
 #include "node/api/request/pause_reach.h"
 #include "node/api/request/planned_stop.h"
 #include "node/api/request/route.h"

@@ -6,15 +6,12 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/names.h"
-#include "node/api/request/answer.h"
 #include "node/api/request/host_rights.h"
-#include "node/api/request/job_scope.h"
 #include "node/api/request/output_rights.h"
 #include "model/notifier_scope.h"
 #include "model/resource_scope.h"
 #include "model/resource_users.h"
 #include "node/views/coverage.h"
-#include "state/rows/members.h"
 #include "state/tables.h"
 
 enum { SHOWN_MAX = 10, COUNT_TEXT_SIZE = 32, LISTED_SIZE = 400 };

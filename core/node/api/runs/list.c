@@ -25,7 +25,6 @@
 #include "node/views/run_json.h"
 #include "node/views/run_member.h"
 #include "state/retention/history.h"
-#include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/runs/typical.h"
 #include "state/tables.h"

@@ -15,7 +15,6 @@
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/problems/classes.h"
-#include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/tables.h"
 #include "state/health/outages.h"

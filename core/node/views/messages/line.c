@@ -6,7 +6,6 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/inventory.h"
-#include "model/scope.h"
 #include "node/views/line_group.h"
 #include "state/hosts/read.h"
 #include "state/hosts/rollout.h"

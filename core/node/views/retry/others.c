@@ -4,7 +4,6 @@
 #include "node/views/timetable.h"
 #include "state/retention/history.h"
 #include "state/rounds/joined.h"
-#include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
 

@@ -7,11 +7,9 @@
 #include "node/views/problems.h"
 #include "node/views/retry/warnings.h"
 #include "state/calls/calls.h"
-#include "state/jobs/selection.h"
 #include "state/problems/counting.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
-#include "state/runs/ended.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 

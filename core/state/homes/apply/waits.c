@@ -1,6 +1,5 @@
 /* NODE_ABSENCE and AWAIT_NODE, and which steps do not wait (state/homes/failover.h). */
 #include <stdio.h>
-#include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
 #include "state/homes/failover.h"

@@ -1,6 +1,5 @@
 /* Names of removed members: one row of `meta` each, with the index of the removing entry. The number is limited; the
  * oldest one is deleted. */
-#include <string.h>
 
 #include "state/apply/apply_internal.h"
 #include "state/nodes/maintenance.h"

@@ -2,7 +2,6 @@
 #include "state/nodes/replacement.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/cleanup.h"

@@ -1,6 +1,5 @@
 /* The changes that `ping` and `hook` make to the job itself: the key of its URL (PING_KEY), and the anchor of
  * `ping.every`. */
-#include <string.h>
 
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/ping/apply/ping_internal.h"

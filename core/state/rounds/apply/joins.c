@@ -1,6 +1,5 @@
 /* FOLLOW at feature level 3: the result of a step starts, skips or advances the steps below it in its round. */
 #include <stdio.h>
-#include <string.h>
 
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"

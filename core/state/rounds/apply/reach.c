@@ -1,6 +1,5 @@
 /* Searches upwards through the jobs that a job depends on. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/base/map.h"
 #include "state/jobs/apply/jobs_internal.h"

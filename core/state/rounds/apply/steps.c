@@ -1,5 +1,4 @@
 /* The rows of a round and its steps, the result of a step, and the end of the round. */
-#include <string.h>
 
 #include "state/health/apply/health_internal.h"
 #include "state/jobs/apply/jobs_internal.h"

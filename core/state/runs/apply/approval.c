@@ -1,8 +1,6 @@
 /* APPROVE, and the begin and the end of a run's wait for it. */
 #include "state/runs/apply/runs_internal.h"
 
-#include <string.h>
-
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 #include "state/runs/approval.h"

@@ -1,6 +1,5 @@
 /* Fencing numbers: one counter for all locks, so it does not depend on the life of a lock. It keeps up with the wall
  * clock, because a restored cluster cannot know how far the old one has counted since the snapshot. */
-#include <string.h>
 
 #include "state/runs/apply/runs_internal.h"
 

@@ -1,5 +1,4 @@
 /* Locks that jobs share: an attempt takes all of its job's locks with its assignment, and frees them when it ends. */
-#include <string.h>
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"

@@ -1,5 +1,4 @@
 /* Keeps the histories that runs are compared with. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "state/hosts/apply/hosts_internal.h"
