@@ -30,6 +30,7 @@ static const char *const node_loss_words[] = {NODE_LOSS_TABLE(X) NULL};
 #define DECIMAL(from, to) .value = JOB_VALUE_DECIMAL, .least = (from), .most = (to)
 #define DURATION(from, to) .value = JOB_VALUE_DURATION, .least = (from), .most = (to)
 #define UNLIMITED(from, to) .value = JOB_VALUE_DURATION_OR_UNLIMITED, .least = (from), .most = (to)
+#define OR_NEVER(from, to) .value = JOB_VALUE_DURATION_OR_NEVER, .least = (from), .most = (to)
 #define TIME .value = JOB_VALUE_TIME, .form = "time"
 #define NAMES(kind, count) .value = JOB_VALUE_NAMES, .form = "list of names", .resource = (kind), .most = (count)
 #define ANSWER .value = JOB_VALUE_ANSWER
@@ -165,11 +166,12 @@ const struct job_field job_fields[] = {
      FLAG(FAILURE, "every-run-counts", NULL, "a failed due time stays a problem even if a later run succeeds; =false turns it off"),
      .label = "Every run counts",
      .help = "`true`: each due time needs a success of its own, or it stays a [problem](../guides/failures.md#problems)."},
-    {.name = "failover_after", DURATION(0, FAILOVER_MAX_MS), .level = 7, AT(rules.failover_after.ms), .keeps_zero = true,
-     FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves (default: 5m; 0s for frequent jobs); '' removes it"),
-     .label = "Wait for its node", .hint = "Such as 20m.",
-     .help = "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away) if that is down or drained. Without "
-             "this field, `scheduler.failover_after` applies."},
+    {.name = "failover_after", OR_NEVER(0, FAILOVER_MAX_MS), .level = 7, .newer_words.level = 8,
+     AT(rules.failover_after.ms), .keeps_zero = true,
+     FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves, or never (default: never outside the sandbox, else 5m); '' removes it"),
+     .label = "Wait for its node", .hint = "Such as 20m, or never.",
+     .help = "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away) if that is down or drained. `never` "
+             "keeps it there, and is the default outside the sandbox. For other commands, `scheduler.failover_after` is the default."},
     {.name = "start_at", TIME, .level = 2, AT(rules.start_ms),
      FLAG(WHEN, "start-at", "TIME", "first time at which the schedule can run the job, such as \"monday 06:00\""),
      .label = "Start of the schedule",
@@ -471,6 +473,9 @@ const struct job_field job_fields[] = {
      .help = "The URL that receives the pings of a job with `ping`. If you create a job with this field, as an "
              "import does, the job keeps that URL."},
     {.name = "hook_url", ANSWER, .help = "The URL that receives the requests for a job with `hook`."},
+    {.name = "stays_on", ANSWER,
+     .help = "The home of a job that [never fails over](../guides/placement.md#when-a-machine-is-away). If you create a job with this "
+             "field, as an import does, the job gets that home."},
     {.name = "held", ANSWER, .help = "Why this node cannot read the schedule, for example a missing time zone file."},
     {.name = "health", ANSWER,
      .help = "The job's [health](codes.md#health): `state`, `reason`, `since`, and the run to look at in "

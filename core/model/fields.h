@@ -20,13 +20,14 @@ enum job_value {
     JOB_VALUE_DECIMAL,  /* in thousandths */
     JOB_VALUE_DURATION, /* in milliseconds */
     JOB_VALUE_DURATION_OR_UNLIMITED,
-    JOB_VALUE_TIME,   /* milliseconds since 1970 */
-    JOB_VALUE_NAMES,  /* at most `most` names of resources; the member is a struct bytes with texts */
-    JOB_VALUE_SHARE,  /* a number of hosts in the member, or a percentage in the member after it */
-    JOB_VALUE_TEXTS,  /* at most `most` lines of at most `text_max` bytes; only the document has them */
-    JOB_VALUE_MAP,    /* at most `most` entries with keys of the user's choice; only the document has them */
-    JOB_VALUE_GROUP,  /* a map whose fields are the rows that have it as their `parent` */
-    JOB_VALUE_ANSWER, /* read-only: accepted in requests and ignored */
+    JOB_VALUE_DURATION_OR_NEVER, /* "never" is FAILOVER_NEVER, and needs the level in `newer_words` */
+    JOB_VALUE_TIME,              /* milliseconds since 1970 */
+    JOB_VALUE_NAMES,             /* at most `most` names of resources; the member is a struct bytes with texts */
+    JOB_VALUE_SHARE,             /* a number of hosts in the member, or a percentage in the member after it */
+    JOB_VALUE_TEXTS,             /* at most `most` lines of at most `text_max` bytes; only the document has them */
+    JOB_VALUE_MAP,               /* at most `most` entries with keys of the user's choice; only the document has them */
+    JOB_VALUE_GROUP,             /* a map whose fields are the rows that have it as their `parent` */
+    JOB_VALUE_ANSWER,            /* read-only: accepted in requests and ignored */
 };
 
 /* The headings in the help of `chronosctl job create`, in their order. */
@@ -123,6 +124,12 @@ static inline bool field_name_equals(const char *a, const char *b)
     if (a[0] == '\0')
         return true;
     return a[1] == b[1] && strcmp(a, b) == 0;
+}
+
+static inline bool job_value_is_duration(enum job_value value)
+{
+    return value == JOB_VALUE_DURATION || value == JOB_VALUE_DURATION_OR_UNLIMITED ||
+           value == JOB_VALUE_DURATION_OR_NEVER;
 }
 
 /* `parent` is a JSON pointer; "": the job itself. */

@@ -1,6 +1,7 @@
 #include "model/values.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +37,20 @@ static uint32_t read_choice(const struct fields *object, const struct job_field 
     return index;
 }
 
+static int64_t read_duration_or_never(const struct fields *object, const struct job_field *field,
+                                      uint32_t feature_level, int64_t fallback)
+{
+    const char *text = cJSON_GetStringValue(field_get(object, field->name));
+    if (text == NULL || !isdigit((unsigned char)text[0])) {
+        if (text == NULL || strcmp(text, "never") != 0)
+            field_refuse(object, field->name, "must be a duration such as \"5m\", or \"never\"");
+        else if (feature_level < field->newer_words.level)
+            field_refuse(object, field->name, "\"never\" " NEEDS_LEVEL, field->newer_words.level);
+        return FAILOVER_NEVER;
+    }
+    return field_duration(object, field->name, fallback);
+}
+
 static int64_t read_given(const struct fields *object, const struct job_field *field, uint32_t feature_level,
                           int64_t fallback)
 {
@@ -50,6 +65,8 @@ static int64_t read_given(const struct fields *object, const struct job_field *f
         return field_thousandths(object, field->name, (uint32_t)fallback);
     case JOB_VALUE_TIME:
         return field_time(object, field->name);
+    case JOB_VALUE_DURATION_OR_NEVER:
+        return read_duration_or_never(object, field, feature_level, fallback);
     default:
         assert(field->value == JOB_VALUE_DURATION || field->value == JOB_VALUE_DURATION_OR_UNLIMITED);
         return field_duration(object, field->name, fallback);
@@ -82,6 +99,8 @@ void job_value_write(const struct job_field *field, int64_t value, struct json_w
         json_member_time(out, field->name, value);
     } else if (field->value == JOB_VALUE_DURATION_OR_UNLIMITED && value == 0) {
         json_member_string(out, field->name, "unlimited");
+    } else if (field->value == JOB_VALUE_DURATION_OR_NEVER && value == FAILOVER_NEVER) {
+        json_member_string(out, field->name, "never");
     } else {
         json_member_duration(out, field->name, value);
     }

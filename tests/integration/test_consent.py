@@ -48,7 +48,7 @@ class ConsentTest(ServiceCase):
         self.third.consent.write("root")
         for asked in (self.third, self.first, self.second):
             asked.get("/api/v1/jobs?consistent=true")
-            create(asked, asked.name, WHERE, user="root", preflight=asked is self.third)
+            create(asked, asked.name, WHERE, user="root", failover_after="0s", preflight=asked is self.third)
             self.assertEqual(self.place_of(run(asked, asked.name)), ("chronos-3", "root", "outside"))
         create(self.first, "plain", WHERE)
         self.assertEqual(self.place_of(self.first.ended(self.first.trigger("plain", config={"user": "root"})["id"])), ("chronos-3", "root", "outside"))
@@ -97,9 +97,9 @@ class ConsentTest(ServiceCase):
 
     def test_a_check_needs_the_consent_only_where_runs_go(self):
         def check_file(fields, code):
-            return self.ctl(self.second, "job", "check", "-f", "-", stdin=f"{{name: new, user: root, {fields}}}", code=code)
+            return self.ctl(self.second, "job", "check", "-f", "-", stdin=f"{{name: new, user: root, failover_after: 5m, {fields}}}", code=code)
         self.first.consent.write("root")
-        create(self.first, "job", user="root")
+        create(self.first, "job", user="root", failover_after="5m")
         run(self.first, "job")
         daily = "schedule: '@daily', command: id"
         for text in (self.ctl(self.first, "job", "check", "job"), self.ctl(self.second, "job", "check", "job"), check_file(daily, 0)):
@@ -138,7 +138,7 @@ class ConsentTest(ServiceCase):
 
     def test_no_failover_leads_into_the_sandbox(self):
         self.second.consent.write("nobody inherited")
-        create(self.second, "job", WHERE, user="nobody")
+        create(self.second, "job", WHERE, user="nobody", failover_after="0s")
         self.assertEqual(self.place_of(run(self.second, "job")), ("chronos-2", "nobody", "outside"))
         self.assertIn("allow-user nobody", self.obstacles()["job"])
 
@@ -201,7 +201,8 @@ class NewNodeTest(JoinCase):
         def summary():
             return next((one["summary"] for one in second.get("/api/v1/cluster/failover").json["obstacles"] if one["name"] == "night"), "")
         first = self.installed("bin", "sys", "games")
-        create(first, "night", user="bin", preflight=False)
+        create(first, "night", user="bin", failover_after="5m", preflight=False)
+        create(first, "stays", user="games", preflight=False)
         create(first, "pinned", user="sys", preflight=False, placement={"node": "node-1"})
         said = first.ctl("node", "token", "create", "--address", first.link)
         self.assertEqual(re.findall(r"allow-user (\w+)", said), ["bin"])
@@ -212,7 +213,7 @@ class NewNodeTest(JoinCase):
         self.settle(second, third)
         wait_for(lambda: "needs node-1" in summary(), "the other nodes to announce their users")
         said = second.ctl("node", "token", "create", "--replace", "node-1")
-        self.assertEqual(re.findall(r"after the join: .* allow-user (\w+)", said), ["bin", "sys"])
+        self.assertEqual(re.findall(r"after the join: .* allow-user (\w+)", said), ["bin", "games", "sys"])
         fourth = self.join(said)
         wait_for(lambda: re.match("job night cannot start on (its home )?node-1: .* allow-user bin", summary()), "the new machine")
         fourth.consent.follow(said)

@@ -339,7 +339,7 @@ static int run_node_delete(struct invocation *invocation)
     for (uint32_t i = 0; i < (uint32_t)invocation->arguments.operand_count; i++) {
         const char *node = invocation->arguments.operands[i];
         bool is_draining = false;
-        failover_tell_before_removal(invocation, node);
+        failover_tell_before_removal(invocation, node, false);
         int code = node_remove(invocation, node, waits, &is_draining);
         if (code == EXIT_CODE_OK)
             code = say(invocation, NULL, node, is_draining && !waits ? "gets no new runs and leaves" : "removed");

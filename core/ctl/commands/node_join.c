@@ -118,7 +118,7 @@ static int run_token_create(struct invocation *invocation)
     /* The token comes first, so that a cluster which cannot make one keeps its node. */
     bool is_draining = false;
     if (lost != NULL && invocation->format == FORMAT_TABLE)
-        failover_tell_before_removal(invocation, lost);
+        failover_tell_before_removal(invocation, lost, true);
     if (lost != NULL)
         code = node_remove(invocation, lost, true, &is_draining);
     if (code == EXIT_CODE_OK)

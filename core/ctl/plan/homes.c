@@ -2,23 +2,14 @@
 #include <string.h>
 
 #include "ctl/plan/plan.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
-
-/* Released exports have no mark, but each of their jobs spells out its defaults. People and `migrate` do not. */
-static bool is_exported(const cJSON *job)
-{
-    static const char *const defaults[] = {"dst_gap", "day_match", "catchup_limit", "max_concurrent"};
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
-        if (json_get(job, defaults[i]) == NULL)
-            return false;
-    return true;
-}
 
 bool plan_has_only_exported_jobs(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->manifest->count; i++) {
         const struct manifest_item *item = &plan->manifest->items[i];
-        if (item->kind == KIND_JOB && !is_exported(item->json))
+        if (item->kind == KIND_JOB && !job_file_is_exported(item->json))
             return false;
     }
     return true;

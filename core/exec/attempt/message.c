@@ -600,6 +600,9 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_appendf(out, "Try: %s\n", json_get_text(event, "command"));
     if (json_get_text(event, "url")[0] != '\0')
         buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
+    if (json_get_text(event, "advice")[0] != '\0')
+        buffer_append_char(out, '\n');
+    append_lines(out, json_get_text(event, "advice"), "");
     if (json_get_text(event, "changes")[0] != '\0')
         buffer_append_string(out, "\nChanged since the last success:\n");
     append_lines(out, json_get_text(event, "changes"), "  ");
@@ -682,6 +685,7 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
             append_details(&message->text, event, "  ");
             append_due_time(&message->text, event, "  Scheduled: ");
             buffer_appendf(&message->text, "  Try: %s\n", json_get_text(event, "command"));
+            append_lines(&message->text, json_get_text(event, "advice"), "  ");
         }
     }
 }

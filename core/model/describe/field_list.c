@@ -17,7 +17,7 @@ static const char *type_of(const struct job_field *field)
         [JOB_VALUE_TIME] = "time",         [JOB_VALUE_NAMES] = "names",
         [JOB_VALUE_SHARE] = "other",       [JOB_VALUE_TEXTS] = "list",
         [JOB_VALUE_MAP] = "map",           [JOB_VALUE_GROUP] = "map",
-        [JOB_VALUE_ANSWER] = "other",
+        [JOB_VALUE_ANSWER] = "other",      [JOB_VALUE_DURATION_OR_NEVER] = "duration",
     };
     return field->value == JOB_VALUE_OWN ? field->own_type : types[field->value];
 }
@@ -40,8 +40,7 @@ static void write_limits(const struct job_field *field, struct json_writer *out)
     if (field->most == 0)
         return;
 
-    const bool has_unit = field->value == JOB_VALUE_DECIMAL || field->value == JOB_VALUE_DURATION ||
-                          field->value == JOB_VALUE_DURATION_OR_UNLIMITED;
+    const bool has_unit = field->value == JOB_VALUE_DECIMAL || job_value_is_duration(field->value);
     const enum job_value value = has_unit ? field->value : JOB_VALUE_NUMBER;
     job_value_write(&(struct job_field){.name = "min", .value = value}, field->least, out);
     job_value_write(&(struct job_field){.name = "max", .value = value}, field->most, out);

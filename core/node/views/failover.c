@@ -7,9 +7,11 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "node/views/home_advice.h"
 #include "state/consent/consent.h"
 #include "state/homes/failover.h"
 #include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/hosts/local.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -32,11 +34,15 @@ struct survey {
     struct buffer lack; /* the cause of a node_census */
     struct json_writer w;
     uint32_t total;
-    struct host_row host; /* of the present job */
+    struct host_row host;  /* of the present job */
+    struct kept_home kept; /* likewise */
     uint32_t hosts_read;
     struct buffer moves; /* a JSON array */
     struct json_writer moves_writer;
     uint32_t move_count;
+    struct buffer undecided; /* a JSON array */
+    struct json_writer undecided_writer;
+    uint32_t undecided_count;
     struct error *err;
 };
 
@@ -229,6 +235,24 @@ static void find_backup_node(const struct survey *survey, const struct job_spec 
                    ret->node);
 }
 
+/* *ret_stays: the job has a home that it never leaves. On a single node, that is no news. */
+static enum status find_kept_home(struct survey *survey, const struct job_spec *spec, struct obstacle *ret,
+                                  bool *ret_stays)
+{
+    TRY(state_get_kept_home(survey->view, spec, &survey->kept, survey->err));
+    const struct kept_home *home = &survey->kept;
+    *ret_stays = home->node[0] != '\0';
+    const bool is_news = survey->node_count > 1 || !home->is_member;
+    if (!*ret_stays || !is_news)
+        return STATUS_OK;
+
+    ret->reason = "stays";
+    ret->node = home->node;
+    ret->waits = true;
+    buffer_appendf(&ret->summary, "stays on %s%s", home->node, home->is_member ? "" : ", which is not in the cluster");
+    return STATUS_OK;
+}
+
 static enum status find_obstacle(struct survey *survey, const struct job_spec *spec, struct obstacle *ret)
 {
     if (job_runs_on_hosts(&spec->rules))
@@ -248,9 +272,15 @@ static enum status find_obstacle(struct survey *survey, const struct job_spec *s
     if (survey->node_count == 1 && spec_named_node(spec) != NULL)
         return STATUS_OK;
 
+    bool stays = false;
+    if (spec->rules.has_hook == 0) /* calls are spread */
+        TRY(find_kept_home(survey, spec, ret, &stays));
+    if (stays)
+        return STATUS_OK;
+
     const bool has_second_node = census.able_count + (census.home != NULL) > 1;
     const bool follows_leader = spec->placement == PLACEMENT_LEADER && census.unfit != NULL;
-    if (has_second_node)
+    if (has_second_node && !failover_is_never(spec->rules.failover_after))
         ret->left_home = census.home_row;
     if (survey->node_count == 1 || (has_second_node && !follows_leader))
         return find_local_target(survey, spec, ret);
@@ -289,11 +319,16 @@ static bool needs_one_node(const struct job_spec *spec)
     return spec->enabled && spec->placement != PLACEMENT_ALL;
 }
 
+static bool is_asked_for(const struct survey *survey, const char *node)
+{
+    return survey->only_node[0] == '\0' || strcmp(survey->only_node, node) == 0;
+}
+
 /* Steps go with their parents, and calls are spread anyway. */
 static void add_move(struct survey *survey, const struct job_spec *spec, const struct node_row *home)
 {
     const bool has_other_rule = job_follows_parent(spec) || spec->rules.has_hook != 0;
-    if (has_other_rule || strcmp(home->name, survey->only_node) != 0)
+    if (has_other_rule || !is_asked_for(survey, home->name))
         return;
     if (survey->move_count++ >= LISTED_MAX)
         return;
@@ -302,8 +337,28 @@ static void add_move(struct survey *survey, const struct job_spec *spec, const s
     duration_format(level_has_rule(survey->level, RULE_FAILOVER) ? failover_wait_ms(spec, NULL, home) : 0, wait);
     json_object_begin(&survey->moves_writer);
     json_member_string(&survey->moves_writer, "name", spec->name);
+    json_member_string(&survey->moves_writer, "node_id", home->name);
     json_member_string(&survey->moves_writer, "failover_after", wait);
     json_object_end(&survey->moves_writer);
+}
+
+/* `home` NULL: the job cannot move now. On a single node, it may once the cluster grows. */
+static enum status add_if_undecided(struct survey *survey, const struct job_spec *spec, const struct node_row *home)
+{
+    const bool could_move = home != NULL ? is_asked_for(survey, home->name) : survey->node_count == 1;
+    bool needs_choice = false;
+    if (could_move)
+        TRY(home_needs_choice(survey->view, spec, &needs_choice, survey->err));
+    if (!needs_choice || survey->undecided_count++ >= LISTED_MAX)
+        return STATUS_OK;
+
+    char command[HOME_COMMAND_SIZE];
+    home_choice_command(spec, command);
+    json_object_begin(&survey->undecided_writer);
+    json_member_string(&survey->undecided_writer, "name", spec->name);
+    json_member_string(&survey->undecided_writer, "command", command);
+    json_object_end(&survey->undecided_writer);
+    return STATUS_OK;
 }
 
 static enum status add_job(struct survey *survey, const struct job_spec *spec, struct obstacle *obstacle)
@@ -319,6 +374,7 @@ static enum status add_job(struct survey *survey, const struct job_spec *spec, s
         TRY(add_untested_nodes(survey, spec, obstacle));
     if (obstacle->left_home != NULL && !is_notifier)
         add_move(survey, spec, obstacle->left_home);
+    TRY(add_if_undecided(survey, spec, obstacle->left_home));
 
     const bool is_filtered = survey->only_node[0] != '\0' && obstacle->node != NULL;
     if (obstacle->reason == NULL || (is_filtered && strcmp(survey->only_node, obstacle->node) != 0))
@@ -383,15 +439,20 @@ static enum status write_survey(struct survey *survey)
     json_key(&survey->w, "obstacles");
     json_array_begin(&survey->w);
     json_array_begin(&survey->moves_writer);
+    json_array_begin(&survey->undecided_writer);
     TRY(add_jobs(survey, &is_complete));
     json_array_end(&survey->w);
 
     json_array_end(&survey->moves_writer);
-    if (survey->moves.failed)
+    json_array_end(&survey->undecided_writer);
+    if (survey->moves.failed || survey->undecided.failed)
         return error_no_memory(survey->err);
     json_key(&survey->w, "moves");
     json_raw(&survey->w, survey->moves.data, survey->moves.size);
     json_member_int(&survey->w, "total_moves", survey->move_count);
+    json_key(&survey->w, "undecided");
+    json_raw(&survey->w, survey->undecided.data, survey->undecided.size);
+    json_member_int(&survey->w, "total_undecided", survey->undecided_count);
 
     json_member_int(&survey->w, "total", survey->total);
     json_member_int(&survey->w, "nodes", survey->node_count);
@@ -410,7 +471,10 @@ enum status failover_write(struct state_view *view, const char *node, struct buf
     buffer_init(&survey->lack, SUMMARY_BYTES_MAX);
     buffer_init(&survey->moves, ENTRY_SIZE_MAX);
     survey->moves_writer = json_writer_on(&survey->moves);
+    buffer_init(&survey->undecided, ENTRY_SIZE_MAX);
+    survey->undecided_writer = json_writer_on(&survey->undecided);
     const enum status status = write_survey(survey);
+    buffer_deinit(&survey->undecided);
     buffer_deinit(&survey->moves);
     buffer_deinit(&survey->lack);
     teams_deinit(&survey->teams);

@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "model/scope.h"
+#include "node/views/home_advice.h"
 #include "node/views/line_group.h"
 #include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
@@ -351,6 +352,10 @@ static enum status write_help(const struct writing *p)
         no_retry = late.why_no_retry;
         memcpy(remedy, late.command, sizeof remedy);
     }
+
+    _Static_assert(sizeof remedy >= HOME_COMMAND_SIZE, "the advice writes the remedy");
+    if (is_job && kind == PROBLEM_HELD)
+        TRY(home_advise_held(p->view, &spec, p->w, remedy, p->err));
 
     enum waiting_retry retry = WAITING_RETRY_NONE;
     if (kind == PROBLEM_SLOW && waiting_retry_judge(p->view, &p->part->execution, &retry, &ignored) != STATUS_OK)

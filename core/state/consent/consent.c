@@ -111,18 +111,22 @@ void consent_describe_lack(const char *users, const char *machine, const struct 
         append_remedy(users, user, account->own[0] == '\0', machine, out);
 }
 
+enum status state_find_account_consent(struct state_view *view, const struct job_account *account, bool *ret,
+                                       struct error *err)
+{
+    struct node_row node;
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
+    *ret = false;
+    while (rows_next(&rows, &node))
+        *ret |= node_lets_out(node.users, account);
+    return rows_end(&rows, STATUS_OK);
+}
+
 enum status state_find_consent(struct state_view *view, const char *user, bool *ret, struct error *err)
 {
     const struct job_account account = {.own = user, .of_team = ""};
     *ret = false;
-    if (user[0] == '\0')
-        return STATUS_OK;
-
-    struct node_row node;
-    struct rows rows = rows_of(view, KEY(&nodes_table), err);
-    while (rows_next(&rows, &node))
-        *ret |= node_lets_out(node.users, &account);
-    return rows_end(&rows, STATUS_OK);
+    return user[0] != '\0' ? state_find_account_consent(view, &account, ret, err) : STATUS_OK;
 }
 
 enum status state_find_any_consent(struct state_view *view, bool *ret, struct error *err)

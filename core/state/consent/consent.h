@@ -45,6 +45,8 @@ bool job_must_leave_sandbox(const struct job_spec *spec, const char *node);
 void config_read_user(struct bytes config, char ret[JOB_USER_SIZE]); /* of a JSON object; "": none */
 /* Whether any node lets out the jobs that name this user. */
 must_use enum status state_find_consent(struct state_view *view, const char *user, bool *ret, struct error *err);
+must_use enum status state_find_account_consent(struct state_view *view, const struct job_account *account, bool *ret,
+                                                struct error *err); /* also for an inherited user */
 must_use enum status state_find_any_consent(struct state_view *view, bool *ret, struct error *err); /* any user */
 
 /* Fills in the four rules of level 7 for a new version. `before` NULL: a new job, which keeps those of its proposer.

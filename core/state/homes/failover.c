@@ -28,6 +28,8 @@ int32_t job_patience(const struct job_spec *spec)
 {
     if (!job_waits_for_machine(spec))
         return 0;
+    if (failover_is_never(spec->rules.failover_after))
+        return PATIENCE_ENDLESS;
     if (spec->rules.failover_after.is_set)
         return limited(spec->rules.failover_after.ms);
     return job_is_frequent(spec) ? PATIENCE_SHORT : PATIENCE_USUAL;
@@ -42,6 +44,8 @@ int64_t patience_wait_ms(int32_t patience, struct failover_after setting, int64_
 {
     if (patience >= 0)
         return patience;
+    if (patience == PATIENCE_ENDLESS)
+        return INT64_MAX;
     if (setting.is_set)
         return limited(setting.ms);
 

@@ -20,16 +20,17 @@ bool job_is_frequent(const struct job_spec *spec);       /* by its own schedule 
 
 /* What a job asks for: its `failover_after` in milliseconds, or one of these. */
 enum {
-    PATIENCE_USUAL = -1, /* the setting of the cluster, or else five minutes */
-    PATIENCE_SHORT = -2, /* the setting of the cluster, or else none */
+    PATIENCE_USUAL = -1,   /* the setting of the cluster, or else five minutes */
+    PATIENCE_SHORT = -2,   /* the setting of the cluster, or else none */
+    PATIENCE_ENDLESS = -3, /* `never` */
 };
 int32_t job_patience(const struct job_spec *spec);
 bool run_is_in_hurry(const struct open_run *run); /* it turns PATIENCE_USUAL into PATIENCE_SHORT */
-/* `setting` and `lease_ms` are those in the row of the home. */
+/* `setting` and `lease_ms` are those in the row of the home. INT64_MAX: the wait has no end. */
 int64_t patience_wait_ms(int32_t patience, struct failover_after setting, int64_t lease_ms);
 
-/* How long the run waits for `home`; 0: it does not. `run` NULL: a scheduled run of the job. The caller checks the
- * feature level, and that `home` is the run's own node. */
+/* How long the run waits for `home`; 0: it does not; INT64_MAX: `never`. `run` NULL: a scheduled run of the job. The
+ * caller checks the feature level, that `home` is the run's own node, and the default of state/homes/staying.h. */
 int64_t failover_wait_ms(const struct job_spec *spec, const struct open_run *run, const struct node_row *home);
 
 /* The schedule or a parent has started the run, and no person. */

@@ -22,6 +22,10 @@ void awaited_node_describe(const struct open_run *run, struct buffer *out)
 
     if (strcmp(absent.text, ABSENT_UNREADY) == 0)
         buffer_appendf(out, "for %s, which has a full disk or is far behind", absent.node);
+    else if (strcmp(absent.text, ABSENT_REMOVED) == 0)
+        buffer_appendf(out, "for %s, which is not in the cluster", absent.node);
+    else if (strcmp(absent.text, ABSENT_NO_EXECUTOR) == 0)
+        buffer_appendf(out, "for %s, which lacks its executor or the tags of its team", absent.node);
     else
         buffer_appendf(out, "for %s, which is %s", absent.node, absent.text);
 

@@ -85,6 +85,7 @@ static const struct member_field rule_fields[] = {
     TEXTS(164, job_rules, first_home),
     INT(170, job_rules, failover_after.is_set),
     INT(171, job_rules, failover_after.ms),
+    INT(172, job_rules, stays_by_default),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

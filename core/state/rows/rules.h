@@ -22,6 +22,11 @@ enum { JOB_USER_SIZE = 64 };
 struct failover_after {
     int64_t is_set, ms;
 };
+enum { FAILOVER_NEVER = -1 }; /* level 8, as `ms` of a job */
+static inline bool failover_is_never(struct failover_after value)
+{
+    return value.is_set != 0 && value.ms == FAILOVER_NEVER;
+}
 
 /* Part of struct job_spec. 0 or empty: not used. Lists (members.h) are borrowed from the row. */
 struct job_rules {
@@ -96,6 +101,7 @@ struct job_rules {
     struct bytes first_home;
 
     struct failover_after failover_after; /* level 7 */
+    int64_t stays_by_default; /* level 8: 1: the command or its user is from that level on (state/homes/staying.h) */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */

@@ -8,6 +8,7 @@
 #include "state/consent/consent.h"
 #include "state/homes/failover.h"
 #include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/nodes/match.h"
 #include "state/runs/inputs.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -148,6 +149,7 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job *job, 
                                       .placement = (uint8_t)spec->placement,
                                       .keeps_home = job_keeps_home(spec),
                                       .follows_parent = job_follows_parent(spec),
+                                      .stay_rule = job_stay_rule(spec),
                                       .has_left_sandbox = spec->rules.has_left_sandbox != 0,
                                       .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0,
                                       .is_on_hosts = spec->rules.hosts.size > 0};
@@ -368,7 +370,11 @@ enum status home_changed(struct scheduler *s, uint64_t serial, struct bytes row)
 
     struct demand_parts parts = parts_of(job->demand);
     parts.home = home.node;
-    return replace_demand(s, job, demand_of_parts(s, &parts));
+    TRY(replace_demand(s, job, demand_of_parts(s, &parts)));
+
+    if (job->demand->head.stay_rule != STAYS_NOT)
+        hold_watch(s, job); /* an import can name a home that the cluster lacks */
+    return STATUS_OK;
 }
 
 enum status unfit_nodes_changed(struct scheduler *s, uint64_t serial, struct bytes row)
@@ -474,6 +480,26 @@ static void avoid_nodes_without_consent(const struct scheduler *s, const struct 
         demand->unfit = lacking;
 }
 
+/* As state_job_leaves_sandbox. */
+static bool leaves_sandbox(const struct scheduler *s, const struct demand_parts *parts, const struct team *team)
+{
+    const struct job_account account = {.own = parts->user, .of_team = team != NULL ? team->user : ""};
+    bool is_let_out = parts->head.has_left_sandbox;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        is_let_out |= node_lets_out(s->nodes[i].users, &account);
+    return is_let_out;
+}
+
+/* Only the job's own placement releases it from its home. A missing executor or an edit of its team does not. */
+static bool stays_at_home(const struct scheduler *s, const struct demand_parts *parts, const struct demand *demand)
+{
+    if (parts->head.stay_rule == STAYS_NOT || parts->home[0] == '\0')
+        return false;
+    if (demand->home != 0 && !is_selected(s, &s->nodes[__builtin_ctz(demand->home)], parts))
+        return false;
+    return parts->head.stay_rule == STAYS_ALWAYS || leaves_sandbox(s, parts, demand->team->team);
+}
+
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
 {
     if (demand->nodes_version == s->nodes_version)
@@ -491,7 +517,23 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
     demand->nodes &= demand->nodes_without_team;
     if (strcmp(parts.executor, "shell") == 0)
         avoid_nodes_without_consent(s, &parts, demand);
+    demand->stays = parts.node[0] == '\0' && stays_at_home(s, &parts, demand);
     return demand->nodes;
+}
+
+const char *demand_find_lost_home(const struct scheduler *s, struct demand *demand, const char **ret_why)
+{
+    const uint32_t fitting = demand_nodes(s, demand);
+    if (!demand->stays)
+        return NULL;
+
+    const struct node *home = demand->home != 0 ? &s->nodes[__builtin_ctz(demand->home)] : NULL;
+    const bool is_member = home != NULL && !node_is_leaving(home);
+    if (is_member && (demand->home & fitting) != 0)
+        return NULL;
+
+    *ret_why = is_member ? ABSENT_NO_EXECUTOR : ABSENT_REMOVED;
+    return home != NULL ? home->name : parts_of(demand).home;
 }
 
 const struct node *demand_find_node_without_executor(const struct scheduler *s, const struct demand *demand)

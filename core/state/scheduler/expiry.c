@@ -64,7 +64,8 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
         return EXPIRED; /* it waited for other runs, or for a lock */
     if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
         return EXPIRY_NEVER; /* it waits for other runs of its job again */
-    if (run_find_wait(s, run).node >= 0)
+    /* If the whole cluster was down meanwhile, the awaited node may be back before a leader sees the time. */
+    if (run->told_wait != 0 || run_find_wait(s, run).name[0] != '\0')
         return EXPIRED;
     return demand_has_node(s, run->demand) ? EXPIRY_LATER : EXPIRED;
 }

@@ -8,6 +8,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/messages/released.h"
+#include "state/homes/failover.h"
 #include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/scheduler/nodes/connection_waits.h"
@@ -105,12 +106,36 @@ void hold_follow_step(struct scheduler *s, const struct run *run)
 /* --- one job --- */
 
 /* A new leader does not know for how long a node was lost, so a held job stays held until one of its nodes answers. */
+static uint32_t usable_nodes(const struct scheduler *s, bool is_held)
+{
+    return is_held ? s->holds.answering : s->holds.known & ~s->holds.long_lost;
+}
+
+/* The leader awaits the result of a bound attempt until its timeout, which may be a year away. */
+static bool has_cut_off_attempt(const struct scheduler *s, const struct job *job, bool is_held,
+                                char why[ERROR_TEXT_SIZE])
+{
+    const uint32_t absent = s->holds.known & ~usable_nodes(s, is_held);
+    for (const struct run *run = job->runs; run != NULL && absent != 0; run = run->job_next) {
+        const bool has_short_wait = run->pinned && run->demand->head.patience != PATIENCE_ENDLESS;
+        const bool is_awaited = run->is_bound && run_is_under_way(run) && !has_short_wait;
+        if (!is_awaited || run->node < 0 || (absent & 1U << run->node) == 0)
+            continue;
+
+        (void)snprintf(why, ERROR_TEXT_SIZE,
+                       "its run on %s has no result, because that node is unavailable, and the command may still be "
+                       "running; bring that machine back, or cancel the run",
+                       s->nodes[run->node].name);
+        return true;
+    }
+    return false;
+}
+
 static bool lacks_node(const struct scheduler *s, const struct job *job, uint32_t with_keys, bool is_held,
                        char why[ERROR_TEXT_SIZE])
 {
     const uint32_t fitting = with_keys != 0 ? with_keys : demand_nodes(s, job->demand);
-    const uint32_t usable = is_held ? s->holds.answering : s->holds.known & ~s->holds.long_lost;
-    if ((fitting & usable) != 0 || (s->holds.known == 0 && !is_held))
+    if ((fitting & usable_nodes(s, is_held)) != 0 || (s->holds.known == 0 && !is_held))
         return false;
     int size = snprintf(why, ERROR_TEXT_SIZE, "%s has %s", fitting != 0 ? "no running node" : "no node",
                         fitting != demand_nodes(s, job->demand) ? "the keys of its secrets and " : "");
@@ -160,7 +185,7 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
         return true;
     if (rules != NULL && rules->hosts.size > 0)
         return hosts_find_hold(s, job->rules, is_held, why);
-    if (job_waits_in_vain(s, job, why))
+    if (has_cut_off_attempt(s, job, is_held, why) || job_waits_in_vain(s, job, why))
         return true;
     if (!lacks_node(s, job, with_keys, is_held, why))
         find_left_out_node(s, job, why);

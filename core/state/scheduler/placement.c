@@ -367,6 +367,10 @@ static struct candidates find_candidates(const struct scheduler *s, const struct
 
     const uint32_t open = fitting & ~states.drained;
     const uint32_t closed_homes = states.down | (demand->head.home_source == HOME_OF_PIPELINE ? 0 : states.drained);
+    if (demand->stays && !asking->ignores_home) { /* without the key of a secret, the run fails there and says why */
+        const uint32_t own = demand->home & demand_nodes(s, demand) & ~closed_homes;
+        return (struct candidates){.nodes = own, .is_narrowed = own == 0 || own != open};
+    }
     if ((home & ~closed_homes) != 0)
         return (struct candidates){.nodes = home, .is_narrowed = home != open};
     return find_other_nodes(s, asking, states, fitting, home);
@@ -383,6 +387,10 @@ int node_find_awaited(const struct scheduler *s, const struct run *run, bool *re
     const struct node_states states = survey(s);
     if ((find_candidates(s, &asking, states).nodes & ~absent) != 0)
         return -1;
+
+    *ret_can_move = false;
+    if (demand->stays)
+        return demand->home != 0 ? __builtin_ctz(demand->home) : -1;
 
     const uint32_t members = prefer(demand_nodes(s, demand), nodes_with_keys(s, run->job, demand)) & ~states.leaving;
     const uint32_t away = absent | states.drained;
@@ -509,7 +517,9 @@ uint32_t scheduler_moving_jobs(const struct scheduler *s, const char *name, uint
         const uint32_t others = fitting & ~job->demand->unfit & ~(1U << node);
         const bool can_move = (job->demand->home & fitting) == 1U << node && others != 0;
         const bool is_internal = job->demand->head.is_internal || job->is_trial;
-        if (!can_move || !job->enabled || is_internal)
+        if (!can_move || job->demand->stays)
+            continue;
+        if (!job->enabled || is_internal)
             continue;
         if (count < most)
             ret_serials[count] = job->serial;

@@ -79,9 +79,20 @@ bool scheduler_has_notifier(const struct scheduler *s, const char *name)
     return rules != NULL;
 }
 
+/* Each new command has stays_by_default, which its demand carries. That alone is not worth the memory of the rules. */
+static bool needs_rules(const struct job_spec *spec)
+{
+    if (!spec->rules.stays_by_default)
+        return job_rules_are_used(&spec->rules);
+
+    struct job_rules others = spec->rules;
+    others.stays_by_default = 0;
+    return job_rules_are_used(&others);
+}
+
 enum status rules_set(struct scheduler *s, struct job *job, const struct job_spec *spec)
 {
-    if (!job_rules_are_used(&spec->rules)) {
+    if (!needs_rules(spec)) {
         rules_free(s, job);
         return STATUS_OK;
     }

@@ -526,6 +526,12 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     pause_propose_recalls(s);
     if (!runs_follow_teams(s))
         return;
+
+    /* A node that returns must not get a run that has waited for it beyond its window. */
+    const bool has_unreviewed_nodes = s->waits.nodes_hash == 0 && s->node_count > 1;
+    if (s->waits.has_absent_node || has_unreviewed_nodes)
+        expiries_propose(s, now_ms);
+
     enqueue_retries(s, &assigning, now_ms);
     flush_assignments(s, &assigning); /* attend_jobs begins other commands */
     attend_jobs(s);

@@ -81,7 +81,8 @@ struct demand_head {
     uint8_t keeps_home : 1, follows_parent : 1; /* job_keeps_home, job_follows_parent */
     uint8_t has_left_sandbox : 1;
     uint8_t has_own_user : 1; /* the overrides of the run name it */
-    uint8_t home_source : 4;
+    uint8_t home_source : 2;
+    uint8_t stay_rule : 2;   /* state/homes/staying.h */
     uint8_t is_internal : 1; /* of a notifier or the backups */
     uint8_t is_bound : 7;    /* placement and tags are those of an approval, and follow no edit */
     uint8_t is_on_hosts;     /* 1: it needs no node, so only its team can keep it waiting */
@@ -100,6 +101,7 @@ struct demand {
     uint32_t nodes,
         nodes_without_team; /* bits of the nodes that fit, as of nodes_version; also if the team's tags do not */
     uint32_t home, unfit;   /* likewise, the bits of these nodes */
+    bool stays;             /* likewise: it has a home, which need not exist, and takes no other node */
     uint64_t nodes_version;
     struct demand_head head;
     struct team_share *team;
@@ -199,7 +201,8 @@ struct rules {
 
 /* nodes/waits.c: the absent node for which a run waits. */
 struct node_wait {
-    int node;         /* -1: none */
+    const char *name; /* "": none */
+    int node;         /* -1: none, or the lost home of a job that stays */
     const char *why;  /* ABSENT_... */
     int64_t until_ms; /* as in struct run_wait */
 };
@@ -833,6 +836,9 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand);
 /* A running node that the demand selects, and that lacks its executor; NULL: there is none. */
 const struct node *demand_find_node_without_executor(const struct scheduler *s, const struct demand *demand);
 const char *demand_executor(const struct demand *demand);
+/* For a demand that stays, and whose home will not take runs again by itself: the name of that home, and ABSENT_REMOVED
+ * or ABSENT_NO_EXECUTOR in *ret_why. Otherwise NULL. */
+const char *demand_find_lost_home(const struct scheduler *s, struct demand *demand, const char **ret_why);
 bool demand_has_node(const struct scheduler *s, struct demand *demand); /* one that is not lost */
 void run_enqueue(struct scheduler *s, struct run *run);                 /* the run begins to wait for a node */
 void run_unlist(struct scheduler *s, struct run *run);                  /* removes the run from its list or queue */
@@ -930,7 +936,7 @@ bool node_is_unready(const struct node *node); /* ABSENT_UNREADY */
 bool node_is_absent(const struct node *node);  /* down or stopped, also by the word of an earlier leader */
 /* Since when the node has been closed for runs with this demand; now, if it is not. */
 int64_t absence_begin_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
-/* Until when they wait for it; 0: they do not. */
+/* Until when they wait for it; 0: they do not; INT64_MAX: without an end. */
 int64_t absence_wait_end_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
 
 /* nodes/waits.c */

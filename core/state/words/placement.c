@@ -95,6 +95,8 @@ static void append_home(const struct job_spec *spec, const char *home, enum plac
     /* A pipeline ends on its node, even in a drain. */
     if (extent == PLACEMENT_WITH_FAILOVER)
         buffer_appendf(out, "; if that stays down%s, another node", job_follows_parent(spec) ? "" : " or drained");
+    else if (extent == PLACEMENT_WITH_STAY)
+        buffer_append_string(out, "; if that is away, the run waits");
 }
 
 void placement_describe(const struct job_spec *spec, const char *home, enum placement_extent extent, struct buffer *out)

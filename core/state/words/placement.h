@@ -8,6 +8,7 @@ enum placement_extent {
     PLACEMENT_IN_BRIEF, /* for a cell of a table: only patterns and tags, and at most three of a kind */
     PLACEMENT_IN_FULL,
     PLACEMENT_WITH_FAILOVER, /* in full, and where a job goes without its home */
+    PLACEMENT_WITH_STAY,     /* in full, and that the job stays (state/homes/staying.h) */
 };
 
 /* Appends a text such as "any node with zone=b", "db-1", "one of web-*" or "each host except vault-1".

@@ -32,6 +32,11 @@ static void format_range(const struct job_field *field, char out[VALUE_SIZE])
         (void)snprintf(out, VALUE_SIZE, "duration, %s to %s%s", least, most,
                        field->value == JOB_VALUE_DURATION ? "" : ", or `unlimited`");
         break;
+    case JOB_VALUE_DURATION_OR_NEVER:
+        duration_format(field->least, least);
+        duration_format(field->most, most);
+        (void)snprintf(out, VALUE_SIZE, "duration, %s to %s, or `never`", least, most);
+        break;
     case JOB_VALUE_DECIMAL:
         (void)snprintf(out, VALUE_SIZE, "decimal, %g to %g", (double)field->least / 1000, (double)field->most / 1000);
         break;

@@ -236,7 +236,8 @@ static void read_check(const cJSON *check, bool is_on_hosts, cJSON *result)
         unlisted -= json_has_string(place, "result", "cannot_start");
     }
 
-    if (!json_has_string(check, "result", "cannot_start"))
+    const bool may_fail_over = json_get(check, "stays_on") == NULL;
+    if (may_fail_over && !json_has_string(check, "result", "cannot_start"))
         add_failover_warning(places, result);
     if (unlisted > 0)
         add(result, "problems", "and on %lld more hosts", (long long)unlisted);

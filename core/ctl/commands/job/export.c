@@ -63,7 +63,10 @@ static bool prepare_jobs(const struct invocation *invocation, cJSON *jobs)
         struct secret_url *kind = &urls[json_get(job, "hook") != NULL];
         const bool keeps = arguments_switch(&invocation->arguments, kind->flag, false);
         cJSON *url = keeps ? cJSON_DetachItemFromObjectCaseSensitive(job, kind->member) : NULL;
+        cJSON *home = cJSON_DetachItemFromObjectCaseSensitive(job, "stays_on");
         job_strip(job);
+        if (home != NULL)
+            (void)cJSON_AddItemToArray(job, home); /* it keeps its name, so this allocates nothing */
         kind->lacking += url == NULL && json_get(job, kind->field) != NULL;
         if (url != NULL && !cJSON_AddItemToObject(job, kind->member, url)) {
             cJSON_Delete(url);

@@ -74,7 +74,7 @@ static enum flag_kind kind_of(const struct job_field *field)
     case JOB_VALUE_DECIMAL:
         return FLAG_DECIMAL;
     case JOB_VALUE_DURATION:
-        return strcmp(field->name, "failover_after") == 0 ? FLAG_TEXT : FLAG_DURATION; /* '' takes it back */
+        return FLAG_DURATION;
     case JOB_VALUE_NAMES:
     case JOB_VALUE_TEXTS:
         return FLAG_LIST;

@@ -60,41 +60,75 @@ static void append_obstacles(const cJSON *failover, struct buffer *out)
     append_rest(failover, "obstacles", "total", out);
 }
 
-static void tell_moves(const cJSON *failover)
+/* The absence for which a list names the jobs that move. */
+enum absence { ANY_ABSENCE, DRAIN, REMOVAL };
+
+static void append_moves(const cJSON *failover, enum absence absence, struct buffer *out)
 {
-    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    static const char *const headings[] = {
+        [ANY_ABSENCE] = "These move to another node if their home is away, with their steps:\n",
+        [DRAIN] = "These move to another node during the drain, with their steps:\n",
+        [REMOVAL] = "These move to another node after the removal, with their steps:\n"};
+    const char *heading = headings[absence];
     const cJSON *move;
     cJSON_ArrayForEach(move, json_get(failover, "moves")) {
-        buffer_append_string(&text, "  job ");
-        append_member(move, "name", &text);
-        if (json_has_string(move, "failover_after", "0s")) {
-            buffer_append_string(&text, " moves at once\n");
+        buffer_appendf(out, "%s  job ", heading);
+        heading = "";
+        append_member(move, "name", out);
+        buffer_append_string(out, absence == ANY_ABSENCE ? " moves from " : " moves");
+        if (absence == ANY_ABSENCE)
+            append_member(move, "node_id", out);
+
+        if (absence == REMOVAL || json_has_string(move, "failover_after", "0s")) {
+            buffer_append_string(out, " at once\n");
             continue;
         }
-        buffer_append_string(&text, " moves after ");
-        append_member(move, "failover_after", &text);
-        buffer_append_char(&text, '\n');
+        buffer_append_string(out, " after ");
+        append_member(move, "failover_after", out);
+        buffer_append_char(out, '\n');
     }
-    append_rest(failover, "moves", "total_moves", &text);
-
-    if (text.size > 0)
-        (void)fprintf(stderr, "These move to another node during the drain, with their steps:\n%s", text.data);
+    append_rest(failover, "moves", "total_moves", out);
 }
 
-static void tell_obstacles(const cJSON *failover)
+static void append_undecided(const cJSON *failover, struct buffer *out)
 {
-    auto_buffer struct buffer text = {.limit = TEXT_MAX};
-    append_obstacles(failover, &text);
-    if (text.size > 0)
-        (void)fputs(text.data, stderr);
+    const char *heading = "These run outside the sandbox, so after a move they act on the other machine.\n"
+                          "To allow that, set --failover-after to a duration. To keep them at home:\n";
+    const cJSON *job;
+    cJSON_ArrayForEach(job, json_get(failover, "undecided")) {
+        buffer_appendf(out, "%s  ", heading);
+        heading = "";
+        append_member(job, "command", out);
+        buffer_append_char(out, '\n');
+    }
+    append_rest(failover, "undecided", "total_undecided", out);
+}
+
+/* On a single node, no job can move, and each one waits. */
+static void append_lists(const cJSON *failover, enum absence absence, struct buffer *out)
+{
+    const bool has_other_node = json_get_int(failover, "nodes", 0) > 1;
+    if (has_other_node) {
+        append_moves(failover, absence, out);
+        append_undecided(failover, out);
+    }
+    if (has_other_node || absence == ANY_ABSENCE)
+        append_obstacles(failover, out);
+}
+
+static void tell(const struct buffer *text)
+{
+    if (text->size > 0)
+        (void)fputs(text->data, stderr);
 }
 
 void failover_append(struct invocation *invocation)
 {
     auto_json cJSON *failover = read_failover(invocation, NULL);
-    if (json_get_int(failover, "total", 0) > 0)
-        buffer_append_char(&invocation->out, '\n');
-    append_obstacles(failover, &invocation->out);
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    append_lists(failover, ANY_ABSENCE, &text);
+    if (text.size > 0)
+        buffer_appendf(&invocation->out, "\n%s", text.data);
 }
 
 void failover_tell_before_growth(struct invocation *invocation)
@@ -108,24 +142,45 @@ void failover_tell_before_growth(struct invocation *invocation)
     const bool is_single = json_get_int(failover, "nodes", 0) == 1;
     complain(NULL, "your commands stay on %s, and run on another node only if it stays down or drained",
              is_single ? "this machine" : "their present machine");
-    complain(
-        NULL,
-        "pin a job that must never run elsewhere, such as a backup of local files: chronosctl job update JOB --node %s",
-        is_single ? json_get_text(status, "node_id") : "NODE");
-    tell_obstacles(failover);
+    if (json_get_int(status, "feature_level", 0) >= LEVEL_OWNERS)
+        complain(NULL, "new commands outside the sandbox never move; to keep another job at home, such as a backup of "
+                       "local files: chronosctl job update JOB --failover-after never");
+    else
+        complain(
+            NULL,
+            "pin a job that must never run elsewhere, such as a backup of local files: chronosctl job update JOB --node %s",
+            is_single ? json_get_text(status, "node_id") : "NODE");
+
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    append_undecided(failover, &text);
+    append_obstacles(failover, &text);
+    tell(&text);
 }
 
 void failover_tell_before_drain(struct invocation *invocation, const char *node)
 {
     auto_json cJSON *failover = read_failover(invocation, node);
-    tell_moves(failover);
-    if (json_get_int(failover, "nodes", 0) > 1)
-        tell_obstacles(failover);
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    append_lists(failover, DRAIN, &text);
+    tell(&text);
 }
 
-void failover_tell_before_removal(struct invocation *invocation, const char *node)
+static bool has_staying_job(const cJSON *failover)
+{
+    const cJSON *obstacle;
+    cJSON_ArrayForEach(obstacle, json_get(failover, "obstacles"))
+        if (json_has_string(obstacle, "reason", "stays"))
+            return true;
+    return false;
+}
+
+void failover_tell_before_removal(struct invocation *invocation, const char *node, bool is_replaced)
 {
     auto_json cJSON *failover = read_failover(invocation, node);
-    if (json_get_int(failover, "nodes", 0) > 1)
-        tell_obstacles(failover);
+    auto_buffer struct buffer text = {.limit = TEXT_MAX};
+    append_lists(failover, REMOVAL, &text);
+    if (!is_replaced && has_staying_job(failover))
+        buffer_append_string(&text, "A job that stays runs again once you give it a new home: "
+                                    "chronosctl job update JOB --node NODE\n");
+    tell(&text);
 }

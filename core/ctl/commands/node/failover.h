@@ -1,5 +1,5 @@
-/* Shows the jobs and notifiers that would not work on another node. It is only information, so an older node or a
- * token with a scope causes no error. */
+/* Shows the jobs that would move to another node, and those that would not. It is only information, so an older node or
+ * a token with a scope causes no error. */
 #ifndef CHRONOS_CTL_COMMANDS_NODE_FAILOVER_H
 #define CHRONOS_CTL_COMMANDS_NODE_FAILOVER_H
 
@@ -9,6 +9,6 @@ void failover_append(struct invocation *invocation); /* a paragraph for `cluster
 /* These print to standard error. */
 void failover_tell_before_growth(struct invocation *invocation);
 void failover_tell_before_drain(struct invocation *invocation, const char *node);
-void failover_tell_before_removal(struct invocation *invocation, const char *node);
+void failover_tell_before_removal(struct invocation *invocation, const char *node, bool is_replaced);
 
 #endif

@@ -145,3 +145,12 @@ const char *job_file_new_url(const cJSON *answer, const char *before)
     const char *url = job_file_url(answer);
     return url != NULL && (before == NULL || strcmp(key_of(url), key_of(before)) != 0) ? url : NULL;
 }
+
+bool job_file_is_exported(const cJSON *job)
+{
+    static const char *const defaults[] = {"dst_gap", "day_match", "catchup_limit", "max_concurrent"};
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        if (json_get(job, defaults[i]) == NULL)
+            return false;
+    return true;
+}

@@ -33,6 +33,9 @@ must_use bool job_file_sort_depends(cJSON *job);
 
 bool job_file_is_cycle(const cJSON *problem);
 
+/* Released exports have no mark, but each of their jobs spells out its defaults. People and `migrate` do not. */
+bool job_file_is_exported(const cJSON *job);
+
 const char *job_file_url(const cJSON *job);       /* its ping_url or hook_url; NULL: it has neither */
 const char *job_file_url_member(const char *url); /* "hook_url" or "ping_url", by the path */
 /* job_file_url of `answer`, if `before` (may be NULL) has none with this key; otherwise NULL. */

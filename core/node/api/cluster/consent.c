@@ -12,7 +12,7 @@
 #include "node/runner/consent/job_user.h"
 #include "node/runner/runner.h"
 #include "state/consent/consent.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/nodes/match.h"
@@ -330,7 +330,8 @@ enum status consent_warn_of_new_node(const struct api *api, struct state_view *v
     struct job_spec spec;
     enum status status = STATUS_OK;
     for (int count = 0; status == STATUS_OK && count < SCAN_ROWS_MAX && rows_next(&rows, &spec); count++) {
-        const bool may_move = is_replacement || spec_named_node(&spec) == NULL;
+        const bool is_free = spec_named_node(&spec) == NULL && job_stay_rule(&spec) == STAYS_NOT;
+        const bool may_move = is_replacement || is_free;
         if (may_move && job_is_command_on_nodes(&spec) && job_is_checked_on_nodes(&spec))
             status = warn_of_job(api, view, &spec, warnings, err);
     }

@@ -26,7 +26,7 @@ must_use enum status consent_follow_saved(const struct api *api, const struct jo
 /* INVALID: no sandbox could run the user of the stored job. */
 must_use enum status consent_check_return(const struct api *api, struct state_view *view, uint64_t job,
                                           struct error *err);
-/* Names the consents that the oldest SCAN_ROWS_MAX jobs need. Only a replacement can get pinned jobs. */
+/* Names the consents that the oldest SCAN_ROWS_MAX jobs need. Only a replacement gets jobs that are pinned or stay. */
 must_use enum status consent_warn_of_new_node(const struct api *api, struct state_view *view, bool is_replacement,
                                               struct warnings *warnings, struct error *err);
 /* Names the members on which a sandboxed job can reach an allowed account. */

@@ -440,7 +440,8 @@ static enum status check_trigger(struct edit *edit, const struct job_current *pr
                      "no set in \"each\" has these values, so the job runs once with them");
     }
     if (status == STATUS_OK && !edit->force)
-        status = waiting_run_warn(edit_state(edit), &present->spec, &edit->warnings, err);
+        status =
+            waiting_run_warn(edit->change.api->config.cluster, edit_state(edit), &present->spec, &edit->warnings, err);
     if (status == STATUS_OK && edit->overrides.size > 0)
         status = check_overrides(edit, present, err);
     return status || present->depends.size == 0 ? status : check_needs(edit, present, err);

@@ -14,6 +14,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/index/job_filter.h"
+#include "node/views/home_advice.h"
 #include "state/jobs/selection.h"
 #include "state/tables.h"
 
@@ -77,6 +78,8 @@ static enum status add_job(struct job_export *export, struct state_view *view, c
         return status;
     const size_t begin = export->piece.size;
     status = job_write_stored(export->api, view, id, &row, export->reader, &export->piece, err);
+    if (status == STATUS_OK)
+        status = home_append_kept(view, row.serial, &export->piece, err);
     buffer_append_char(&export->piece, '}');
     if (status == STATUS_OK)
         status = sort_depends(&export->piece, begin, err);

@@ -1,17 +1,23 @@
 /* A command belongs to the machine on which it was created. The client names that machine, because proxies and tunnels
  * also arrive on loopback. Without such a name, a consent for the job's user speaks for the node that was asked.
+ * An export names the home of a job that stays in `stays_on`, which comes before both.
  *
  * A check of the job has no say: on another machine, the command could succeed with the wrong files. */
 #include <string.h>
 
 #include "node/api/cluster/consent.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/json_get.h"
 #include "node/api/jobs/edit.h"
+#include "node/views/home_advice.h"
 #include "replication/cluster/members.h"
 #include "state/consent/consent.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/nodes/match.h"
+#include "state/nodes/replacement.h"
 #include "state/rows/members.h"
 
 static bool brings_allowed_user(const struct job_current *present, const struct job_document *job)
@@ -53,6 +59,133 @@ static enum status find_node(struct edit *edit, const struct job_spec *spec, con
     return rows_end(&rows, STATUS_OK);
 }
 
+/* --- jobs that stay (state/homes/staying.h) --- */
+
+/* Returns the spec as apply will store it. `present` NULL: a new job. */
+static struct job_spec foresee_spec(const struct job_current *present, const struct job_document *job)
+{
+    struct job_spec spec = job->spec;
+    config_read_user(document_member(buffer_bytes(&job->text), "config"), spec.rules.user);
+    if (present == NULL) {
+        stay_follow_edit(NULL, false, &spec);
+        return spec;
+    }
+
+    const char *old_user = json_get_text(json_get(present->document, "config"), "user");
+    const bool keeps_user = strcmp(spec.rules.user, old_user) == 0;
+    spec.serial = present->row.serial;
+    spec.rules.has_left_sandbox = keeps_user && present->spec.rules.has_left_sandbox;
+    stay_follow_edit(&present->spec, !keeps_user && spec.rules.user[0] != '\0', &spec);
+    return spec;
+}
+
+static enum status advise_stored_job(struct edit *edit, struct state_view *view, const struct job_spec *spec,
+                                     struct error *err)
+{
+    bool needs_choice = false;
+    TRY(home_needs_choice(view, spec, &needs_choice, err));
+    if (!needs_choice)
+        return STATUS_OK;
+
+    struct job_home home;
+    char other[NODE_TEXT_SIZE];
+    TRY(state_get_home(view, spec, &home, err));
+    TRY(home_find_other_node(view, spec, home.node, other, err));
+    if (home.node[0] == '\0' || other[0] == '\0')
+        return STATUS_OK;
+
+    char command[HOME_COMMAND_SIZE];
+    home_choice_command(spec, command);
+    const struct warning advice = {
+        .code = "failover_undecided", .field = "/failover_after", .is_advice = true, .has_no_prefix = true};
+    warnings_put(&edit->warnings, &advice,
+                 "the command runs outside the sandbox, and acts on another machine if %s is away; to allow that, set "
+                 "failover_after to a duration; to keep it at home: %s",
+                 home.node, command);
+    return STATUS_OK;
+}
+
+static bool is_name_of_home(const char *name)
+{
+    const size_t size = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+    const bool has_clean_end = name[size] == '\0' || strcmp(name + size, OLD_HOME_SUFFIX) == 0;
+    return size > 0 && has_clean_end && strlen(name) <= NODE_NAME_MAX;
+}
+
+/* Sets edit->first_home, unless the job's placement excludes that node. A single node takes the jobs of an unknown one,
+ * because it is the only candidate for that machine. */
+static enum status take_given_home(struct edit *edit, struct state_view *view, const struct job_spec *spec,
+                                   const char *name, struct error *err)
+{
+    struct node_row node;
+    const enum status status = state_find_node_or_heir(view, name, &node, err);
+    TRY(or_absent(status));
+    if (status == STATUS_OK && cluster_has_member(edit->change.api->config.cluster, node.name)) {
+        if (node_is_selected(&node, spec, NULL))
+            memcpy(edit->first_home, node.name, sizeof edit->first_home);
+        return STATUS_OK;
+    }
+
+    struct cluster_status cluster;
+    cluster_status_get(edit->change.api->config.cluster, &cluster);
+    if (cluster.member_count < 2 || job_stay_rule(spec) == STAYS_NOT)
+        return STATUS_OK;
+
+    (void)stpcpy(edit->first_home, name);
+    warnings_add(
+        &edit->warnings, "home_unknown", "/stays_on",
+        "the cluster has no node %s, so the job waits; give it a new home: chronosctl job update %s --node NODE", name,
+        spec->name);
+    return STATUS_OK;
+}
+
+/* The job may have moved in its old cluster, because it was stored there before level 8. */
+static enum status warn_of_new_default(struct edit *edit, struct state_view *view, const struct job_spec *spec,
+                                       struct error *err)
+{
+    if (job_stay_rule(spec) != STAYS_OUTSIDE_SANDBOX)
+        return STATUS_OK;
+
+    const struct team *team = teams_get(change_teams(&edit->change), edit->check.team);
+    const struct job_account account = {.own = spec->rules.user, .of_team = team != NULL ? team->user : ""};
+    bool stays = false;
+    TRY(state_find_account_consent(view, &account, &stays, err));
+
+    const struct warning advice = {
+        .code = "stops_failing_over", .field = "/failover_after", .is_advice = true, .has_no_prefix = true};
+    if (stays)
+        warnings_put(&edit->warnings, &advice,
+                     "the command runs outside the sandbox, so it stays on its first node and does not fail over; to "
+                     "let it move: chronosctl job update %s --failover-after 5m",
+                     spec->name);
+    return STATUS_OK;
+}
+
+/* Gives a new job the home in `stays_on`, and warns of a failover that differs from what its owner may expect. */
+static enum status review_staying(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                                  struct error *err)
+{
+    const cJSON *given = present == NULL ? json_get_given(edit->change.json, "stays_on") : NULL;
+    if (given != NULL && !(cJSON_IsString(given) && is_name_of_home(given->valuestring)))
+        return error_set_field(err, STATUS_INVALID, "/stays_on", "must be the name of a node");
+
+    const bool is_imported = present == NULL && (given != NULL || job_file_is_exported(edit->change.json));
+    const bool may_be_old = present != NULL && !present->spec.rules.stays_by_default;
+    if (!is_imported && !may_be_old)
+        return STATUS_OK;
+
+    const struct job_spec spec = foresee_spec(present, job);
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    if (present != NULL)
+        return advise_stored_job(edit, &view, &spec, err);
+    if (given != NULL)
+        return take_given_home(edit, &view, &spec, given->valuestring, err);
+    return warn_of_new_default(edit, &view, &spec, err);
+}
+
+/* --- all jobs --- */
+
 enum status edit_choose_home(struct edit *edit, const struct job_current *present, struct job_document *job,
                              struct error *err)
 {
@@ -71,6 +204,12 @@ enum status edit_choose_home(struct edit *edit, const struct job_current *presen
             memcpy(edit->change.part->home, edit->first_home, sizeof edit->first_home);
         edit->first_home[0] = '\0';
     }
+
+    if (cluster_feature_level(api->config.cluster) >= LEVEL_OWNERS)
+        TRY(review_staying(edit, present, job, err));
+    job->spec.rules.first_home = texts_one(edit->first_home);
+    if (edit->first_home[0] != '\0')
+        return STATUS_OK;
 
     const char *machine = present == NULL ? edit->change.caller->machine : "";
     const char *fallback = brings_allowed_user(present, job) ? cluster_node_id(api->config.cluster) : "";

@@ -17,6 +17,7 @@
 #include "model/dependencies.h"
 #include "node/job/masks.h"
 #include "model/references.h"
+#include "node/views/home_advice.h"
 #include "node/views/join.h"
 #include "node/views/managed.h"
 #include "node/views/quarantine.h"
@@ -233,6 +234,8 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
     if (status == STATUS_OK && has_health && view != NULL && name[0] != '\0')
         status = managed_append(view, MANAGED_JOB, name, out, err);
+    if (status == STATUS_OK && has_health && view != NULL)
+        status = home_append_kept(view, serial, out, err);
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)

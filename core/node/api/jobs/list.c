@@ -14,6 +14,7 @@
 #include "node/api/request/scan.h"
 #include "node/index/job_catalog.h"
 #include "node/index/job_order.h"
+#include "node/views/home_advice.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
@@ -47,7 +48,7 @@ struct list {
     struct job_filter filter;
     struct health_reader health;
     uint32_t wanted_health; /* a bit for each state; 0: any */
-    bool shows_health;
+    bool shows_health, shows_home;
     struct job_fields fields;
     bool wants_next; /* a selected field comes from the scheduler */
     struct buffer scratch;
@@ -151,6 +152,8 @@ static enum status write_stored(struct list *list, const struct job_key *key, co
     enum status status = job_write_stored(list->api, list->view, &key->id, row, list->reader, whole, list->err);
     if (status == STATUS_OK && list->shows_health)
         status = job_health_append(&list->health, list->view, row->serial, whole, list->err);
+    if (status == STATUS_OK && list->shows_home)
+        status = home_append_kept(list->view, row->serial, whole, list->err);
     if (status != STATUS_OK || whole == out)
         return status;
     buffer_append_char(whole, '}');
@@ -584,6 +587,7 @@ static enum status read_health(const struct http_request *request, struct list *
     if (status == STATUS_OK && text[0] != '\0')
         status = health_list_parse(text, &list->wanted_health, err);
     list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
+    list->shows_home = list->fields.count > 0 ? selects(&list->fields, "stays_on") : !api->caller.is_old_chronosctl;
     if (status == STATUS_OK && !health_reader_init(&list->health, api->config.registry, api->config.scheduler,
                                                    cluster_wall_ms(api->config.cluster), &list->filter.scope))
         return error_no_memory(err);

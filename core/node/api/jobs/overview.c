@@ -7,7 +7,7 @@
 #include "lib/base/system_clock.h"
 #include "node/api/request/context.h"
 #include "node/views/run_history.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/scheduler/compile.h"
 #include "state/words/placement.h"
 
@@ -28,8 +28,15 @@ static enum status append_placement(struct state_view *view, uint64_t serial, st
     if (nodes > 1)
         buffer_appendf(out, ",\"home\":\"%s\"", home.node); /* the name of a node needs no escapes */
 
+    struct kept_home kept;
+    TRY(state_get_kept_home(view, &spec, &kept, err));
+    const bool stays = kept.node[0] != '\0' && spec.rules.has_hook == 0; /* calls are spread */
+    enum placement_extent extent = stays ? PLACEMENT_WITH_STAY : PLACEMENT_WITH_FAILOVER;
+    if (nodes < 2)
+        extent = PLACEMENT_IN_FULL;
+
     auto_buffer struct buffer words = {.limit = WORDS_MAX};
-    placement_describe(&spec, home.node, nodes > 1 ? PLACEMENT_WITH_FAILOVER : PLACEMENT_IN_FULL, &words);
+    placement_describe(&spec, stays ? kept.node : home.node, extent, &words);
 
     struct json_writer w = json_writer_on(out);
     buffer_append_string(out, ",\"placement_description\":");

@@ -11,8 +11,9 @@
 #include "node/runner/consent/job_user.h"
 #include "node/runner/node_sandbox.h"
 #include "node/views/delivery.h"
+#include "node/views/home_advice.h"
 #include "state/consent/consent.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
@@ -47,6 +48,12 @@ static enum status describe_place(const struct api *api, struct state_view *view
 {
     struct job_home home;
     TRY(state_get_used_home(view, spec, &home, err));
+
+    /* A job that stays does not run on any node after the removal of its home. */
+    struct kept_home kept;
+    TRY(state_get_kept_home(view, spec, &kept, err));
+    if (home.node[0] == '\0' && spec->rules.has_hook == 0)
+        memcpy(home.node, kept.node, sizeof home.node);
 
     const bool is_ping = spec->rules.ping_grace_ms > 0;
     const bool follows_parent = home.node[0] != '\0' && job_follows_parent(spec);
@@ -173,6 +180,10 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
         describe_limits(&spec, &sentence);
         end_sentence(&w, &sentence);
     }
+
+    TRY(home_describe_failover(view, &spec, &sentence, err));
+    if (sentence.size > 0)
+        end_sentence(&w, &sentence);
 
     bool is_covered = false;
     TRY(delivery_describe_of_job(view, serial, &api->caller.scope, &sentence, &is_covered, err));

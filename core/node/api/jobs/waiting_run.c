@@ -1,9 +1,13 @@
 #include "node/api/jobs/waiting_run.h"
 
+#include <string.h>
+
 #include "lib/base/cleanup.h"
 #include "lib/base/messages/warnings.h"
+#include "node/views/home_advice.h"
+#include "replication/cluster/cluster.h"
 #include "state/homes/failover.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 
 enum { RUNS_READ_MAX = 16 }; /* the run at the front is among the oldest */
 
@@ -44,15 +48,78 @@ static enum status warn_of_home(struct state_view *view, const struct job_spec *
     return STATUS_OK;
 }
 
-enum status waiting_run_warn(const struct state *state, const struct job_spec *job, struct warnings *warnings,
-                             struct error *err)
+/* The row of a node shows a crash only after a lease. */
+static bool is_unreachable(struct cluster *cluster, const char *node)
+{
+    struct cluster_status status;
+    cluster_status_get(cluster, &status);
+    for (uint32_t i = 0; i < status.member_count; i++)
+        if (strcmp(status.members[i].name, node) == 0)
+            return !status.members[i].is_reachable;
+    return false;
+}
+
+/* *ret: ABSENT_...; NULL: the home takes runs. */
+static enum status find_absence(struct cluster *cluster, struct state_view *view, const struct kept_home *home,
+                                const char **ret, struct error *err)
+{
+    *ret = ABSENT_REMOVED;
+    if (!home->is_member)
+        return STATUS_OK;
+
+    struct node_row node;
+    TRY(state_get_node(view, home->node, &node, err));
+    const bool is_down = node.absent_ms != 0 || node.capacity == 0 || is_unreachable(cluster, node.name);
+    if (node.drained_ms != 0)
+        *ret = ABSENT_DRAINED;
+    else
+        *ret = is_down ? ABSENT_DOWN : NULL;
+    return STATUS_OK;
+}
+
+static enum status warn_of_kept_home(struct cluster *cluster, struct state_view *view, const struct job_spec *job,
+                                     const struct kept_home *home, struct warnings *warnings, struct error *err)
+{
+    const char *why = NULL;
+    TRY(find_absence(cluster, view, home, &why, err));
+    if (why == NULL)
+        return STATUS_OK;
+
+    char other[NODE_TEXT_SIZE];
+    TRY(home_find_other_node(view, job, home->node, other, err));
+    warnings_add(warnings, "home_unavailable", "", "the job stays on %s, which is %s, so this run waits", home->node,
+                 home->is_member ? why : "not in the cluster");
+    if (other[0] == '\0')
+        return STATUS_OK;
+
+    if (home->is_member)
+        warnings_add(warnings, "run_can_move", "",
+                     "only if the command may act on another machine, move the run with `chronosctl job update %s "
+                     "--failover-after 0s`, and afterwards run `chronosctl job update %s --failover-after never`",
+                     job->name, job->name);
+    else
+        warnings_add(
+            warnings, "run_can_move", "",
+            "only if the command may act on another machine, choose its new home, as in `chronosctl job update "
+            "%s --node %s`",
+            job->name, other);
+    return STATUS_OK;
+}
+
+enum status waiting_run_warn(struct cluster *cluster, const struct state *state, const struct job_spec *job,
+                             struct warnings *warnings, struct error *err)
 {
     if (job->placement == PLACEMENT_ALL)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     TRY(state_view_begin(state, &view, err));
-    TRY(or_absent(warn_of_home(&view, job, warnings, err)));
+    struct kept_home kept;
+    TRY(state_get_kept_home(&view, job, &kept, err));
+    if (kept.node[0] != '\0')
+        TRY(warn_of_kept_home(cluster, &view, job, &kept, warnings, err));
+    else
+        TRY(or_absent(warn_of_home(&view, job, warnings, err)));
     if (job->concurrency == CONCURRENCY_ALLOW)
         return STATUS_OK;
 

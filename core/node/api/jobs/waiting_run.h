@@ -4,8 +4,9 @@
 
 #include "state/state.h"
 
+struct cluster;
 struct warnings;
-must_use enum status waiting_run_warn(const struct state *state, const struct job_spec *job, struct warnings *warnings,
-                                      struct error *err);
+must_use enum status waiting_run_warn(struct cluster *cluster, const struct state *state, const struct job_spec *job,
+                                      struct warnings *warnings, struct error *err);
 
 #endif

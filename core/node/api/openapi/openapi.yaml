@@ -1937,7 +1937,7 @@ types:
     duration_ms: integer or null
     next_attempt_at?: time or null - while the run waits for its next attempt
     detached?: boolean - true while no node watches the attempt
-    awaited_node?: text - the node that is down or drained, and for which the run waits
+    awaited_node?: text - the node that is down, drained or removed, and for which the run waits
     waits_until?: time or null - with awaited_node, when the run moves or is left out; null if no other node can take it
     waiting_for?: text - why the run waits for its node, why the attempt waits in its executor, or why no node can take over a detached attempt
     cause?: text - the `cause` of the newest attempt that has ended
@@ -2467,18 +2467,24 @@ types:
   Failover:
     obstacles: list of FailoverObstacle - the first 100, and all those of notifiers
     total: integer
-    moves: list of FailoverMove - with the parameter node, the first 100 jobs that move if that node stays down or drained
+    moves: list of FailoverMove - the first 100 jobs that move if their home stays down or drained
     total_moves: integer
+    undecided: list of FailoverChoice - the first 100 jobs that run outside the sandbox, and fail over only because they were stored before feature level 8
+    total_undecided: integer
     nodes: integer - the number of nodes
     complete: boolean - false means that the cluster has too many jobs or hosts to read them all
   FailoverMove:
     name: text
+    node_id: text - its home
     failover_after: duration - how long its scheduled runs wait for the node
+  FailoverChoice:
+    name: text
+    command: text - keeps the job at its home
   FailoverObstacle:
     kind: job|notifier
     name: text
     node_id: text or null - the node on which it depends
-    reason: cannot_start|pinned|loopback|local_command|spread|untested|local_agent
+    reason: cannot_start|pinned|loopback|local_command|spread|untested|local_agent|stays
     waits: boolean - true if its runs wait for the machine of that node, and go to no other
     summary: text
   NewNodeToken:
@@ -2982,6 +2988,7 @@ types:
     muted_until?: time
     alert?: Alert
     missed_runs?: MissedRuns - if the whole cause is that runs did not start
+    advice?: text - for a job that waits for its home, lines that say how to go on; an indented line is a command
     retry_refusal?: text - why a retry would be refused now, or would repeat finished work
     opened_at: time or null
     edited_at?: time - the job was edited then, and has not succeeded since
@@ -3039,6 +3046,7 @@ types:
     result_description?: ResultDescription - only of the newest run
   JobCheck:
     result: ok|cannot_start|unknown - the worst result of the places that are not `avoided`; `cannot_start` even if no node or host matches
+    stays_on?: text - the home of a job that never fails over
     counts: map of integer - the number of nodes or hosts with each result
     places: list 0..60 of CheckedPlace - at most 20 with each result
   CheckedPlace:
@@ -3046,7 +3054,7 @@ types:
     name: text
     result: ok|cannot_start|unknown
     message?: text - the cause, and the fix
-    avoided?: boolean - the node does not allow the job's user, so runs go to a node that does
+    avoided?: boolean - runs do not go to this node, because the job stays on another one, or only others allow its user
     rewritable?: boolean - the command runs outside the sandbox, and the jobs' user can rewrite its program or script
   TrialPreview:
     summary: text - where and how the trial would run
@@ -3350,6 +3358,7 @@ job_answers:
   open_runs: OpenRuns
   call_counts: CallCounts
   ping_url: text
+  stays_on: text
   hook_url: text
   held: text
   health: JobHealth

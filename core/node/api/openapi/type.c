@@ -160,13 +160,17 @@ static void write_list(struct openapi *o, struct bytes rest, const char *field, 
     json_object_end(w);
 }
 
-static void write_duration(struct json_writer *w, bool is_unlimited, bool is_nullable)
+static void write_duration(struct json_writer *w, enum job_value value, bool is_nullable)
 {
+    const char *pattern = "^(0|" OPTIONS_DURATION_PATTERN ")$";
+    if (value == JOB_VALUE_DURATION_OR_UNLIMITED)
+        pattern = "^(unlimited|" OPTIONS_DURATION_PATTERN ")$";
+    else if (value == JOB_VALUE_DURATION_OR_NEVER)
+        pattern = "^(never|0|" OPTIONS_DURATION_PATTERN ")$";
+
     write_kind(w, "string", is_nullable);
     json_member_int(w, "minLength", 1);
-    json_member_string(
-        w, "pattern",
-        is_unlimited ? "^(unlimited|" OPTIONS_DURATION_PATTERN ")$" : "^(0|" OPTIONS_DURATION_PATTERN ")$");
+    json_member_string(w, "pattern", pattern);
 }
 
 static void write_text(struct openapi *o, struct bytes rest, bool is_nullable)
@@ -218,7 +222,7 @@ static void write_part(struct openapi *o, struct bytes part, const char *field, 
         write_kind(w, "string", is_nullable);
         json_member_string(w, "format", "date-time");
     } else if (type_take(&rest, "duration"))
-        write_duration(w, false, is_nullable);
+        write_duration(w, JOB_VALUE_DURATION, is_nullable);
     else if (type_take(&rest, "only"))
         write_words(w, rest, is_nullable);
     else if (type_take(&rest, "job") && type_take(&rest, "field"))
@@ -273,7 +277,8 @@ static void write_job_field(struct openapi *o, const struct job_field *field, bo
         break;
     case JOB_VALUE_DURATION:
     case JOB_VALUE_DURATION_OR_UNLIMITED:
-        write_duration(w, field->value != JOB_VALUE_DURATION, is_nullable);
+    case JOB_VALUE_DURATION_OR_NEVER:
+        write_duration(w, field->value, is_nullable);
         break;
     case JOB_VALUE_TIME:
         write_parts(o, bytes_of("time"), field->name, is_nullable);
@@ -313,7 +318,7 @@ static void write_help(struct json_writer *w, const struct job_field *field, boo
 {
     char text[HELP_SIZE], least[DURATION_TEXT_SIZE], most[DURATION_TEXT_SIZE];
     int size = snprintf(text, sizeof text, "%s", field->help); /* all texts together fit */
-    if (is_request && (field->value == JOB_VALUE_DURATION || field->value == JOB_VALUE_DURATION_OR_UNLIMITED)) {
+    if (is_request && job_value_is_duration(field->value)) {
         duration_format(field->least, least);
         duration_format(field->most, most);
         size += snprintf(text + size, sizeof text - (size_t)size, " `%s` to `%s`.", least, most);

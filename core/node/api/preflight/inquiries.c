@@ -15,8 +15,9 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "state/consent/consent.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/level.h"
+#include "state/nodes/match.h"
 
 enum {
     OPEN_CHECKS_MAX = 128,
@@ -171,13 +172,57 @@ static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *co
     return STATUS_OK;
 }
 
+/* --- nodes that a job never gets, because it stays at its home --- */
+
+/* The checked spec comes from a document, so it lacks what apply adds. *ret "": the job does not stay on a known node.
+ */
+static enum status find_kept_home(const struct inquiry *inquiry, struct state_view *view, struct job_home *ret,
+                                  struct error *err)
+{
+    struct job_spec spec = inquiry->checked.spec, saved;
+    struct job_row row;
+    const enum status status = state_get_job(view, &spec.id, &row, err);
+    TRY(or_absent(status));
+    if (status == STATUS_OK)
+        TRY(state_get_spec(view, row.serial, &saved, err));
+    spec.serial = status == STATUS_OK ? row.serial : 0;
+    (void)snprintf(spec.rules.user, sizeof spec.rules.user, "%s", json_get_text(inquiry->checked.job->config, "user"));
+    stay_follow_edit(status == STATUS_OK ? &saved : NULL, false, &spec);
+
+    bool stays = false;
+    TRY(state_job_stays(view, &spec, &stays, err));
+    *ret = (struct job_home){.node = ""};
+    return stays && !job_follows_parent(&spec) ? state_get_used_home(view, &spec, ret, err) : STATUS_OK;
+}
+
+static enum status mark_other_nodes(const struct inquiry *inquiry, struct job_home *ret, int64_t *count,
+                                    struct error *err)
+{
+    struct cluster *cluster = inquiry->owner->api->config.cluster;
+    if (cluster_feature_level(cluster) < LEVEL_OWNERS)
+        return STATUS_OK;
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(cluster_state(cluster), &view, err));
+    TRY(find_kept_home(inquiry, &view, ret, err));
+
+    cJSON *item;
+    cJSON_ArrayForEach(item, inquiry->listed[CHECK_CANNOT_START])
+        if (ret->node[0] != '\0' && !json_has_string(item, "name", ret->node))
+            *count += cJSON_AddTrueToObject(item, "avoided") != NULL;
+    return STATUS_OK;
+}
+
 /* --- the response --- */
 
 static void respond(const struct inquiry *inquiry)
 {
     int64_t avoided = 0;
     struct error ignored; /* a node without the mark counts against the job */
+    struct job_home kept = {.node = ""};
     if (inquiry->asker == 0)
+        (void)!mark_other_nodes(inquiry, &kept, &avoided, &ignored);
+    if (inquiry->asker == 0 && kept.node[0] == '\0')
         (void)!mark_avoided_nodes(inquiry, &avoided, &ignored);
 
     const int64_t *counts = inquiry->counts;
@@ -189,6 +234,8 @@ static void respond(const struct inquiry *inquiry)
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
     json_member_string(&w, "result", result_names[worst]);
+    if (kept.node[0] != '\0')
+        json_member_string(&w, "stays_on", kept.node);
     json_key(&w, "counts");
     json_object_begin(&w);
     for (uint32_t verdict = CHECK_OK; verdict <= CHECK_UNKNOWN; verdict++)

@@ -229,6 +229,8 @@ static enum status add_command(const struct message_reader *r, cJSON *event)
     const bool only_dismisses = is_work_of_job && !json_has_true(shown, "can_retry") && run[0] != '\0';
     (void)snprintf(look, sizeof look, "chronosctl run get %.*s", ID_TEXT_SIZE, run);
     add_text(event, "command", only_dismisses && late.why_no_retry == NULL ? look : json_get_text(shown, "command"));
+    if (json_has_string(event, "event", "held"))
+        add_text(event, "advice", json_get_text(shown, "advice"));
     if (json_get_int(shown, "host_count", 0) > 0)
         add_text(event, "host", problem.hosts);
     if (json_has_string(event, "event", "missed") && problem.nodes[0] != '\0') {

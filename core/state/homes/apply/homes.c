@@ -5,6 +5,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "state/homes/apply/homes_internal.h"
+#include "state/homes/staying.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
 #include "state/nodes/replacement.h"
@@ -174,6 +175,30 @@ enum status home_note_assignment(struct apply *a, struct open_run *run, const ch
     return STATUS_OK;
 }
 
+enum status home_keeps_run(struct apply *a, const struct open_run *run, bool *ret)
+{
+    *ret = false;
+    if (!has_rule(a, RULE_JOBS_STAY) || !may_have_home(a, run))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    const enum status status = load_spec(a, run->serial, &spec);
+    if (status)
+        return or_absent(status);
+
+    bool stays = false;
+    TRY(state_job_stays(&a->view, &spec, &stays, a->err));
+    if (!stays)
+        return STATUS_OK;
+
+    struct job_home own;
+    struct node_row node;
+    TRY(read_own_node(a, run, &own));
+    TRY(apply_get_or_zeros(a, KEY(&nodes_table, run->node), &node));
+    *ret = own.node[0] != '\0' && node_stands_for(&node, own.node);
+    return STATUS_OK;
+}
+
 /* --- a run ends --- */
 
 enum status home_explain_failure(struct apply *a, const struct open_run *run, struct run_end *end,
@@ -234,6 +259,17 @@ enum status home_follow_end(struct apply *a, const struct open_run *run, const s
 
 /* --- all jobs at once --- */
 
+static enum status find_if_stays(struct apply *a, uint64_t job, bool *ret)
+{
+    *ret = false;
+    if (!has_rule(a, RULE_JOBS_STAY))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(load_spec(a, job, &spec));
+    return state_job_stays(&a->view, &spec, ret, a->err);
+}
+
 /* `node` NULL: that of the job's newest success. */
 static enum status settle_job(struct apply *a, uint64_t job, const char *node)
 {
@@ -247,7 +283,12 @@ static enum status settle_job(struct apply *a, uint64_t job, const char *node)
     bool takes_node = false;
     TRY(apply_get_or_zeros(a, KEY(&homes_table, job), &home));
     TRY(is_vacant(a, job, home.node, node, &takes_node));
-    return takes_node ? set_home(a, job, node) : STATUS_OK;
+
+    /* Only its owner gives another home to a job that stays. */
+    bool stays = false;
+    if (takes_node && home.node[0] != '\0')
+        TRY(find_if_stays(a, job, &stays));
+    return takes_node && !stays ? set_home(a, job, node) : STATUS_OK;
 }
 
 struct job_home home_take_first(const struct apply *a, struct job_spec *spec)
@@ -282,6 +323,20 @@ enum status homes_upgrade(struct apply *a)
     return settle_jobs(a, NULL);
 }
 
+/* Another machine has got the name of the home. A job that stays must not follow that name, nor settle anywhere. */
+static enum status lose_home(struct apply *a, uint64_t job, struct job_home *home)
+{
+    bool stays = false;
+    TRY(find_if_stays(a, job, &stays));
+
+    const size_t size = strnlen(home->node, sizeof home->node - sizeof OLD_HOME_SUFFIX);
+    if (stays)
+        memcpy(home->node + size, OLD_HOME_SUFFIX, sizeof OLD_HOME_SUFFIX);
+    else
+        home->node[0] = '\0';
+    return STATUS_OK;
+}
+
 /* A node gets the name `node`. If it is the old machine, its jobs return; a new machine has none of their files. */
 static enum status follow_name(struct apply *a, const char *node, bool is_old_machine)
 {
@@ -293,12 +348,14 @@ static enum status follow_name(struct apply *a, const char *node, bool is_old_ma
         if (!loses_home && strcmp(home.former, node) != 0)
             continue;
 
+        const uint64_t job = key_number(&rows.key, 0);
         if (loses_home)
-            home.node[0] = '\0';
+            status = lose_home(a, job, &home);
         else if (is_old_machine)
             memcpy(home.node, home.former, sizeof home.node);
         home.former[0] = '\0';
-        status = save_home(a, key_number(&rows.key, 0), &home);
+        if (!status)
+            status = save_home(a, job, &home);
     }
     return rows_end(&rows, status);
 }

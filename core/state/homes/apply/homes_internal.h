@@ -14,6 +14,8 @@ must_use enum status home_settle_first(struct apply *a, uint64_t job, const stru
 /* The run is about to get `node`. Notes in the run why that is not its own node; the run borrows the note until the
  * next call. *ret_is_away: it has an own node, and `node` is another. */
 must_use enum status home_note_assignment(struct apply *a, struct open_run *run, const char *node, bool *ret_is_away);
+/* The run has just got run->node. *ret: its job stays on that node (state/homes/staying.h). */
+must_use enum status home_keeps_run(struct apply *a, const struct open_run *run, bool *ret);
 /* The move is the likely cause of a failure, so the error begins with it. `end` then borrows from `text`. */
 must_use enum status home_explain_failure(struct apply *a, const struct open_run *run, struct run_end *end,
                                           char text[ERROR_TEXT_SIZE]);

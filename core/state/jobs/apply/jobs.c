@@ -9,6 +9,7 @@
 #include "state/consent/consent.h"
 #include "state/copies/apply/copies.h"
 #include "state/homes/apply/homes_internal.h"
+#include "state/homes/staying.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/jobs/selection.h"
@@ -338,6 +339,8 @@ enum status add_new_job(struct apply *a, struct job_put *put)
         return apply_refuse(a, STATUS_TOO_MANY);
     if (has_rule(a, RULE_CONSENT))
         TRY(consent_follow_edit(&a->view, NULL, put->document, &put->spec, a->err));
+    if (has_rule(a, RULE_JOBS_STAY))
+        stay_follow_edit(NULL, false, &put->spec);
     status = judge_names(a, put, NULL);
     if (status || a->result->status)
         return status;
@@ -479,6 +482,18 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
 
+/* Whether the new version names another user. It reads the old document, because a job that was stored before level 7
+ * lacks its user in its rules. */
+static bool gets_user(const struct job *job, const struct job_spec *after)
+{
+    if (after->rules.user[0] == '\0')
+        return false;
+
+    char user[JOB_USER_SIZE];
+    config_read_user(document_member(job->row.document, "config"), user);
+    return strcmp(user, after->rules.user) != 0;
+}
+
 /* A put that only enables or disables the job is no drift. */
 static enum status edit_and_follow_source(struct apply *a, struct job_put *put, struct decision_reader *due,
                                           struct job *job)
@@ -487,6 +502,8 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
     if (has_rule(a, RULE_CONSENT))
         TRY(consent_follow_edit(&a->view, &job->spec, put->document, &put->spec, a->err));
+    if (has_rule(a, RULE_JOBS_STAY))
+        stay_follow_edit(&job->spec, gets_user(job, &put->spec), &put->spec);
     const struct job_home first = home_take_first(a, &put->spec);
     enum status status = edit_job(a, put, due, job);
     if (!status)

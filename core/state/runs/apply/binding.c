@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "state/homes/apply/homes_internal.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/apply/runs_internal.h"
 
@@ -45,6 +46,8 @@ enum status run_bind(struct apply *a, struct open_run *run)
     bool has_one_node = run->pinned;
     if (!has_one_node)
         TRY(has_one_node_by_tags(a, run, &has_one_node));
+    if (!has_one_node)
+        TRY(home_keeps_run(a, run, &has_one_node));
     if (!has_one_node)
         return STATUS_OK;
 

@@ -43,6 +43,10 @@ enum status run_grant_lease(struct apply *a, struct open_run *run, bool is_away)
         return or_absent(status);
 
     lease->wait_ms = is_away ? 0 : failover_wait_ms(&spec, run, &node);
+    /* With `never`, the binding protects an attempt at its home. A first run has no home yet, and needs a lease. */
+    if (lease->wait_ms == INT64_MAX && !run->pinned)
+        lease->wait_ms = FAILOVER_DEFAULT_MS;
+
     const bool is_manual_at_home = run->trigger == TRIGGER_MANUAL && !is_away;
     if (is_manual_at_home && lease->wait_ms == 0)
         lease->restart_wait_ms = failover_wait_ms(&spec, NULL, &node);

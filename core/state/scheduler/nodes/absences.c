@@ -67,6 +67,8 @@ int64_t absence_wait_end_ms(const struct scheduler *s, const struct node *node, 
     const bool is_short = demand->patience == PATIENCE_USUAL && demand->is_in_hurry;
     const int64_t wait_ms =
         patience_wait_ms(is_short ? PATIENCE_SHORT : demand->patience, s->waits.setting, node->lease_ms);
+    if (wait_ms == INT64_MAX)
+        return INT64_MAX;
     return wait_ms > 0 ? absence_begin_ms(s, node, demand) + wait_ms : 0;
 }
 

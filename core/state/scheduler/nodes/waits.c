@@ -10,7 +10,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/time_order.h"
 #include "state/homes/failover.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/scheduler/scheduler_internal.h"
 
 enum { REVIEWS_PER_TURN = 4096 };
@@ -73,12 +73,17 @@ static int64_t wait_end_ms(const struct scheduler *s, const struct run *run, con
 
 struct node_wait run_find_wait(const struct scheduler *s, const struct run *run)
 {
-    const struct node_wait none = {.node = -1, .why = ""};
+    const struct node_wait none = {.name = "", .node = -1, .why = ""};
     const struct demand_head *head = &run->demand->head;
     const bool needs_node = !run_is_under_way(run) && run->phase != PHASE_APPROVAL && !head->is_on_hosts;
     const bool has_rule = head->may_await_node && s->now.feature_level >= LEVEL_MACHINES;
     if (!needs_node || !has_rule)
         return none;
+
+    const char *why_lost = NULL;
+    const char *lost_home = demand_find_lost_home(s, run->demand, &why_lost);
+    if (lost_home != NULL)
+        return (struct node_wait){.name = lost_home, .node = -1, .why = why_lost};
 
     bool can_move = false;
     struct node_wait wait = {.node = node_find_awaited(s, run, &can_move), .why = ABSENT_DOWN};
@@ -86,6 +91,7 @@ struct node_wait run_find_wait(const struct scheduler *s, const struct run *run)
         return none;
 
     const struct node *node = &s->nodes[wait.node];
+    wait.name = node->name;
     if (node->is_drained && head->home_source != HOME_OF_PIPELINE)
         wait.why = ABSENT_DRAINED;
     else if (node_is_unready(node))
@@ -96,33 +102,89 @@ struct node_wait run_find_wait(const struct scheduler *s, const struct run *run)
 
 /* --- waits without an end --- */
 
-/* When the wait becomes a problem. If all nodes of a job are down, holds.c reports that also without a run. */
+/* Returns the time at which the wait is reported, or INT64_MAX for never. If all nodes of a job are down, holds.c
+ * reports that also without a run. */
 static int64_t problem_ms(const struct scheduler *s, const struct run *run, struct node_wait wait)
 {
-    const bool is_endless = wait.node >= 0 && wait.until_ms == 0 && run->job != NULL;
-    if (!is_endless || run->trigger == TRIGGER_MANUAL) /* the person sees that it waits */
+    const bool is_endless = wait.name[0] != '\0' && wait.until_ms == 0 && run->job != NULL;
+    if (!is_endless)
+        return INT64_MAX;
+    if (wait.node < 0)
+        return s->wall_ms; /* its home is lost, so waiting changes nothing */
+
+    /* The person sees that it waits. But the run of a job that stays may wait for days, and keep due times away. */
+    if (run->trigger == TRIGGER_MANUAL && !run->demand->stays)
         return INT64_MAX;
     if (run->job->enabled && !has_present_node(s, run->job->demand, true))
         return INT64_MAX;
     return absence_begin_ms(s, &s->nodes[wait.node], &run->demand->head) + scheduler_wait_ms(s, HOLD_AFTER_MS);
 }
 
+/* The leader does not know the names of jobs, so the commands for a job come from node/views/home_advice.c. */
+static void describe_wait_at_home(struct node_wait wait, char why[ERROR_TEXT_SIZE])
+{
+    const char *state = "is unavailable; bring that machine back";
+    if (strcmp(wait.why, ABSENT_DRAINED) == 0)
+        state = "is drained; end the drain";
+    else if (strcmp(wait.why, ABSENT_REMOVED) == 0)
+        state = "is not in the cluster; replace that machine, or give the job a new home";
+    else if (strcmp(wait.why, ABSENT_NO_EXECUTOR) == 0)
+        state = "lacks its executor or the node_tags of its team; add them there, or give the job a new home";
+    (void)snprintf(why, ERROR_TEXT_SIZE, "it stays on %s, which %s", wait.name, state);
+}
+
+static void describe_wait(const struct run *run, struct node_wait wait, char why[ERROR_TEXT_SIZE])
+{
+    if (run->demand->stays)
+        describe_wait_at_home(wait, why);
+    else if (strcmp(wait.why, ABSENT_DRAINED) == 0)
+        (void)snprintf(why, ERROR_TEXT_SIZE,
+                       "no other node can start it, and %s is drained; run: chronosctl node drain %s --undo", wait.name,
+                       wait.name);
+    else
+        (void)snprintf(why, ERROR_TEXT_SIZE,
+                       "no other node can start it, and %s is unavailable; see: chronosctl cluster status", wait.name);
+}
+
+/* Reports a lost home before the next due time. Steps and calls do not need the job's own home. */
+static bool has_lost_home(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
+{
+    const bool has_hook = job->rules != NULL && job->rules->given.has_hook != 0;
+    const bool needs_home = job->enabled && !job->demand->head.follows_parent && !has_hook;
+    struct node_wait wait = {.node = -1};
+    if (needs_home)
+        wait.name = demand_find_lost_home(s, job->demand, &wait.why);
+    if (wait.name == NULL)
+        return false;
+
+    describe_wait_at_home(wait, why);
+    return true;
+}
+
+/* A lost home is no absent node, because the cluster may have forgotten it. */
+static bool may_wait_for_node(const struct scheduler *s, const struct run *run)
+{
+    const char *ignored;
+    return s->waits.has_absent_node || demand_find_lost_home(s, run->demand, &ignored) != NULL;
+}
+
 bool job_waits_in_vain(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
 {
-    for (const struct run *run = job->runs; run != NULL && s->waits.has_absent_node; run = run->job_next) {
-        const struct node_wait wait = run_find_wait(s, run);
-        if (run->list == &s->paused || problem_ms(s, run, wait) > s->wall_ms)
+    const bool may_wait = s->waits.has_absent_node || job->demand->head.stay_rule != STAYS_NOT;
+    if (!may_wait)
+        return false;
+    if (has_lost_home(s, job, why))
+        return true;
+
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
+        if (run->list == &s->paused || !may_wait_for_node(s, run))
             continue;
 
-        const char *name = s->nodes[wait.node].name;
-        if (strcmp(wait.why, ABSENT_DRAINED) == 0)
-            (void)snprintf(why, ERROR_TEXT_SIZE,
-                           "no other node can start it, and %s is drained; run: chronosctl node drain %s --undo", name,
-                           name);
-        else
-            (void)snprintf(why, ERROR_TEXT_SIZE,
-                           "no other node can start it, and %s is unavailable; see: chronosctl cluster status", name);
-        return true;
+        const struct node_wait wait = run_find_wait(s, run);
+        if (problem_ms(s, run, wait) <= s->wall_ms) {
+            describe_wait(run, wait, why);
+            return true;
+        }
     }
     return false;
 }
@@ -147,8 +209,9 @@ void wait_follow_row(struct run *run, const struct open_run *row)
 void wait_watch(struct scheduler *s, struct run *run)
 {
     struct waits *waits = &s->waits;
-    const bool may_wait = s->leading && (waits->has_absent_node || run->told_wait != 0) && !run_is_under_way(run);
-    if (!may_wait || run->is_to_review)
+    if (!s->leading || run_is_under_way(run) || run->is_to_review)
+        return;
+    if (run->told_wait == 0 && !may_wait_for_node(s, run))
         return;
 
     const bool has_memory = ARRAY_RESERVE(&waits->to_review, &waits->review_capacity, waits->review_count + 1);
@@ -235,13 +298,12 @@ static bool review(struct scheduler *s, struct run *run, struct awaited_node *re
     if (problem_at_ms <= s->wall_ms)
         watched_look_at(s, must_have(watched_need(s, run->serial)), INT64_MIN);
 
-    *ret =
-        (struct awaited_node){run->execution, wait.node >= 0 ? s->nodes[wait.node].name : "", wait.why, wait.until_ms};
+    *ret = (struct awaited_node){run->execution, wait.name, wait.why, wait.until_ms};
     const bool is_at_front = run->is_in_turn || run->list == &s->gated || run->told_wait != 0;
     const bool is_outdated = is_at_front && hash_wait(ret->node, ret->why, ret->until_ms) != run->told_wait;
     if (!is_outdated || run->is_being_told)
         return false;
-    if (wait.node < 0)
+    if (wait.name[0] == '\0')
         ret->why = reason_name(reason_after_wait(s, run));
     return ret->why[0] != '\0';
 }

@@ -9,6 +9,8 @@ import {CLUSTER_KINDS, ProblemRow} from "../parts/problems.js";
 import {Table} from "../parts/table.js";
 import {Backups} from "./backups.js";
 
+const NAMES_SHOWN = 10;
+
 const ROLES = {
   Leader: "leader",
   Follower: "follower",
@@ -48,7 +50,15 @@ function endOfRuns({running, reachable}) {
   return `It cannot be reached, and had ${runs} in progress. ${running === 1 ? "This one counts" : "They count"} as lost within 30 s. Lost runs start again on another node, if their job allows it.`;
 }
 
+/** "a, b and 3 more" for the first names of `total` jobs. */
+function someJobs(jobs, total = jobs.length) {
+  const names = jobs.slice(0, NAMES_SHOWN).map(({name}) => name);
+  return names.join(", ") + (total > names.length ? ` and ${total - names.length} more` : "");
+}
+
 function Remove({node, nodes, onClose}) {
+  const {data: failover} = useApi(`cluster/failover?${new URLSearchParams({node: node.id})}`);
+  const waiting = failover?.obstacles.filter((one) => one.waits) ?? [];
   const left = nodes.filter((one) => one.id !== node.id);
   return h(
     Confirm,
@@ -63,6 +73,8 @@ function Remove({node, nodes, onClose}) {
       node.state === "Leader" &&
         h("li", null, "It is the leader, so another node takes over first. That takes less than a second."),
       h("li", null, endOfRuns(node)),
+      failover?.moves.length > 0 && h("li", null, `These jobs move to another node: ${someJobs(failover.moves, failover.total_moves)}.`),
+      waiting.length > 0 && h("li", null, `These jobs do not run until you give them another node: ${someJobs(waiting)}.`),
       h("li", null,
         `${count(left.length, "node")} ${left.length === 1 ? "remains" : "remain"}. ${reserve(left) > 0 ? `${count(reserve(left), "node")} may fail then.` : "None of them may fail then."}`,
       ),

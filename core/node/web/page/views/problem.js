@@ -22,6 +22,7 @@ export function Problem({name, now}) {
       problem.changes && h("ul", null, problem.changes.split("\n").map((line) => h("li", {key: line}, told(line)))),
       problem.retry_refusal && h("p", null, `No retry: ${problem.retry_refusal}.`),
       h("p", null, "In a terminal: ", h("code", null, problem.command)),
+      problem.advice?.split("\n").map((line) => h("p", {key: line}, line.startsWith(" ") ? h("code", null, line.trim()) : line)),
     ),
   );
 }
