@@ -15,6 +15,7 @@
 #include "ctl/commands/job/times.h"
 #include "ctl/commands/job/view.h"
 #include "ctl/commands/locks.h"
+#include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
@@ -415,7 +416,9 @@ static int ask_for_hosts(struct invocation *invocation, const char *reference, b
     return code;
 }
 
-static int update_from_flags(struct invocation *invocation, const char *reference)
+enum use_of_tags { TAGS_ARE_ADDED, TAGS_SELECT };
+
+static int update_from_flags(struct invocation *invocation, const char *reference, enum use_of_tags use_of_tags)
 {
     struct executor_flags executor;
     struct error err;
@@ -427,6 +430,8 @@ static int update_from_flags(struct invocation *invocation, const char *referenc
         return code;
     if (job_flags_document(&invocation->arguments, has_hosts, &patch, &err) != STATUS_OK)
         return complain_input(&err);
+    if (use_of_tags == TAGS_SELECT)
+        cJSON_DeleteItemFromObjectCaseSensitive(patch, "tags");
     if (job_flags_executor(&invocation->arguments, &executor, &err) != STATUS_OK) {
         cJSON_Delete(patch);
         return complain_input(&err);
@@ -472,8 +477,54 @@ static int force_alone(struct invocation *invocation, const char *reference)
     return code;
 }
 
+/* Updates each job, also after a failure, and returns the exit code of the first failure. */
+static int update_selected(struct invocation *invocation)
+{
+    int code = EXIT_CODE_OK;
+    for (size_t i = 0; i < invocation->arguments.operand_count && code != EXIT_CODE_UNREACHABLE; i++) {
+        const int one = update_from_flags(invocation, invocation->arguments.operands[i], TAGS_SELECT);
+        if (code == EXIT_CODE_OK || one == EXIT_CODE_UNREACHABLE)
+            code = one;
+    }
+    return code;
+}
+
+static bool is_global_flag(const struct invocation *invocation, const struct flag *flag)
+{
+    for (const struct flag *global = invocation->set->global_flags; global->name != NULL; global++)
+        if (global == flag)
+            return true;
+    return false;
+}
+
+/* Without a job, --tag selects. That takes only the flags about the machine, because with any other flag a forgotten
+ * name would give many jobs the same schedule or command. */
+static int update_by_tags(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    size_t changes = 0, others = 0;
+    for (size_t i = 0; i < arguments->given_count; i++) {
+        const struct flag *flag = arguments->given[i].flag;
+        const bool is_about_node = strcmp(flag->name, "failover-after") == 0 || strcmp(flag->name, "node") == 0;
+        const bool is_no_change = strcmp(flag->name, "tag") == 0 || strcmp(flag->name, "dry-run") == 0;
+        if (is_about_node || strcmp(flag->name, "catchup-window") == 0)
+            changes++;
+        else if (!is_no_change && !is_global_flag(invocation, flag))
+            others++;
+    }
+
+    const bool selects = arguments_has(arguments, "tag") && changes > 0;
+    if (!selects || others > 0)
+        return complain_usage("job update needs JOB; --tag selects jobs only for --failover-after, --catchup-window "
+                              "and --node");
+    return selection_run(invocation, SELECT_JOBS, update_selected);
+}
+
 static int run_job_update(struct invocation *invocation)
 {
+    if (invocation->arguments.operand_count == 0)
+        return update_by_tags(invocation);
+
     char reference[REFERENCE_SIZE];
     const char *flag = first_job_flag(invocation);
     bool file = arguments_has(&invocation->arguments, "file");
@@ -487,7 +538,7 @@ static int run_job_update(struct invocation *invocation)
         return code;
     if (flag == NULL && !file)
         return force_alone(invocation, reference);
-    return file ? update_from_file(invocation, reference) : update_from_flags(invocation, reference);
+    return file ? update_from_file(invocation, reference) : update_from_flags(invocation, reference, TAGS_ARE_ADDED);
 }
 
 /* --- flags and help --- */
@@ -519,7 +570,6 @@ const struct command command_job_update = {
     .group = "job",
     .name = "update",
     .operands = "JOB",
-    .operands_min = 1,
     .operands_max = 1,
     .flags = job_update_flags,
     .sections = job_flag_sections,
@@ -527,10 +577,12 @@ const struct command command_job_update = {
     .summary = "Change the given fields of a job",
     .examples = "chronosctl job update nightly --schedule '30 2 * * *'\n"
                 "chronosctl job update nightly --run-timeout 10m --max-attempts 3 --dry-run\n"
-                "chronosctl job update nightly --add-notify chat --remove-lock database --remove-tag team\n",
+                "chronosctl job update nightly --add-notify chat --remove-lock database --remove-tag team\n"
+                "chronosctl job update --tag crontab=web-1 --failover-after never --catchup-window 1h\n",
     .details =
         "All other fields stay as they are. --tag, --placement-tag, --host-tag, --env and --header add to the current values.\n"
         "--notify, --lock, --depends-on and the other lists are replaced as a whole, and the command prints what it removed.\n"
         "--add-FLAG and --remove-FLAG change one item.\n"
+        "Without JOB, --tag selects the jobs; then only --failover-after, --catchup-window and --node are allowed.\n"
         "If --command, --webhook or --executor change the executor, the options of the old one are deleted.\n",
 };
