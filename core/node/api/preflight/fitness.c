@@ -4,7 +4,7 @@
 
 #include "lib/base/cleanup.h"
 #include "model/lineage.h"
-#include "state/homes/homes.h"
+#include "state/homes/staying.h"
 #include "state/level.h"
 
 enum { ANCESTORS_MAX = 64 };
@@ -155,7 +155,21 @@ enum status fitness_find_other_node(const struct api *api, struct state_view *vi
     if (spec->placement == PLACEMENT_ALL || spec->placement == PLACEMENT_LEADER)
         return STATUS_OK;
 
+    struct kept_home kept;
+    TRY(state_get_kept_home(view, spec, &kept, err));
+    if (kept.node[0] != '\0' && spec->rules.has_hook == 0) {
+        *ret = strcmp(kept.node, cluster_node_id(api->config.cluster)) != 0;
+        return STATUS_OK;
+    }
+
+    /* While the home of a command is away, its runs wait rather than go to a node that cannot start them. */
     struct job_home home;
+    TRY(state_get_used_home(view, spec, &home, err));
+    const bool waits_for_home = home.node[0] != '\0' && executor_uses_node_files(spec->executor);
+    if (waits_for_home && cluster_feature_level(api->config.cluster) >= LEVEL_MACHINES) {
+        *ret = strcmp(home.node, cluster_node_id(api->config.cluster)) != 0;
+        return STATUS_OK;
+    }
     TRY(state_get_home(view, spec, &home, err));
 
     struct job_place place = {.host = 0};
