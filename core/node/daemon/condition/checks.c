@@ -259,8 +259,9 @@ static enum status check_flapping(const struct condition_facts *facts, uint32_t 
     struct node_row row;
     TRY(read_node(facts, index, &row, err));
 
-    /* A node without a leader may itself be cut off. */
-    const bool has_failed = is_down(member) && row.drained_ms == 0 && facts->cluster->is_ready;
+    /* A node announces the capacity 0 before an orderly stop. A node without a leader may itself be cut off. */
+    const bool is_planned = row.drained_ms != 0 || (row.name[0] != '\0' && row.capacity == 0);
+    const bool has_failed = is_down(member) && !is_planned && facts->cluster->is_ready;
     if (!outages_note(facts->outages, index, member->name, has_failed))
         return STATUS_OK;
 
