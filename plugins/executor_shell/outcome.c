@@ -271,5 +271,10 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
     if (report->stage == GUARDIAN_STAGE_CONSENT && report->sys_errno == EACCES) {
         result.cause = CAUSE_NO_CONSENT;
     }
+
+    const bool has_used_path = report->stage == GUARDIAN_STAGE_CHDIR || report->stage == GUARDIAN_STAGE_EXEC;
+    if (has_used_path && (report->sys_errno == ENOENT || report->sys_errno == ENOTDIR)) {
+        result.cause = CAUSE_MISSING_PATH;
+    }
     return result;
 }

@@ -173,15 +173,17 @@ class ShellTest(RunCase):
         self.assertIn("SEGV", run["error"])
 
     def test_what_cannot_be_started(self):
-        self.job("no-program", executor="shell", config={"argv": ["/no/such/program"]})
+        retry = {"max_attempts": 2, "initial_interval": "100ms"}
+        self.job("no-program", executor="shell", config={"argv": ["/no/such/program"]}, retry_policy=retry)
         run = self.run_job("no-program")
-        self.assertEqual((run["status"], run["exit_code"]), ("failed", None))
+        self.assertEqual((run["status"], run["exit_code"], len(run["attempts"])), ("failed", None, 2))
         self.assertIn("/no/such/program", run["error"])
-        self.shell("no-directory", "true", cwd="/no/such/directory",
-                   job={"retry_policy": {"max_attempts": 5, "initial_interval": "100ms"}})
+        self.shell("no-directory", "true", cwd="/no/such/directory", job={"retry_policy": retry})
         run = self.run_job("no-directory")
         self.assertIn("/no/such/directory", run["error"])
-        self.assertEqual(len(run["attempts"]), 1, "this cannot get better by itself")
+        self.assertEqual(len(run["attempts"]), 2, "a deployment may bring it back")
+        self.job("no-permission", executor="shell", config={"argv": ["/etc/passwd"]}, retry_policy=retry)
+        self.assertEqual(len(self.run_job("no-permission")["attempts"]), 1, "this cannot get better by itself")
 
     def test_environment(self):
         job = self.shell("environment", "env; echo; pwd; umask", env={"MINE": "a b\"c", "PATH": "/usr/bin:/bin"}, cwd="/usr",

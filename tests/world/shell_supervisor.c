@@ -3,6 +3,7 @@
  *
  * Two files beside the socket stand for the root guardian. SOCKET.starts gets a line for each command outside the
  * sandbox. While SOCKET.upgraded exists, the guardian has another version. */
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
@@ -17,8 +18,6 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <chronos/plugin_error.h>
 
 #include "../as_cron/as_cron_marks.h"
 #include "command_wait.h"
@@ -244,9 +243,15 @@ static bool leave_sandbox(const struct supervisor *supervisor, uint64_t token, c
 int32_t supervisor_start(struct supervisor *supervisor, uint64_t token, struct shell_job *job,
                          struct chronos_error *err)
 {
+    (void)err;
     const char *cwd = job->spec + sizeof(struct guardian_spec);
-    if (cwd[0] != '\0' && access(cwd, X_OK) != 0)
-        return plugin_error(err, CHRONOS_INVALID, 0, "cannot enter the directory \"%.200s\"", cwd);
+    if (cwd[0] != '\0' && access(cwd, X_OK) != 0) {
+        char message[MESSAGE_SIZE];
+        const struct guardian_report report = {.stage = GUARDIAN_STAGE_CHDIR, .sys_errno = errno};
+        const struct chronos_result result = outcome_of_refusal(&(struct run){.job = *job}, &report, message);
+        (void)supervisor->host->ops->complete(supervisor->host, token, &result);
+        return CHRONOS_OK;
+    }
     if (supervisor->socket != NULL && !leave_sandbox(supervisor, token, job))
         return CHRONOS_OK;
 

@@ -128,6 +128,19 @@ static const char *take_hang(struct attempt *attempt, const char *message)
     return message;
 }
 
+/* The shell executor calls a missing directory or program final, and marks it with this cause (plugins/run_params.h).
+ * A deployment may remove either for a moment, so a job gets its further attempts. A message does not, because a final
+ * failure moves it to another node. */
+static void allow_retry_of_missing_path(struct attempt *attempt)
+{
+    if (!attempt->is_of_shell || strcmp(attempt->cause, "missing_path") != 0)
+        return;
+
+    attempt->cause[0] = '\0';
+    if (attempt->trigger != TRIGGER_NOTIFICATION)
+        attempt->report.retry = CHRONOS_RETRY_BY_OUTCOME;
+}
+
 /* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
 static bool has_ended_unwatched(const struct attempt *attempt)
 {
@@ -244,6 +257,7 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
         check_judge(attempt);
         return;
     }
+    allow_retry_of_missing_path(attempt);
     judge(attempt);
     check_expectations(attempt);
     warn_of_script(attempt);
