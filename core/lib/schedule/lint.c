@@ -1,6 +1,7 @@
 /* Warnings about valid schedules that are often mistakes. */
 #include "lib/schedule/schedule_internal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/schedule/zone_internal.h"
@@ -78,6 +79,20 @@ static void lint_zone(const struct zone *zone, struct warnings *warnings)
         warn_if(warnings, strcmp(zone_name(zone), fixed[i].name) == 0, "zone_without_dst", fixed[i].sentence);
 }
 
+/* The zones Etc/GMT+N and Etc/GMT-N follow POSIX, in which a plus means west of Greenwich. */
+static void lint_zone_sign(const struct zone *zone, struct warnings *warnings)
+{
+    const int hours = zone_offset(zone, 0) / 3600;
+    if (strncmp(zone_name(zone), "Etc/GMT", strlen("Etc/GMT")) != 0 || hours == 0)
+        return;
+
+    const struct warning warning = {.code = "zone_sign_reversed", .field = "/schedule", .has_no_prefix = true};
+    warnings_put(warnings, &warning,
+                 "the time zone %s is %d h %s UTC (UTC%+03d:00), because its sign is reversed, and it has no daylight "
+                 "saving time; the zone of a city avoids both",
+                 zone_name(zone), abs(hours), hours > 0 ? "ahead of" : "behind", hours);
+}
+
 static void lint_cron(const struct schedule *schedule, const struct cron *cron, bool has_dst_rule,
                       struct warnings *warnings)
 {
@@ -99,6 +114,7 @@ static void lint_cron(const struct schedule *schedule, const struct cron *cron, 
     };
 #undef UNEVEN
     lint_zone(schedule->zone, warnings);
+    lint_zone_sign(schedule->zone, warnings);
     warn_if(warnings, cron->seconds == CRON_SIXTY_ALL, "runs_every_second", every_second);
     warn_if(warnings, !has_dst_rule && meets_clock_change(schedule, cron), "clock_change", clock_change);
     warn_if(warnings, only_late_days(cron) && cron->weekdays == WEEKDAYS_ALL, "day_not_in_every_month", late_days);

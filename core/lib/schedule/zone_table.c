@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/limits.h"
 #include "lib/base/map.h"
@@ -91,8 +92,46 @@ static const char *suggest(struct zone_table *table, const char *name)
     return made->nearest;
 }
 
+/* Reads an offset such as "GMT+7", "UTC-03", "UTC+0530" or "+7" as minutes ahead of UTC. False: it is another name. */
+static bool read_offset(const char *name, int *ret_minutes)
+{
+    if (strncasecmp(name, "GMT", strlen("GMT")) == 0 || strncasecmp(name, "UTC", strlen("UTC")) == 0)
+        name += strlen("GMT");
+    if (name[0] != '+' && name[0] != '-')
+        return false;
+
+    const size_t digits = strspn(name + 1, "0123456789");
+    if (digits == 0 || digits > 4 || name[1 + digits] != '\0')
+        return false;
+
+    const int number = (int)strtol(name, NULL, 10);
+    *ret_minutes = digits <= 2 ? number * 60 : number / 100 * 60 + number % 100;
+    return true;
+}
+
+/* The most similar name would have the opposite offset, because the zones Etc/GMT+N are behind UTC. */
+static enum status refuse_offset(const char *name, int minutes, struct error *err)
+{
+    enum { HOURS_AHEAD_MAX = 14, HOURS_BEHIND_MAX = 12 };
+    const int hours = minutes / 60;
+    if (minutes == 0)
+        return error_set(err, STATUS_INVALID, "\"%s\" is not a known time zone; use UTC", name);
+    if (minutes % 60 != 0 || hours > HOURS_AHEAD_MAX || hours < -HOURS_BEHIND_MAX)
+        return error_set(
+            err, STATUS_INVALID,
+            "\"%s\" is not a known time zone; use the zone of a city, which timedatectl list-timezones lists", name);
+    return error_set(err, STATUS_INVALID,
+                     "\"%s\" is not a known time zone; for %d h %s UTC, use the zone of a city, or Etc/GMT%+d, "
+                     "whose sign is reversed",
+                     name, abs(hours), hours > 0 ? "ahead of" : "behind", -hours);
+}
+
 static enum status unknown_name(struct zone_table *table, const char *name, struct error *err)
 {
+    int minutes = 0;
+    if (read_offset(name, &minutes))
+        return refuse_offset(name, minutes, err);
+
     const char *nearest = table->loader.nearest != NULL ? suggest(table, name) : "";
     if (nearest[0] != '\0')
         return error_set(err, STATUS_INVALID, "\"%s\" is not a known time zone (nearest: %s)", name, nearest);
