@@ -8,6 +8,14 @@ static bool has_several(uint64_t bits)
     return (bits & (bits - 1)) != 0;
 }
 
+bool schedule_names_hours(const struct schedule *schedule)
+{
+    for (uint8_t i = 0; i < schedule->count; i++)
+        if (schedule->members[i].kind == MEMBER_CRON && schedule->members[i].cron.hours != CRON_HOURS_ALL)
+            return true;
+    return false;
+}
+
 bool schedule_repeats_hourly(const struct schedule *schedule)
 {
     for (uint8_t i = 0; i < schedule->count; i++) {

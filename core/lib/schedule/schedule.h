@@ -95,6 +95,7 @@ enum schedule_absence schedule_absence(const struct schedule *schedule, int64_t 
 /* Whether a member is due more than once in an hour, or in every hour: @every up to 1h; cron with several minutes or
  * seconds, or with all hours. Days and months do not matter. Also each @after: it has no time that could repeat. */
 bool schedule_repeats_hourly(const struct schedule *schedule);
+bool schedule_names_hours(const struct schedule *schedule); /* a cron expression of it is due only in some hours */
 /* If the anchor of @every is so far after from_ms that the job would not be due for long: an earlier anchor with the
  * same times. INT64_MAX: the schedule's own anchor is fine. */
 int64_t schedule_earlier_anchor(const struct schedule *schedule, int64_t from_ms);

@@ -59,6 +59,8 @@ int show_job_with_schedule(struct invocation *invocation, const char *prefix, co
     cJSON_ArrayForEach(sentence, json_get(overview, "summary"))
         if (cJSON_IsString(sentence))
             complain(NULL, "summary: %s", sentence->valuestring);
+    if (json_get_string(overview, "zone_summary") != NULL)
+        complain(NULL, "summary: %s", json_get_string(overview, "zone_summary"));
     if (json_get_string(overview, "sandbox_summary") != NULL)
         complain(NULL, "summary: %s", json_get_string(overview, "sandbox_summary"));
 

@@ -243,8 +243,8 @@ static void append_skips(struct invocation *invocation, const cJSON *skips)
     card_add(invocation, "skipped", CELL_PLAIN, text.data);
 }
 
-/* The last line of the summary. Scripts may read the lines of a pipe, so there it goes to standard error. */
-static void append_sandbox(struct invocation *invocation, char *sentence)
+/* A further line of the summary. Scripts may read the lines of a pipe, so there it goes to standard error. */
+static void append_further_summary(struct invocation *invocation, char *sentence)
 {
     if (sentence == NULL)
         return;
@@ -351,8 +351,10 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
         append_wording(invocation, (char[]){"runs_on"}, json_get(overview, "placement_description"));
     if (!invocation->for_people && json_get(overview, "summary") != NULL)
         append_items(invocation, json_get(overview, "summary"), NULL);
-    if (!invocation->for_people)
-        append_sandbox(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
+    if (!invocation->for_people) {
+        append_further_summary(invocation, cJSON_GetStringValue(json_get(overview, "zone_summary")));
+        append_further_summary(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
+    }
     append_skips(invocation, json_get(overview, "recent_skips"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));

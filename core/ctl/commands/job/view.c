@@ -171,6 +171,7 @@ static void add_limits(const struct invocation *invocation, const cJSON *job)
 static void add_summary(const struct invocation *invocation, const cJSON *overview)
 {
     const cJSON *summary = json_get(overview, "summary"), *sentence;
+    card_add(invocation, "local_time", CELL_PLAIN, json_get_string(overview, "zone_summary"));
     cJSON_ArrayForEach(sentence, summary) {
         if (!cJSON_IsString(sentence))
             continue;

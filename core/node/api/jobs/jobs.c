@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/jobs/overview.h"
+#include "node/api/jobs/machine_time.h"
 #include "node/api/jobs/summary.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/pagination.h"
@@ -361,6 +362,8 @@ static enum status append_overview(const struct api *api, struct state_view *vie
         status = recent_skips_append(view, serial, out, err);
     if (status == STATUS_OK)
         status = job_summary_append(api, view, serial, out, err);
+    if (status == STATUS_OK)
+        status = machine_time_append(api, view, &spec, schedule, out, err);
     buffer_append_char(out, '}');
     schedule_free(schedule);
     return status;

@@ -1536,6 +1536,7 @@ types:
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
     alerts_nobody?: boolean - with `summary`, if no notifier sends the failures of the job
     sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
+    zone_summary?: text - a further sentence of the summary, if the job has the default time zone and the clock of this node shows another time
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
     typical_ms?: integer or null - the usual duration of the job
     placement_description?: text - where it runs, for people, such as "each host except vault-1"

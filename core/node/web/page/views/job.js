@@ -174,7 +174,7 @@ function DidItRun({name, first, now}) {
 }
 
 /** Place, limits and alerts. They are shown even if they are defaults. */
-const Summary = ({job: {summary = [], sandbox_summary: sandbox = []}}) => h("p", {className: "quiet job-summary"}, summary.concat(sandbox).map((sentence) => h("span", {key: sentence}, `${capital(sentence)}.`)));
+const Summary = ({job: {summary = [], zone_summary: zone = [], sandbox_summary: sandbox = []}}) => h("p", {className: "quiet job-summary"}, summary.concat(zone, sandbox).map((sentence) => h("span", {key: sentence}, `${capital(sentence)}.`)));
 
 /** The command, request or image, and the other options of the executor. */
 function Work({job}) {
