@@ -515,7 +515,11 @@ static void append_fact(struct buffer *out, const char *name, const cJSON *event
 /* The details that the sending node has added (node/views/messages/details.c), each line after `indent`. */
 static void append_details(struct buffer *out, const cJSON *event, const char *indent)
 {
-    static const char *const facts[][2] = {{"Description", "description"}, {"Host", "host"}, {"Node", "node"}};
+    static const char *const facts[][2] = {{"Description", "description"},
+                                           {"Host", "host"},
+                                           {"Node", "node"},
+                                           {"Machine", "machine"},
+                                           {"Errors go to", "error_file"}};
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
         if (json_get_string(event, facts[i][1]) == NULL)
             continue;
@@ -535,16 +539,21 @@ static void append_details(struct buffer *out, const cJSON *event, const char *i
     }
 }
 
-/* In the job's time zone, if the event has that. */
-static void append_due_time(struct buffer *out, const cJSON *event, const char *name)
+/* Appends the time `member` in the job's time zone, if the event has that as `local_member`. */
+static void append_local_time(struct buffer *out, const char *name, const cJSON *event, const char *member,
+                              const char *local_member)
 {
-    const char *local = json_get_text(event, "local_time");
-    if (json_get_text(event, "execution")[0] == '\0' && !json_has_string(event, "event", "missed"))
-        return;
+    const char *local = json_get_text(event, local_member);
     if (strlen(local) < 19)
-        append_fact(out, name, event, "scheduled_time");
+        append_fact(out, name, event, member);
     else
         buffer_appendf(out, "%s%.10s %.8s %s\n", name, local, local + 11, json_get_text(event, "timezone"));
+}
+
+static void append_due_time(struct buffer *out, const cJSON *event, const char *name)
+{
+    if (json_get_text(event, "execution")[0] != '\0' || json_has_string(event, "event", "missed"))
+        append_local_time(out, name, event, "scheduled_time", "local_time");
 }
 
 /* What a watched line is. */
@@ -585,7 +594,7 @@ static void write_single(struct run_message *message, const cJSON *event)
         append_fact(out, "Job: ", event, "job");
     append_details(out, event, "");
     append_due_time(out, event, "Scheduled: ");
-    append_fact(out, "Noticed: ", event, "at");
+    append_local_time(out, "Noticed: ", event, "at", "local_at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Cause: ", event, "cause");

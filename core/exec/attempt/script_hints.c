@@ -181,6 +181,46 @@ static bool begins_with(const struct script_token *word, const char *prefix)
     return strncmp(word->begin, prefix, strlen(prefix)) == 0;
 }
 
+/* The redirections that name where a script sends its errors. Each is NULL if there is none. */
+struct error_targets {
+    const struct script_token *last, *last_file;
+};
+
+static bool is_device(const struct script_token *target)
+{
+    return strncmp(target->value, "/dev/", strlen("/dev/")) == 0 ||
+           strncmp(target->value, "/proc/", strlen("/proc/")) == 0;
+}
+
+static struct error_targets find_error_targets(const struct script *script)
+{
+    struct error_targets found = {NULL, NULL};
+    const struct script_token *output = NULL; /* where 2>&1 would send them */
+    if (script->state == SCRIPT_UNREAD)
+        return found;
+
+    /* `true` has no errors to hide. An agent adds "true 2>/dev/null" to guarded lines (guard_script.c). */
+    bool follows_true = false;
+    for (const struct script_token *word = script->tokens; word->kind != WORD_END; word++) {
+        if (word->kind == WORD_OUTPUT && !follows_true) {
+            if (begins_with(word, "2>") || begins_with(word, "&>"))
+                found.last = word;
+            else if (begins_with(word, ">") || begins_with(word, "1>"))
+                output = word;
+        } else if (word->kind == WORD_STREAM) {
+            if (begins_with(word, "2>&1") && output != NULL)
+                found.last = output;
+        } else if (word->kind != WORD_PLAIN && word->kind != WORD_INPUT) {
+            output = NULL; /* The next command begins. */
+        }
+
+        if (found.last != NULL && !is_device(found.last))
+            found.last_file = found.last;
+        follows_true = strcmp(word->value, "true") == 0;
+    }
+    return found;
+}
+
 enum script_errors script_find_errors(const char *command)
 {
     if (strchr(command, '>') == NULL)
@@ -188,31 +228,55 @@ enum script_errors script_find_errors(const char *command)
 
     auto_script struct script script;
     script_read(command, &script);
-    if (script.state == SCRIPT_UNREAD)
+    const struct script_token *target = find_error_targets(&script).last;
+    if (target == NULL)
         return SCRIPT_ERRORS_CAPTURED;
+    return strcmp(target->value, "/dev/null") == 0 ? SCRIPT_ERRORS_DISCARDED : SCRIPT_ERRORS_IN_FILE;
+}
 
-    enum script_errors errors = SCRIPT_ERRORS_CAPTURED;
-    enum script_errors output = SCRIPT_ERRORS_CAPTURED; /* where 2>&1 would send them */
+static void append_unquoted(const char *begin, const char *end, struct buffer *out)
+{
+    for (; begin < end; begin++)
+        if (strchr("\"'\\", *begin) == NULL)
+            buffer_append_char(out, *begin);
+}
 
-    /* `true` has no errors to hide. An agent adds "true 2>/dev/null" to guarded lines (guard_script.c). */
-    bool follows_true = false;
-    for (const struct script_token *word = script.tokens; word->kind != WORD_END; word++) {
-        if (word->kind == WORD_OUTPUT && !follows_true) {
-            const enum script_errors target =
-                strcmp(word->value, "/dev/null") == 0 ? SCRIPT_ERRORS_DISCARDED : SCRIPT_ERRORS_IN_FILE;
-            if (begins_with(word, "2>") || begins_with(word, "&>"))
-                errors = target;
-            else if (begins_with(word, ">") || begins_with(word, "1>"))
-                output = target;
-        } else if (word->kind == WORD_STREAM) {
-            if (begins_with(word, "2>&1") && output != SCRIPT_ERRORS_CAPTURED)
-                errors = output;
-        } else if (word->kind != WORD_PLAIN && word->kind != WORD_INPUT) {
-            output = SCRIPT_ERRORS_CAPTURED; /* The next command begins. */
-        }
-        follows_true = strcmp(word->value, "true") == 0;
+/* Returns the first substitution of a command, or expansion with more than a name, in this text; or `end`. */
+static const char *find_substitution(const char *at, const char *end)
+{
+    for (; at < end; at++) {
+        const bool has_braces = at[0] == '$' && at[1] == '{';
+        if (has_braces && at[2 + script_name_size(at + 2)] != '}')
+            break;
+        if (at[0] == '`' || (at[0] == '$' && at[1] == '('))
+            break;
     }
-    return errors;
+    return at;
+}
+
+void script_name_error_file(const char *command, struct buffer *out)
+{
+    auto_script struct script script;
+    script_read(command, &script);
+    const struct script_token *target = find_error_targets(&script).last_file;
+    if (script.state != SCRIPT_VALID || target == NULL)
+        return;
+
+    const char *path = target->begin + strspn(target->begin, "12&");
+    path += strspn(path, ">| \t");
+    if (path >= target->end || path[0] == '(')
+        return; /* It is a process, as in 2> >(logger). */
+
+    const char *substitution = find_substitution(path, target->end), *rest = target->end;
+    append_unquoted(path, substitution, out);
+    if (substitution == target->end)
+        return;
+
+    while (rest > substitution && strchr(")}`", rest[-1]) == NULL)
+        rest--;
+    buffer_append_char(out, '*');
+    if (rest > substitution)
+        append_unquoted(rest, target->end, out);
 }
 
 const char *script_hint_of_silence(int exit_code, enum script_errors errors)

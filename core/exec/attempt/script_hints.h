@@ -1,4 +1,4 @@
-/* Explains results of commands that would mislead or say nothing. All texts are static, because an error also reaches
+/* Explains results of commands that would mislead or say nothing. All hints are static, because an error also reaches
  * people who may not read the output. Any thread. */
 #ifndef CHRONOS_EXEC_ATTEMPT_SCRIPT_HINTS_H
 #define CHRONOS_EXEC_ATTEMPT_SCRIPT_HINTS_H
@@ -10,6 +10,9 @@ enum script_errors { SCRIPT_ERRORS_CAPTURED, SCRIPT_ERRORS_IN_FILE, SCRIPT_ERROR
 
 /* Of a command with several such redirections, the last one counts. */
 enum script_errors script_find_errors(const char *command);
+/* Appends the path of the last file to which the command redirects its errors, if there is one. A "*" replaces the
+ * substitutions in it, such as $(date), because their arguments can be secret. */
+void script_name_error_file(const char *command, struct buffer *out);
 
 /* Each returns a text or NULL. `output` may be NULL. */
 const char *script_hint(int exit_code, struct capture *output);               /* for a failure */

@@ -10,6 +10,7 @@
 #include "model/lookup.h"
 #include "node/views/messages/line.h"
 #include "node/views/messages/report.h"
+#include "node/views/messages/whereabouts.h"
 #include "node/views/retry/late_success.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -48,6 +49,12 @@ static enum status add_local_time(const struct message_reader *r, cJSON *event, 
     time_format_local(due_ms, zone_offset(zone, due_ms / 1000), text);
     add_text(event, "timezone", timezone);
     add_text(event, "local_time", text);
+
+    int64_t at_ms = 0;
+    if (json_get_time(event, "at", &at_ms)) {
+        time_format_local(at_ms, zone_offset(zone, at_ms / 1000), text);
+        add_text(event, "local_at", text);
+    }
     return STATUS_OK;
 }
 
@@ -267,6 +274,8 @@ static enum status complete_events(struct message_reader *r, cJSON *events)
             (void)add_hosts(r, event);
         }
         (void)add_command(r, event);
+        (void)!message_add_machine(r, event);
+        (void)!message_add_error_file(r, event);
         (void)extend_output(r, event, OUTPUTS_BYTES_MAX / (size_t)cJSON_GetArraySize(events));
     }
     return STATUS_OK;
