@@ -85,6 +85,7 @@ ROWS = [
     setting("guard_hides_failure", {"guarded": True}, "--guarded", does="work"),
     setting("filter_fails_run", {"strict": True}, "--strict", command="work | grep -v noise", does="work"),
     Row("unchecked_cd", "cd .; rsync . copy", "rsync . copy"),
+    Row("words_after_cd", "cd . work"),
     Row("background_command", "work &"),
     Row("unquoted_url", f"work {URL}?a=1&b=2", f"work {URL}?a=1&b=2", fill=example("https://HOST/PATH", URL, form="work {}")),
     Row("docker_needs_terminal", "docker exec -it app work", "docker exec -i app work"),
@@ -96,6 +97,7 @@ ROWS = [
     Row("pgrep_finds_itself", "pgrep -f work && work"),
     Row("unquoted_pattern", "find . -name *", "find . -name *"),
     setting("stops_own_node", {}, command="sv stop chronos", does="sv stop chronos"),
+    setting("dispatcher_skips_minute", {"schedule": "* * * * *"}, command="work schedule:run", does="work schedule:run"),
     setting("unset_variable", {}, command='work "$PLACE/tmp"', does="work /srv/tmp"),
     setting("unset_variable", {}, command='export PLACE="${PLACE}"; work "$PLACE/tmp"', does="work /srv/tmp"),
     Row("unknown_variable", "work $CHRONOS_ATEMPT", "work 1", fill=example(form="work {}")),
@@ -306,6 +308,16 @@ class WholeFiles(unittest.TestCase):
             self.assertIn("at the top of the crontab and in place of each line that sets SHELL to sh", advice)
         shell, front = pipe.split("`")[1::2]
         self.assertEqual(self.outputs_after(f"{shell}\n" + text.replace("SHELL=/bin/sh", shell).replace("sync", f"{front} sync")), ["", "good"])
+
+    def test_a_dispatcher_needs_the_dialect_of_cron(self):
+        text = "* * * * * true schedule:run\n"
+        with FileNode(text) as node:
+            wait_for(lambda: "jobs file applied" in node.log(), "the log")
+            flags, = re.findall(r"`(.*)` \[dispatcher_skips_minute\]", node.log())
+        with FileNode(text, arguments=flags.split()) as node:
+            wait_for(lambda: "jobs file applied" in node.log(), "the log")
+            self.assertEqual([job["concurrency"] for job in node.jobs()], ["allow"])
+            self.assertNotIn("dispatcher_skips_minute", node.log())
 
     def test_no_advice_needs_a_missing_bash(self):
         node = FileNode(f"{RARE} sync | cat\n{RARE} cat <(sync)\n{RARE} sh -c 'sync | cat'\n")

@@ -72,6 +72,12 @@ MISTAKES = [
     ("and_hides_failure", "set -e\ncd /srv && make\ndate", "cd /srv && make || exit"),
     ("or_hides_failure", "backup || echo failed", "backup || { echo failed; exit 1; }"),
     ("unchecked_cd", "cd /srv/cache; rm -r *", "cd /srv/cache || exit; rm -r *"),
+    ("words_after_cd", "cd /srv/app make report\n", "cd /srv/app && make report"),
+    ("words_after_cd", "cd -P '/srv/my app' ./run >log 2>&1", "cd -P '/srv/my app' && ./run >log 2>&1"),
+    ("words_after_cd", "cd /srv mysqldump -pS3cretpw db", "cd DIRECTORY && COMMAND"),
+    *(("dispatcher_skips_minute", {"schedule": "* * * * *", **fields}, "concurrency: allow") for fields in (
+        {"command": "cd /srv && php artisan schedule:run >> /dev/null 2>&1"}, {"command": "su app -c 'php artisan schedule:run'", "concurrency": "queue"},
+        {"executor": "shell", "argv": ["php", "artisan", "schedule:run"], "schedule": "@every 1m", "concurrency": "replace"})),
     ("background_command", "nohup backup >log 2>&1 &", "nohup backup >log 2>&1"),
     ("background_command", "first & second", "first; second"),
     ("unquoted_url", f"curl -f {URL}?a=1&b=2", "'https://HOST/PATH?a=1&b=2'"),
@@ -113,6 +119,10 @@ MISTAKES = [
 ]
 
 SOUND = [
+    "cd -- /srv 2>/dev/null && run", 'cd "/srv/my app" && run', r"cd /srv/my\ app && run", "cd $(dirname /a/b c) && run", "cd - >/dev/null # back",
+    {"command": "php artisan schedule:run", "schedule": "* * * * *", "concurrency": "allow"}, {"command": "php artisan schedule:run", "schedule": "@daily"},
+    *({"command": command, "schedule": "* * * * *"} for command in (
+        "flock -n lock php artisan schedule:run", "php artisan schedule:run-reports", "php artisan queue:work --once", "echo schedule:run")),
     "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
     "run $CHRONOS_PARAM_DAY $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",

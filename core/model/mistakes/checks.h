@@ -79,6 +79,9 @@ bool mistake_lacks_arrow(const struct script_token *token);
 /* Whether only bash sets the variable whose name begins the text. */
 bool mistake_is_bash_variable(const char *text);
 
+/* Whether one of the job's schedules is due in each minute of an hour. */
+bool mistake_is_due_each_minute(const struct review *review);
+
 /* True if the job has the mistake. */
 typedef bool mistake_check(const struct review *review, struct mistake *out);
 
@@ -87,7 +90,7 @@ mistake_check finds_shell_syntax, finds_bash_redirect, finds_bash_syntax, finds_
     finds_crontab_fields, finds_url_as_command, finds_argv_without_shell;
 /* failures.c */
 mistake_check finds_pipe_hides_failure, finds_line_hides_failure, finds_and_hides_failure, finds_or_hides_failure,
-    finds_unchecked_cd, finds_background_command, finds_unquoted_url, finds_filter_fails_run;
+    finds_unchecked_cd, finds_words_after_cd, finds_background_command, finds_unquoted_url, finds_filter_fails_run;
 /* beyond_strict.c */
 mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_hides_failure,
     finds_guard_hides_failure;
@@ -95,6 +98,8 @@ mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_
 mistake_check finds_docker_needs_terminal, finds_prune_needs_force, finds_exec_outlives_timeout,
     finds_curl_ignores_status, finds_asks_for_input, finds_pgrep_finds_itself, finds_unquoted_pattern,
     finds_stops_own_node, finds_wget_keeps_copies;
+/* dispatchers.c */
+mistake_check finds_dispatcher_skips_minute;
 /* environment.c */
 mistake_check finds_unset_variable, finds_unknown_variable, finds_script_directory, finds_env_not_expanded,
     finds_env_reference_on_hosts, finds_webhook_not_expanded;

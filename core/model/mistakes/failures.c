@@ -460,6 +460,41 @@ bool finds_unchecked_cd(const struct review *review, struct mistake *out)
     return false;
 }
 
+/* Returns the first word from `token` on that is no redirection, or the end of the command. */
+static const struct script_token *skip_redirections(const struct script_command *command,
+                                                    const struct script_token *token)
+{
+    while (token < command->end && script_is_redirection(token))
+        token++;
+    return token;
+}
+
+/* Dash ignores these words, and bash refuses them. */
+bool finds_words_after_cd(const struct review *review, struct mistake *out)
+{
+    SCRIPT_EACH_COMMAND(command, &review->shell.script) {
+        if (!script_command_is(command, " cd "))
+            continue;
+
+        const struct script_token *directory = skip_redirections(command, command->program + 1);
+        while (directory < command->end && directory->text[0] == '-' && directory->text[1] != '\0')
+            directory = skip_redirections(command, directory + 1);
+        if (directory == command->end)
+            continue;
+
+        const struct script_token *further = skip_redirections(command, directory + 1);
+        if (further == command->end)
+            continue;
+
+        mistake_name_command(review, command, out);
+        if (review->shell.is_line)
+            out->remedy = "quote a directory that has spaces; otherwise write";
+        mistake_fix_line(review, further[-1].end, further[-1].end, " &&", out);
+        return true;
+    }
+    return false;
+}
+
 /* --- & --- */
 
 static bool is_cut_url(const struct script_token *token)

@@ -127,6 +127,21 @@ static bool check_days(struct expression *expression, struct mistake *out)
     return true;
 }
 
+bool mistake_is_due_each_minute(const struct review *review)
+{
+    const cJSON *schedule = json_get(review->job->input, "schedule"), *item;
+    JOB_FILE_EACH_REFERENCE(item, schedule) {
+        const char *text = cJSON_IsString(item) ? item->valuestring : "";
+        if (strcmp(text, "@every 1m") == 0 || strcmp(text, "@every 60s") == 0)
+            return true;
+
+        struct expression expression;
+        if (split(text, &expression) && command_is_among(expression.fields[MINUTE], " * */1 0/1 0-59 "))
+            return true;
+    }
+    return false;
+}
+
 bool finds_every_minute(const struct review *review, struct mistake *out)
 {
     return check_each(review, check_minute, out);

@@ -17,6 +17,7 @@ static const struct spelling {
     {"observe_guards: true", "--observe-guards --guarded=false", NULL},
     {"guarded: false", "--guarded=false", NULL},
     {"on_node_loss: ", "--on-node-loss ", NULL},
+    {"concurrency: ", "--concurrency ", NULL},
     {"day_match: ", "--day-match ", NULL},
     {"timeout: ", "--run-timeout ", NULL},
     {"max_interval: ", "--retry-max-interval ", NULL},
