@@ -71,7 +71,7 @@
     X(differences_table) X(differing_hosts_table) \
     X(early_warnings_table) X(script_changes_table) X(trials_table) \
     X(homes_table) X(unfit_nodes_table) X(placement_notes_table) X(replacements_table) X(node_settings_table) \
-    X(lapses_table) X(lockouts_table) X(notices_table) \
+    X(lapses_table) X(lockouts_table) X(notices_table) X(overlaps_table) X(overlaps_by_age_table) \
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) X(line_groups_table) \
     /* nodes/roster.c */ \
     X(roster_table) \

@@ -489,6 +489,25 @@ static void append_notices(const struct invocation *invocation, const cJSON *att
     buffer_deinit(&text);
 }
 
+static void append_overlaps(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    enum { SHOWN_MAX = 5 };
+    const cJSON *overlap = cJSON_GetArrayItem(json_get(attention, "overlaps"), 0);
+    struct buffer text = {.limit = LINE_MAX};
+    for (int shown = 0; overlap != NULL && shown <= SHOWN_MAX; shown++, overlap = overlap->next) {
+        buffer_clear(&text);
+        if (shown < SHOWN_MAX) {
+            buffer_appendf(&text, "%s skipped a due time because an earlier run was still going",
+                           text_in(overlap, "job_name"));
+            append_when(&text, "most recently", overlap, "time");
+        } else {
+            buffer_append_string(&text, "more jobs did that; see chronosctl run list --status skipped");
+        }
+        append_line(invocation, out, "Note:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static void append_unusual(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *run;
@@ -609,6 +628,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_early_warnings(invocation, overview->attention, out);
     append_left_out(invocation, overview->attention, out);
     append_notices(invocation, overview->attention, out);
+    append_overlaps(invocation, overview->attention, out);
     append_unusual(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     problems_append_by_cause(invocation, overview->problems, out);

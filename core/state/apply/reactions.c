@@ -11,6 +11,7 @@
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/inventory/apply_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
+#include "state/notices/overlaps.h"
 #include "state/preflight/preflight.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/resources/apply/pauses.h"
@@ -90,6 +91,7 @@ static const struct job_deletion_reaction {
     {.by_job = trials_forget_job},
     {.by_job = job_delete_rows}, /* The rows below cannot read the job from the tables. */
     {.by_job = copies_follow_delete},
+    {.by_serial = overlaps_delete_job, .since = RULE_OVERLAP_NOTICES},
 };
 
 enum status react_to_job_deletion(struct apply *a, const struct job *job)

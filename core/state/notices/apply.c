@@ -6,6 +6,7 @@
 #include "state/homes/failover.h"
 #include "state/homes/homes.h"
 #include "state/notices/notices.h"
+#include "state/notices/overlaps.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
 #include "state/rows/members.h"
@@ -194,4 +195,36 @@ enum status notice_late_result(struct apply *a, uint64_t job, const struct id *e
     struct notice notice = {.at_ms = a->wall_ms, .execution = *execution};
     (void)snprintf(notice.text, sizeof notice.text, "has a run that counts as lost, but %.400s", note);
     return save_notice(a, job, NOTICE_LATE_RESULT, &notice);
+}
+
+/* --- overlaps --- */
+
+enum status overlaps_delete_job(struct apply *a, uint64_t job)
+{
+    struct overlap overlap;
+    const enum status status = apply_get(a, KEY(&overlaps_table, job), &overlap);
+    if (status != STATUS_OK)
+        return or_absent(status);
+
+    TRY(apply_delete(a, KEY(&overlaps_by_age_table, overlap_rank(overlap.at_ms), job)));
+    return apply_delete(a, KEY(&overlaps_table, job));
+}
+
+enum status overlaps_note_skip(struct apply *a, uint64_t job, const struct id *execution, enum run_trigger trigger,
+                               enum reason reason)
+{
+    const bool is_overlap = reason == REASON_OVERLAP || reason == REASON_MAX_CONCURRENT;
+    if (!has_rule(a, RULE_OVERLAP_NOTICES) || !is_overlap || trigger != TRIGGER_SCHEDULE)
+        return STATUS_OK;
+
+    bool has_job = false;
+    struct overlap before;
+    TRY(apply_exists(a, KEY(&sched_table, job), &has_job));
+    TRY(apply_get_or_zeros(a, KEY(&overlaps_table, job), &before));
+    if (!has_job || id_compare(&before.execution, execution) == 0)
+        return STATUS_OK; /* Each host of a run can skip it. */
+
+    TRY(overlaps_delete_job(a, job));
+    TRY(apply_put(a, KEY(&overlaps_table, job), &(struct overlap){.at_ms = a->wall_ms, .execution = *execution}));
+    return apply_put_key(a, KEY(&overlaps_by_age_table, overlap_rank(a->wall_ms), job));
 }

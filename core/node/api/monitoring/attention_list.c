@@ -97,6 +97,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
     if (status == STATUS_OK)
         status = notices_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
+        status = overlaps_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
+    if (status == STATUS_OK)
         status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
         status = append_problems(overview, view, out, err);

@@ -2460,6 +2460,10 @@ types:
     execution_id: RunId
     time: time
     text: text - such as "ran on chronos-2, because chronos-1 was down"
+  Overlap:
+    job_name: text
+    execution_id: RunId - the newest run that was skipped, or that one of its hosts has skipped
+    time: time
   LeftOut:
     job_name: text
     time: time
@@ -3093,6 +3097,7 @@ types:
     early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
     left_out?: list 1..100 of LeftOut - jobs with placement all whose newest runs have left out a node
     notices?: list 1..100 of Notice - each job's newest move, repeated start and late result in the last 36 hours, the newest first
+    overlaps?: list 1..100 of Overlap - the jobs that have skipped a due time in the last 24 hours because an earlier run was still going, the newest first
     unusual?: list 0..20 of UnusualRun - the newest unusual run of each job in the last 36 hours
     deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
     worst: ProblemList - the first page of the problems, at most 10

@@ -1,6 +1,7 @@
 /* Writes a host run, with all indexes and counts that follow from it. */
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/selection.h"
+#include "state/notices/overlaps.h"
 #include "state/trials/names.h"
 
 enum ready_class ready_class_of(const struct host_run *run)
@@ -113,6 +114,22 @@ static enum status write_entries(struct rollout *r, uint32_t host, struct entrie
     return status || !frees ? status : lane_wake(r, host);
 }
 
+/* A run on all hosts can succeed although one host has skipped it, so the end of the run would not note that. */
+static enum status note_overlap(struct rollout *r, const struct host_run *before, const struct host_run *after)
+{
+    const bool is_new_end =
+        after != NULL && after->phase == HOST_ENDED && (before == NULL || before->phase != HOST_ENDED);
+    if (!has_rule(r->a, RULE_OVERLAP_NOTICES) || !is_new_end)
+        return STATUS_OK;
+    if (after->outcome != RUN_SKIPPED || !reason_is_overlap(after->reason))
+        return STATUS_OK;
+
+    /* Only an agent that decides due times reports a skip after the end of the run. */
+    struct open_run run = {.trigger = TRIGGER_SCHEDULE};
+    TRY(or_absent(load_open(r->a, &r->id, &run)));
+    return overlaps_note_skip(r->a, (uint64_t)r->row.serial, &r->id, run.trigger, after->reason);
+}
+
 static enum status publish(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
     const struct host_run *run = after != NULL ? after : before;
@@ -181,6 +198,8 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
         status = follow_index(r->a, KEY(&single_rollouts_table, host, &r->id), before != NULL, after != NULL);
     if (!status)
         status = publish(r, before, after);
+    if (!status)
+        status = note_overlap(r, before, after);
     if (status || after == NULL)
         return status ? status : apply_drop(r->a, KEY(&host_runs_table, &r->id, host));
     note_skip(r, after);

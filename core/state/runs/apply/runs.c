@@ -12,6 +12,7 @@
 #include "state/nodes/maintenance.h"
 #include "state/nodes/replacement.h"
 #include "state/notices/notices.h"
+#include "state/notices/overlaps.h"
 #include "state/ping/apply/ping_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/retention/apply_internal.h"
@@ -242,6 +243,8 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
         status = or_absent(home_follow_end(a, run, end));
     if (!status && !marks->deleted && (run->extras.round_flags & RUN_IS_SET) != 0)
         status = set_note_end(a, run, end);
+    if (!status && end->status == RUN_SKIPPED)
+        status = overlaps_note_skip(a, run->serial, &run->execution, run->trigger, end->reason);
     if (status)
         return status;
     marks->executions++;

@@ -60,7 +60,17 @@ export const Notices = ({notices, now}) =>
     ),
   );
 
-const SHOWN = 5; // unusual runs
+const SHOWN = 5; // unusual runs, and jobs that have skipped due times
+
+export const Overlaps = ({overlaps, now}) =>
+  h("section", {className: "within"},
+    h("div", {className: "title"}, h("h2", null, "Skipped for overlap"), h("a", {href: "#/runs?status=skipped"}, "All skipped runs")),
+    h("ul", {className: "lines"},
+      overlaps.slice(0, SHOWN).map(({job_name: name, execution_id: run, time}) =>
+        h("li", {key: run}, h(Mark, {of: "unusual"}), h("a", {href: `#/runs/${run}`}, name), h("span", null, "skipped a due time because an earlier run was still going", h("span", {className: "quiet"}, `, ${when(Date.parse(time), now)}`))),
+      ),
+    ),
+  );
 
 export const Unusual = ({runs, now}) =>
   h("section", {className: "within"},
