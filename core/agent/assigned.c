@@ -8,7 +8,9 @@
 #include "agent/sockets.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/system_clock.h"
+#include "lib/base/time_order.h"
 
 /* A short run ends before the first look, and costs one report. A silent one is looked at less and less. */
 enum { LOOK_FIRST_MS = 50, LOOK_MAX_MS = 1000 };
@@ -168,7 +170,7 @@ void assigned_relink(struct assigned_list *list)
 {
     for (struct assigned *assigned = list->first; assigned != NULL; assigned = assigned->next) {
         assigned->is_start_sent = assigned->is_result_sent = false;
-        assigned->sent_bytes = assigned->wanted_bytes = 0;
+        assigned->sent_bytes = assigned->wanted_bytes = assigned->sent_position = 0;
     }
 }
 
@@ -291,6 +293,26 @@ static bool send_result(struct keeper *keeper, struct assigned *assigned)
     return true;
 }
 
+/* Sends one piece of the recent output, if there is a new one, and then sets the time of the next look. */
+static void send_recent(struct keeper *keeper, struct assigned *assigned)
+{
+    const struct protocol_attempt attempt = {assigned->record.execution, assigned->record.attempt};
+    auto_buffer struct buffer piece = {.limit = PROTOCOL_OUTPUT_PIECE_MAX};
+    const uint64_t end = supervisor_read_recent(slot_of(&keeper->assigned, &assigned->record), &attempt.run,
+                                                attempt.number, assigned->sent_position, piece.limit, &piece);
+    if (piece.size == 0)
+        return;
+
+    uplink_send(&keeper->connection.uplink, PROTOCOL_RECENT,
+                &(struct protocol_output){attempt, end - piece.size, buffer_bytes(&piece)});
+    assigned->sent_position = end;
+
+    const int64_t now_ms = clock_boot_ms();
+    const int64_t turn_ms = recent_pace_count(&keeper->assigned.pace, now_ms, piece.size, RECENT_BYTES_PER_MS_ON_HOST);
+    assigned->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
+    assigned->look_ms = later(now_ms + SUPERVISOR_OUTPUT_EVERY_MS, turn_ms);
+}
+
 static void follow(struct keeper *keeper, struct assigned *assigned)
 {
     struct supervisor_state state;
@@ -305,6 +327,10 @@ static void follow(struct keeper *keeper, struct assigned *assigned)
         assigned->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
     }
     assigned->look_ms = clock_boot_ms() + assigned->look_every_ms;
+
+    const bool has_sent_text = assigned->sent_bytes > 0 && assigned->sent_bytes >= state.output_size;
+    if (state.stage == SUPERVISOR_RUNNING && has_sent_text)
+        send_recent(keeper, assigned);
 }
 
 static void send_piece(struct keeper *keeper, struct assigned *assigned)

@@ -9,6 +9,7 @@
 #include "agent/journal.h"
 #include "agent/supervisor/supervisor.h"
 #include "exec/agent_protocol/message.h"
+#include "exec/attempt/recent_pace.h"
 
 struct keeper;
 
@@ -22,6 +23,7 @@ struct assigned {
     /* On this link: */
     bool is_start_sent, is_result_sent;
     uint64_t sent_bytes, wanted_bytes; /* of the output stream */
+    uint64_t sent_position;            /* in the recent output */
     int64_t look_ms, look_every_ms;
 };
 
@@ -31,6 +33,7 @@ struct assigned_list {
     int folder;             /* of the slots */
     uint32_t prepared;      /* slots that are known to have their files */
     bool needs_upkeep;      /* an attempt has started */
+    struct recent_pace pace;
 };
 
 /* Takes up the open records of the journal. */

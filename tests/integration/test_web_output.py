@@ -69,6 +69,18 @@ class Output(PageCase):
         page.press("Cancel the run")
         self.node.ended(run)
 
+    def test_the_newest_lines_of_a_long_output(self):
+        with Node("output:\n  captured_bytes: 64KiB\n") as node:
+            steps = [f"{command}; until [ -e {node.work}/{i} ]; do sleep 0.1; done" for i, command in enumerate(("seq 100000; echo first", "echo second"))]
+            node.create(name="long", schedule="@manually", command="; ".join(steps) + "; echo last")
+            page = self.show(node, f"runs/{node.trigger('long')['id']}")
+            page.sees(r"100000\s+first")
+            (node.work / "0").touch()
+            page.sees(r"100000\s+first\s+second")
+            (node.work / "1").touch()
+            page.sees(r"The run wrote")
+            page.sees(r"99999\s+100000\s+first\s+second\s+last")
+
     def test_from_a_search_to_the_line(self):
         self.run_of("copy", r"seq 3000; printf '\033[31mNo space\033[0m left\n'; seq 3000")
         page = self.show(self.node, "runs")

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 import {paint, strip, visible} from "../../core/node/web/page/ansi.js";
-import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, ROWS_MAX} from "../../core/node/web/page/log.js";
+import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, Recent, RECENT_BYTES, ROWS_MAX} from "../../core/node/web/page/log.js";
 import {ceiling, ticks} from "../../core/node/web/page/scale.js";
 
 const bytes = (text) => new TextEncoder().encode(text);
@@ -93,4 +93,27 @@ test("orange is not red, and a backspace takes a character", () => {
   assert.deepEqual(painted("\x1b[38;5;208ma\x1b[38;5;196mb"), ["in-yellow:a", "in-red:b"]);
   assert.deepEqual(painted("\bab😀\b\bc"), [":a", ":c"]);
   assert.equal(strip("x\n\bab😀\b\x1b[1m\bc"), "x\nac");
+});
+
+test("recent output follows the text, until the text has it", () => {
+  const recent = new Recent(logOf("a\nb"));
+  recent.add(bytes(""), 0);
+  assert.equal(recent.position, 3);
+  recent.add(bytes("c\n"), 5);
+  recent.add(bytes("z\n"), 100);
+  assert.deepEqual([texts(recent.log), recent.position], [["a", "bc", "", "... 93 bytes left out ...", "z"], 100]);
+
+  recent.text.add(bytes("c\nend\n"));
+  assert.deepEqual(texts(recent.log), ["a", "bc", "end"]);
+});
+
+test("the page keeps a limited amount of recent output", () => {
+  const recent = new Recent(logOf("a\n"));
+  const piece = bytes(`${"x".repeat(1023)}\n`.repeat(256));
+  while (recent.position < 2 * RECENT_BYTES) {
+    recent.add(piece, recent.position + piece.length);
+    assert.ok(recent.log.size <= RECENT_BYTES + 2);
+  }
+  const [gap, leftOut] = recent.log.text(0, 100).match(/\n\.\.\. (\d+) bytes left out \.\.\.\n/);
+  assert.equal(recent.log.size - gap.length + Number(leftOut), recent.position);
 });

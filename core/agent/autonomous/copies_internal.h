@@ -4,6 +4,7 @@
 
 #include "agent/autonomous/lines.h"
 #include "agent/paths.h"
+#include "exec/attempt/recent_pace.h"
 #include "lib/crontab/entry.h"
 #include "lib/crontab/reading.h"
 #include "lib/schedule/calendar.h"
@@ -29,6 +30,7 @@ enum due_phase {
 /* What of an attempt's output this link has got, and should get. */
 struct output_flow {
     uint64_t sent_bytes, wanted_bytes;
+    uint64_t sent_position; /* in the recent output */
 };
 
 /* A due time that runs or waits. */
@@ -133,6 +135,7 @@ struct copy {
 };
 
 struct copies {
+    struct recent_pace pace;
     struct copies_host host;
     struct copy **items; /* by id */
     uint32_t count;

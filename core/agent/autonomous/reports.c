@@ -1,5 +1,7 @@
 /* What the copies and a node send each other (docs/internals/agents.md, "Autonomous jobs and the inventory"). */
 #include "agent/autonomous/copies_internal.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/time_order.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "exec/agent_protocol/keys.h"
@@ -48,7 +50,7 @@ void reports_settle(struct copies *copies, struct copy *copy, struct due_result 
     --*window_of(copies, result);
     copy->unacknowledged--;
     result->is_sent = false;
-    result->flow = (struct output_flow){0, 0};
+    result->flow = (struct output_flow){.sent_bytes = 0};
 }
 
 /* All that has no ACK becomes backlog, and is sent again. */
@@ -62,7 +64,7 @@ static void unsend(struct copies *copies, struct copy *copy)
     }
     for (uint32_t i = 0; i < copy->run_count; i++) {
         copy->runs[i].is_start_sent = false;
-        copy->runs[i].flow = (struct output_flow){0, 0};
+        copy->runs[i].flow = (struct output_flow){.sent_bytes = 0};
     }
 }
 
@@ -281,7 +283,25 @@ static void send_piece(const struct copies *copies, struct protocol_attempt atte
     buffer_deinit(piece);
 }
 
-static void look_at(const struct copies *copies, const struct copy *copy, struct due_run *run)
+/* Sends one piece of the recent output, if there is a new one, and then sets the time of the next look. */
+static void send_recent(struct copies *copies, struct protocol_attempt attempt, struct due_run *run)
+{
+    auto_buffer struct buffer piece = {.limit = PROTOCOL_OUTPUT_PIECE_MAX};
+    const uint64_t end = supervisor_read_recent(runs_slot(copies, run->slot), &attempt.run, attempt.number,
+                                                run->flow.sent_position, piece.limit, &piece);
+    if (piece.size == 0)
+        return;
+
+    tell(copies, PROTOCOL_RECENT, &(struct protocol_output){attempt, end - piece.size, buffer_bytes(&piece)});
+    run->flow.sent_position = end;
+
+    const int64_t now_ms = copies->now_boot_ms;
+    const int64_t turn_ms = recent_pace_count(&copies->pace, now_ms, piece.size, RECENT_BYTES_PER_MS_ON_HOST);
+    run->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
+    run->look_boot_ms = later(now_ms + SUPERVISOR_OUTPUT_EVERY_MS, turn_ms);
+}
+
+static void look_at(struct copies *copies, const struct copy *copy, struct due_run *run)
 {
     const struct id execution = due_run_id(&copy->kept.id, run->due_ms);
     struct supervisor_state state;
@@ -302,10 +322,14 @@ static void look_at(const struct copies *copies, const struct copy *copy, struct
         run->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
     }
     run->look_boot_ms = copies->now_boot_ms + run->look_every_ms;
+
+    const bool has_sent_text = run->flow.sent_bytes > 0 && run->flow.sent_bytes >= state.output_size;
+    if (state.stage == SUPERVISOR_RUNNING && has_sent_text && shares_output(copies, copy))
+        send_recent(copies, (struct protocol_attempt){execution, run->attempt}, run);
 }
 
 /* Returns when the attempt needs another look. */
-static int64_t follow(const struct copies *copies, const struct copy *copy, struct due_run *run)
+static int64_t follow(struct copies *copies, const struct copy *copy, struct due_run *run)
 {
     struct buffer piece;
     struct error ignored; /* the piece is empty */
@@ -420,7 +444,7 @@ static void take_resend(const struct copies *copies, const struct protocol_outpu
     struct copy *copy = find_sent(copies, &from->attempt, &index);
     if (copy == NULL || !shares_output(copies, copy))
         return;
-    copy->results[index].flow = (struct output_flow){from->offset, UINT64_MAX};
+    copy->results[index].flow = (struct output_flow){.sent_bytes = from->offset, .wanted_bytes = UINT64_MAX};
     copy->has_flow = true;
 }
 

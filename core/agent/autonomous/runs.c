@@ -610,7 +610,7 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
     }
     due_run_move(run, DUE_RUNNING);
     run->is_start_sent = false;
-    run->flow = (struct output_flow){0, 0};
+    run->flow = (struct output_flow){.sent_bytes = 0};
     run->look_every_ms = LOOK_FIRST_MS;
     run->look_boot_ms = copies->now_boot_ms + (copies->has_lines ? LINE_LOOK_FIRST_MS : LOOK_FIRST_MS);
     if (!copy_store_write(copies, copy)) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/supervisor/cgroup.h"
+#include "agent/supervisor/recent.h"
 #include "exec/supervisor/report_record.h"
 #include "lib/base/codec.h"
 
@@ -80,6 +81,7 @@ enum status supervisor_slot_prepare(struct supervisor_slot slot, struct error *e
 void supervisor_slot_clear(struct supervisor_slot slot)
 {
     close_file(open_file(slot, "output", O_WRONLY | O_TRUNC));
+    close_file(open_file(slot, "recent", O_WRONLY | O_TRUNC));
 }
 
 /* --- the control FIFO --- */
@@ -134,6 +136,7 @@ void slot_close(const struct slot_files *files)
     close_file(files->result);
     close_file(files->output);
     close_file(files->control);
+    close_file(files->recent);
 }
 
 static void forget_earlier_attempt(const struct slot_files *files)
@@ -146,15 +149,22 @@ static void forget_earlier_attempt(const struct slot_files *files)
     (void)written; /* a record also names its attempt */
 }
 
+/* A disk that is too full for this file must not prevent the attempt. */
+static int open_recent(struct supervisor_slot slot)
+{
+    const int fd = open_file(slot, "recent", O_WRONLY | O_CREAT | O_TRUNC);
+    return fd >= 0 ? fd : open("/dev/null", O_WRONLY | O_CLOEXEC);
+}
+
 enum status slot_open(struct supervisor_slot slot, struct slot_files *ret, struct error *err)
 {
-    struct slot_files files = {-1, -1, -1};
+    struct slot_files files = {-1, -1, -1, -1};
     if (is_alive(slot))
         return error_set(err, STATUS_BUSY, "slot %u has a supervisor", (unsigned)slot.number);
     /* With O_RDWR, the FIFO has no end while no keeper runs. */
     if ((files.result = open_file(slot, "result", O_WRONLY)) < 0 ||
         (files.output = open_file(slot, "output", O_WRONLY | O_TRUNC)) < 0 ||
-        (files.control = open_file(slot, "control", O_RDWR)) < 0) {
+        (files.control = open_file(slot, "control", O_RDWR)) < 0 || (files.recent = open_recent(slot)) < 0) {
         const int cause = errno;
         slot_close(&files);
         return fail(slot, cause, err);
@@ -258,4 +268,16 @@ enum status supervisor_read_output(struct supervisor_slot slot, uint64_t offset,
     close_file(fd);
     buffer_commit(out, size > 0 ? (size_t)size : 0);
     return size >= 0 ? STATUS_OK : fail(slot, cause, err);
+}
+
+uint64_t supervisor_read_recent(struct supervisor_slot slot, const struct id *execution, uint32_t attempt,
+                                uint64_t from, size_t max, struct buffer *out)
+{
+    const int fd = open_file(slot, "recent", O_RDONLY);
+    if (fd < 0)
+        return from;
+
+    const uint64_t end = recent_file_read(fd, execution, attempt, from, max, out);
+    close_file(fd);
+    return end;
 }

@@ -9,7 +9,7 @@
 #include "agent/supervisor/supervisor.h"
 
 struct slot_files {
-    int result, output, control;
+    int result, output, control, recent;
 };
 
 /* Opens an empty slot for a supervisor, which counts as alive while `control` is open. BUSY: it has one. */

@@ -20,7 +20,7 @@
 #include "lib/base/process/start.h"
 #include "lib/base/system_clock.h"
 
-enum { FIRST_FILE = 3, FILE_COUNT = 3, LOADED_FD = FIRST_FILE + FILE_COUNT + 1, LOAD_TRIES = 50, LOAD_PAUSE_MS = 1000 };
+enum { FIRST_FILE = 3, FILE_COUNT = 4, LOADED_FD = FIRST_FILE + FILE_COUNT + 1, LOAD_TRIES = 50, LOAD_PAUSE_MS = 1000 };
 
 /* The C library does not know a child of clone3, so that child only calls fork(). */
 static pid_t fork_into(int cgroup)
@@ -50,7 +50,7 @@ static void close_from(int first)
 /* Keeps standard error and the files of the slot. False: no descriptors are left. */
 static bool leave_descriptors(struct slot_files *files)
 {
-    int *const kept[FILE_COUNT] = {&files->result, &files->output, &files->control};
+    int *const kept[FILE_COUNT] = {&files->result, &files->output, &files->control, &files->recent};
     for (int i = 0; i < FILE_COUNT; i++)
         if ((*kept[i] = fcntl(*kept[i], F_DUPFD_CLOEXEC, FIRST_FILE + FILE_COUNT)) < 0)
             return false;

@@ -13,6 +13,7 @@
 #include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/failed_output.h"
 #include "agent/supervisor/guards.h"
+#include "agent/supervisor/recent.h"
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "exec/attempt/dispatcher.h"
@@ -41,6 +42,7 @@ struct supervisor {
     struct job job;
     struct dispatcher *dispatcher; /* NULL: none yet */
     struct spool spool;
+    struct recent_file recent;
     struct bytes output; /* for the mail, once the attempt has ended */
     int wakeup, signals;
     struct attempt_watch watch;
@@ -86,6 +88,8 @@ static enum status add_attempt(struct supervisor *s, struct error *err)
                                       .began_ms = clock_boot_ms(),
                                       .grace_ms = a->grace_ms,
                                       .lease_grace_ms = a->lease_grace_ms};
+    s->recent = (struct recent_file){
+        .execution = a->execution, .attempt = a->attempt, .ring_size = a->captured_output_bytes / 2};
     s->job = (struct job){.timeout_ms = a->timeout_ms, .max_attempts = a->max_attempts};
     attempt->job = &s->job;
     attempt->timeout_ms = a->timeout_ms;
@@ -168,8 +172,12 @@ static void check_executor(struct supervisor *s, const struct attempt_times *tim
 static void write_live_output(struct supervisor *s)
 {
     struct capture *capture = attempts_capture(&s->attempts, s->attempt);
-    if (capture != NULL && !s->keeps_output)
-        (void)spool_write(&s->spool, capture); /* the next call tries again */
+    if (capture == NULL)
+        return;
+
+    const bool has_text = !s->keeps_output && spool_write(&s->spool, capture); /* or the next call tries again */
+    if (has_text)
+        recent_file_write(s->given.files.recent, &s->recent, capture);
     capture_unref(capture);
 }
 
@@ -286,6 +294,7 @@ static bool report_output(struct supervisor *s)
     struct capture *capture = attempts_close_capture(&s->attempts, s->attempt);
     if (capture == NULL)
         return false;
+    recent_file_clear(s->given.files.recent, &s->recent);
     const bool needs_store = s->given.host->is_by_hand || capture_exceeds(capture, replicated_bytes(s)) ||
                              !capture_is_text(capture) ||
                              (report->outcome != RUN_SUCCESS && capture_total(capture) > 0);

@@ -2,9 +2,10 @@
  * and lease, and writes the result to disk. It outlives the keeper, and is not its child;
  * only a keeper with process id 1 must reap it. SIGTERM cancels its attempt with REASON_SHUTDOWN.
  *
- * A slot is the place of one attempt: three files in a folder that only the keeper's user may enter.
+ * A slot is the place of one attempt: four files in a folder that only the keeper's user may enter.
  *   N.result   start and result; preallocated, so that it can be written on a full disk
  *   N.output   the output stream (exec/attempt/output_stream.h); on a full disk it ends early
+ *   N.recent   the recent output of a running attempt (recent.h); supervisors before 0.8.0 do not write it
  *   N.control  a FIFO that the supervisor holds open until its result is durable; its guardian holds it too
  * So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
  *
@@ -128,5 +129,9 @@ void supervisor_look(struct supervisor_slot slot, const struct id *execution, ui
  * are, in pieces of any size. Secrets are masked. */
 must_use enum status supervisor_read_output(struct supervisor_slot slot, uint64_t offset, size_t max,
                                             struct buffer *out, struct error *err);
+/* As capture_read_recent, for the attempt that runs in the slot. Appends nothing if that cannot be read now. Secrets
+ * are masked. */
+uint64_t supervisor_read_recent(struct supervisor_slot slot, const struct id *execution, uint32_t attempt,
+                                uint64_t from, size_t max, struct buffer *out);
 
 #endif

@@ -67,7 +67,8 @@ void append_host_filter(const struct invocation *invocation, struct buffer *path
 }
 
 enum status follow_output(struct invocation *invocation, const char *id, int64_t attempt, int64_t offset,
-                          bool (*piece)(void *arg, const char *data, size_t size), void *arg)
+                          bool (*piece)(void *arg, const char *data, size_t size), bool (*is_over)(void *arg),
+                          void *arg)
 {
     struct buffer path;
     struct response response;
@@ -77,7 +78,8 @@ enum status follow_output(struct invocation *invocation, const char *id, int64_t
     append_host_filter(invocation, &path);
     if (attempt > 0)
         append_number(&path, "attempt", attempt);
-    const struct request request = {.method = "GET", .path = path.data, .piece = piece, .piece_arg = arg};
+    const struct request request = {
+        .method = "GET", .path = path.data, .piece = piece, .piece_arg = arg, .is_over = is_over};
     enum status status = client_call(invocation->client, &request, &response, &ignored);
     buffer_deinit(&path);
     if (status != STATUS_OK)

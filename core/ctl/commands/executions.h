@@ -35,7 +35,8 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
  * all output was passed on. TIMEOUT: there was none for a while; ask again. Other: the server cannot do it, or the
  * connection was lost; poll instead. */
 enum status follow_output(struct invocation *invocation, const char *id, int64_t attempt, int64_t offset,
-                          bool (*piece)(void *arg, const char *data, size_t size), void *arg);
+                          bool (*piece)(void *arg, const char *data, size_t size), bool (*is_over)(void *arg),
+                          void *arg);
 /* Prints the output as it comes, until the run has ended. */
 int print_live_output(struct invocation *invocation, const char *id);
 /* The same for one attempt, and ends the last line. It reports failures, and returns the bytes that it has read. */

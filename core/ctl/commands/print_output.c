@@ -14,11 +14,27 @@
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/problem.h"
+#include "exec/attempt/capture.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/limits.h"
+#include "lib/base/time_order.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/json_get.h"
 
-enum { CHUNK_LIMIT = 4 << 20 };
+enum {
+    CHUNK_LIMIT = 4 << 20,
+    LONG_OUTPUT_BYTES = 16 << 10, /* from this size on, a quiet stream may have reached the end of the first part */
+    QUIET_FIRST_MS = 500,
+    STALLED_POLLS = 3,
+};
+
+/* While an attempt runs, the server's text of a long output ends with its first part. Newer bytes come from
+ * format=recent, which counts positions in all that the attempt has written. */
+struct recent {
+    bool is_used;     /* the first part is printed, and the attempt writes more */
+    int64_t position; /* after the last recent byte that was printed; 0: none */
+    int stalled;      /* responses in a row which say that the server gets no recent output */
+};
 
 struct following {
     char id[REFERENCE_SIZE];
@@ -34,6 +50,10 @@ struct following {
     struct buffer *kept;   /* gets the output in place of standard output; NULL: none */
     struct invocation *invocation;
     struct output_filter filter;
+    struct recent recent;
+    int64_t heard_ms, quiet_ms; /* the stream pauses if it has had no byte for `quiet_ms` since `heard_ms` */
+    bool is_quiet;              /* that has happened */
+    bool is_last_read;          /* the attempt has ended, so the stream does not pause */
 };
 
 static void append_number(struct buffer *path, const char *name, int64_t value)
@@ -93,17 +113,24 @@ static int print_excerpt(struct invocation *invocation, struct following *follow
     return print_piece(invocation, following, excerpt, strlen(excerpt));
 }
 
+/* Initialises `path`. */
+static void output_path(struct invocation *invocation, const struct following *following, int64_t offset,
+                        struct buffer *path)
+{
+    api_path(path, "executions", following->id, "/output");
+    append_number(path, "offset", offset);
+    append_host_filter(invocation, path);
+    if (following->attempt > 0)
+        append_number(path, "attempt", following->attempt);
+}
+
 /* Prints the next piece. *ret_size: its size. */
 static int read_piece(struct invocation *invocation, struct following *following, size_t *ret_size)
 {
     struct buffer path;
     struct response response;
-    api_path(&path, "executions", following->id, "/output");
-    append_number(&path, "offset", following->offset);
+    output_path(invocation, following, following->offset, &path);
     append_number(&path, "limit", CHUNK_LIMIT);
-    append_host_filter(invocation, &path);
-    if (following->attempt > 0)
-        append_number(&path, "attempt", following->attempt);
     const struct request request = {
         .method = "GET", .path = path.data, .takes_unavailable_output = following->takes_excerpt};
     int code = rest_call(invocation, NULL, &request, &response);
@@ -138,17 +165,127 @@ static int read_present(struct invocation *invocation, struct following *followi
     return code;
 }
 
+/* --- recent output --- */
+
+#define auto_response __attribute__((cleanup(response_deinit)))
+
+/* Asks for the output with one further parameter. False: the server is older, or cannot read the output now. The
+ * request for the text reports such a failure. */
+static bool ask_quietly(struct invocation *invocation, const struct following *following, int64_t offset,
+                        const char *name, const char *value, struct response *ret)
+{
+    auto_buffer struct buffer path;
+    output_path(invocation, following, offset, &path);
+    query_append(&path, name, value);
+
+    struct error ignored;
+    const struct request request = {.method = "GET", .path = path.data, .takes_unavailable_output = true};
+    const enum status status = client_call(invocation->client, &request, ret, &ignored);
+    return status == STATUS_OK && ret->status == 200 && ret->output_total >= 0;
+}
+
+static int64_t printed_position(const struct following *following)
+{
+    return later(following->recent.position, following->offset);
+}
+
+/* After the end of an attempt, its text has the last part too. Moves `offset` past the bytes of that part that were
+ * printed as recent output. */
+static void return_to_text(struct invocation *invocation, struct following *following)
+{
+    const int64_t position = following->recent.position;
+    following->recent = (struct recent){.is_used = false};
+    if (position == 0)
+        return;
+
+    auto_response struct response written = {.status = 0};
+    auto_response struct response text = {.status = 0};
+    if (!ask_quietly(invocation, following, position, "format", "recent", &written) || written.output_total == 0)
+        return;
+    if (!ask_quietly(invocation, following, 0, "limit", "1", &text))
+        return;
+
+    const int64_t unprinted = later(written.output_total - position, 0);
+    const int64_t gap_line = text.output_total < written.output_total ? CAPTURE_GAP_LINE_MAX : 0;
+    if (text.output_total - unprinted >= following->offset + gap_line)
+        following->offset = text.output_total - unprinted;
+}
+
+/* Prints the body of a response, after a line that counts the bytes which the server no longer has. */
+static int print_recent(struct invocation *invocation, struct following *following, const struct response *response)
+{
+    const int64_t left_out = response->output_total - (int64_t)response->body.size - printed_position(following);
+    auto_buffer struct buffer text = {.limit = response->body.size + CAPTURE_GAP_LINE_MAX};
+    if (left_out > 0)
+        buffer_appendf(&text, CAPTURE_GAP_LINE, (uint64_t)left_out);
+    buffer_append(&text, response->body.data, response->body.size);
+    if (text.failed != STATUS_OK)
+        invocation->out.failed = text.failed;
+
+    following->recent.position = response->output_total;
+    return print_piece(invocation, following, text.data, text.size);
+}
+
+/* Prints the recent output that exists at present. Sets *ret_any if there was some. */
+static int read_recent(struct invocation *invocation, struct following *following, bool *ret_any)
+{
+    struct recent *recent = &following->recent;
+    int code = EXIT_CODE_OK;
+    for (bool has_more = true; has_more && code == EXIT_CODE_OK && !following->complete;) {
+        const int64_t from = printed_position(following);
+        auto_response struct response response = {.status = 0};
+        if (!ask_quietly(invocation, following, from, "format", "recent", &response))
+            break;
+        if (response.output_complete) {
+            return_to_text(invocation, following);
+            return read_present(invocation, following, ret_any);
+        }
+
+        recent->stalled = response.output_total == 0 ? recent->stalled + 1 : 0;
+        if (response.body.size == 0)
+            break;
+        if (recent->is_used) {
+            code = print_recent(invocation, following, &response);
+            /* After a gap, the response has the newest bytes. */
+            has_more = response.body.size == OUTPUT_PIECE_MAX && response.output_total == from + OUTPUT_PIECE_MAX;
+        } else {
+            code = read_present(invocation, following, ret_any); /* the rest of the first part comes first */
+            recent->is_used = true;
+        }
+        *ret_any = true;
+    }
+    return code;
+}
+
+static void inform_of_stall(const struct following *following)
+{
+    inform("newer output than these first %" PRId64 " bytes has not arrived; if the run has begun under a version "
+           "before 0.8.0, it appears when the run ends",
+           following->offset);
+}
+
+/* Prints the text that exists at present, and then the recent output of an attempt that runs. */
+static int read_newest(struct invocation *invocation, struct following *following)
+{
+    bool any = false;
+    const int code = read_present(invocation, following, &any);
+    if (code != EXIT_CODE_OK || following->offset == 0)
+        return code;
+    return read_recent(invocation, following, &any);
+}
+
+/* --- following --- */
+
 /* --tail: prints the last lines of what exists at present. */
 static int read_tail(struct invocation *invocation, struct following *following)
 {
     int64_t lines = arguments_number(&invocation->arguments, "tail", 0);
     struct buffer all;
-    bool any;
     if (lines == 0)
         return EXIT_CODE_OK;
     buffer_init(&all, OUT_BYTES_MAX);
     following->kept = &all;
-    int code = read_present(invocation, following, &any);
+    int code = read_newest(invocation, following);
     following->kept = NULL;
     size_t begin = all.size > 0 ? all.size - 1 : 0; /* the last line may lack its end */
     while (begin > 0 && (all.data[begin - 1] != '\n' || --lines > 0))
@@ -190,6 +327,7 @@ static void next_attempt(struct invocation *invocation, struct following *follow
     following->attempt = attempt;
     following->offset = 0;
     following->complete = false;
+    following->recent = (struct recent){.is_used = false};
 }
 
 static bool take_piece(void *arg, const char *data, size_t size)
@@ -197,7 +335,18 @@ static bool take_piece(void *arg, const char *data, size_t size)
     struct following *following = arg;
     following->offset += (int64_t)size;
     following->code = print_piece(following->invocation, following, data, size);
+    following->heard_ms = clock_monotonic_ms();
+    following->quiet_ms = QUIET_FIRST_MS;
     return following->code == EXIT_CODE_OK;
+}
+
+/* Interrupts the quiet stream of a long output, so that the caller can ask for recent output. */
+static bool is_quiet(void *arg)
+{
+    struct following *following = arg;
+    const bool has_waited = clock_monotonic_ms() - following->heard_ms >= following->quiet_ms;
+    following->is_quiet = following->offset >= LONG_OUTPUT_BYTES && has_waited && !following->is_last_read;
+    return following->is_quiet;
 }
 
 /* Prints the attempt's output as it comes. False: the caller must pause before it asks again. */
@@ -206,19 +355,25 @@ static bool stream(struct invocation *invocation, struct following *following)
     if (following->is_polling || following->complete || following->attempt == 0)
         return false;
     following->invocation = invocation;
-    enum status status =
-        follow_output(invocation, following->id, following->attempt, following->offset, take_piece, following);
+    following->heard_ms = clock_monotonic_ms();
+    following->quiet_ms = following->is_quiet ? earlier(2 * following->quiet_ms, CLIENT_QUIET_MS) : QUIET_FIRST_MS;
+    following->is_quiet = false;
+    enum status status = follow_output(invocation, following->id, following->attempt, following->offset, take_piece,
+                                       is_quiet, following);
     following->complete = status == STATUS_OK;
     following->is_polling = status == STATUS_NOT_IMPLEMENTED;
-    return status == STATUS_OK || status == STATUS_TIMEOUT;
+    return status == STATUS_OK || status == STATUS_TIMEOUT || following->is_quiet;
 }
 
 /* Prints what is left of an attempt that was followed by another one. Its node can be lost: that ends nothing. */
 static int read_rest(struct invocation *invocation, struct following *following, bool *ret_any)
 {
+    return_to_text(invocation, following);
     if (following->is_polling)
         return read_present(invocation, following, ret_any);
+    following->is_last_read = true;
     (void)stream(invocation, following);
+    following->is_last_read = false;
     if (following->code == EXIT_CODE_OK && !following->complete)
         complain(NULL, "the rest of the output of attempt %" PRId64 " cannot be read: its node is not reachable",
                  following->attempt);
@@ -250,7 +405,10 @@ static int follow_step(struct invocation *invocation, struct following *followin
             code = read_tail(invocation, following);
     }
     bool is_over = ended || newest > following->attempt;
-    if (code == EXIT_CODE_OK && (is_over || (following->is_polling && following->attempt > 0)))
+    if (is_over)
+        return_to_text(invocation, following);
+    const bool polls_text = following->is_polling && following->attempt > 0 && !following->recent.is_used;
+    if (code == EXIT_CODE_OK && (is_over || polls_text))
         code = read_present(invocation, following, ret_any);
     *ret_ended = is_over || (only_this && following->complete);
     return code;
@@ -258,15 +416,21 @@ static int follow_step(struct invocation *invocation, struct following *followin
 
 static int follow(struct invocation *invocation, struct following *following)
 {
-    bool only_this = following->attempt > 0, ended = false, any = false;
+    bool only_this = following->attempt > 0, ended = false, any = false, has_informed = false;
     int64_t pause_ms = 0;
     for (;;) {
         int code = follow_step(invocation, following, only_this, &ended, &any);
         if (code != EXIT_CODE_OK || ended)
             return code;
-        bool has_waited = stream(invocation, following);
+        bool has_waited = !following->recent.is_used && stream(invocation, following);
+        if (following->code == EXIT_CODE_OK && following->offset > 0)
+            following->code = read_recent(invocation, following, &any);
         if (following->code != EXIT_CODE_OK)
             return following->code;
+        if (following->recent.stalled >= STALLED_POLLS && !has_informed) {
+            inform_of_stall(following);
+            has_informed = true;
+        }
         pause_ms = has_waited ? 0 : poll_pause(any ? 0 : pause_ms);
     }
 }
@@ -392,7 +556,6 @@ static int run_execution_output(struct invocation *invocation)
     const bool follows = arguments_switch(arguments, "follow", false),
                has_times = arguments_switch(arguments, "timestamps", false);
     const char *host = arguments_text(arguments, "host");
-    bool any;
     if (host != NULL && (host[0] == '\0' || strpbrk(host, "*?,[") != NULL))
         return complain_usage("--host takes one name; without it, you get the outputs of all hosts");
     if (has_times && (follows || arguments_has(arguments, "tail")))
@@ -404,11 +567,15 @@ static int run_execution_output(struct invocation *invocation)
         return print_output_lines(invocation, following.id, following.attempt);
     if (!follows || following.attempt > 0)
         code = read_tail(invocation, &following);
-    if (code == EXIT_CODE_OK)
-        code = follows ? follow(invocation, &following) : read_present(invocation, &following, &any);
+    if (code == EXIT_CODE_OK && follows)
+        code = follow(invocation, &following);
+    else if (code == EXIT_CODE_OK && arguments_number(arguments, "tail", 0) == 0)
+        code = read_newest(invocation, &following);
     output_filter_end(&following.filter, &invocation->out);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);
+    if (code == EXIT_CODE_OK && !follows && following.recent.stalled > 0)
+        inform_of_stall(&following);
     return code == EXIT_CODE_OK ? check_what_was_read(invocation, &following) : code;
 }
 

@@ -167,7 +167,8 @@ static int wait_for_end(struct invocation *invocation, cJSON *runs, int index)
         if (is_polling && !is_rollout)
             pause_ms = poll_pause(pause_ms);
         else if (!is_rollout)
-            is_polling = follow_output(invocation, id, reported + 1, INT64_MAX, ignore_piece, NULL) != STATUS_TIMEOUT;
+            is_polling =
+                follow_output(invocation, id, reported + 1, INT64_MAX, ignore_piece, NULL, NULL) != STATUS_TIMEOUT;
         int code = is_rollout ? rollout_wait(invocation, id, NULL, &next) : get_execution(invocation, id, &next);
         if (code != EXIT_CODE_OK)
             return code;

@@ -216,6 +216,7 @@ static struct form form_of(unsigned type)
     case PROTOCOL_FACTS:
         return FORM(facts);
     case PROTOCOL_OUTPUT:
+    case PROTOCOL_RECENT:
     case PROTOCOL_RESEND:
         return FORM(output);
     case PROTOCOL_REPORT:
@@ -407,6 +408,8 @@ static bool is_in_range(const struct protocol_message *m)
     case PROTOCOL_OUTPUT:
     case PROTOCOL_RESEND:
         return m->output.data.size <= PROTOCOL_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
+    case PROTOCOL_RECENT:
+        return m->output.data.size <= PROTOCOL_OUTPUT_PIECE_MAX && m->output.offset <= INT64_MAX;
     case PROTOCOL_REPORT:
         return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.after_ms) &&
                is_time(m->report.retry_at_ms) && (m->report.due_ms == 0 || m->report.report.outputs.size == 0);

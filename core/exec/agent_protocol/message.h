@@ -61,6 +61,7 @@ enum protocol_type {
     PROTOCOL_DIFFERENCES = 12, /* differences */
     PROTOCOL_RECALLED = 13,    /* recalled */
     PROTOCOL_CHECKED = 20,     /* checked */
+    PROTOCOL_RECENT = 21,      /* output: recent output (exec/attempt/capture.h) at this position, without records */
     /* from the node: */
     PROTOCOL_JOINED = 64,   /* welcome */
     PROTOCOL_WELCOME = 65,  /* welcome */

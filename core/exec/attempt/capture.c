@@ -16,8 +16,7 @@ enum { DIGEST_SIZE = sizeof((struct run_report *)0)->output_digest };
 /* Captures with many marks share this number; beyond it, each keeps few. */
 enum { MARKS_TOTAL_MAX = 1 << 20, MARKS_FEW = 64 };
 
-enum { GAP_LINE_MAX = CAPTURE_GAP_LINE_MAX }; /* of GAP_LINE with the longest number */
-#define GAP_LINE "\n... %" PRIu64 " bytes left out ...\n"
+enum { GAP_LINE_MAX = CAPTURE_GAP_LINE_MAX }; /* of CAPTURE_GAP_LINE with the longest number */
 
 struct capture {
     atomic_uint references;
@@ -34,6 +33,7 @@ struct capture {
     EVP_MD_CTX *digesting; /* NULL: closed */
     uint8_t digest[DIGEST_SIZE];
     struct output_marks marks; /* with offsets in all of the output */
+    struct capture *recent;    /* of an open copy: a ring without a first part, under this lock. NULL: none */
 };
 
 static EVP_MD *fetched;
@@ -91,6 +91,7 @@ void capture_unref(struct capture *capture)
         return;
     atomic_fetch_sub(&capture->budget->kept_bytes, (int64_t)capture->kept.size);
     atomic_fetch_sub(&capture->budget->marks, (int64_t)capture->marks.capacity);
+    capture_unref(capture->recent);
     EVP_MD_CTX_free(capture->digesting);
     echo_free(capture->echo);
     output_marks_deinit(&capture->marks);
@@ -211,6 +212,12 @@ static void add_mark(struct capture *capture, int64_t at_ms, int32_t stream)
     atomic_fetch_add(&capture->budget->marks, (int64_t)(marks->capacity - before));
 }
 
+static void drop_recent(struct capture *capture)
+{
+    capture_unref(capture->recent);
+    capture->recent = NULL;
+}
+
 static size_t add(struct capture *capture, const char *data, size_t size)
 {
     size_t kept = keep(capture, data, size);
@@ -231,6 +238,8 @@ enum status capture_append(struct capture *capture, int64_t at_ms, int32_t strea
         add_mark(capture, at_ms, stream);
     if (capture->echo != NULL)
         echo_write(capture->echo, stream, (struct bytes){data, size});
+    if (capture->kept.size + size > capture->first_max)
+        drop_recent(capture); /* The last part arrives, and needs the memory. */
     size_t kept = open ? add(capture, data, size) : 0;
     (void)pthread_mutex_unlock(&capture->lock);
     if (!open)
@@ -267,8 +276,8 @@ static void join_parts(struct capture *capture)
     while (cut < size && cut < GAP_LINE_MAX + 3 && continues_character(ring[cut]))
         cut++;
     capture->last_size = size - cut;
-    size_t length =
-        (size_t)snprintf(line, sizeof line, GAP_LINE, capture->total - capture->first_size - capture->last_size);
+    size_t length = (size_t)snprintf(line, sizeof line, CAPTURE_GAP_LINE,
+                                     capture->total - capture->first_size - capture->last_size);
     memcpy(ring, line, length);
     memmove(ring + length, ring + cut, capture->last_size);
     capture->kept.size -= cut - length;
@@ -280,6 +289,7 @@ void capture_close(struct capture *capture)
 {
     (void)pthread_mutex_lock(&capture->lock);
     if (capture->digesting != NULL) {
+        drop_recent(capture);
         if (capture->is_full)
             join_parts(capture);
         digest_up_to(capture, capture->kept.size);
@@ -307,33 +317,117 @@ uint64_t capture_read(struct capture *capture, uint64_t offset, size_t max, stru
     return kept;
 }
 
-/* Appends the last `size` bytes of the ring, whose oldest byte is at `next`. */
-static void read_ring(const struct capture *capture, size_t size, struct buffer *out)
+/* The number of bytes that the capture keeps, but that its text does not have yet. */
+static size_t hidden_size(const struct capture *capture)
+{
+    return capture->digesting != NULL ? capture->kept.size - first_end(capture) : 0;
+}
+
+/* Appends `size` hidden bytes, the first of which is `distance` bytes before the end of the output. */
+static void read_hidden(const struct capture *capture, size_t distance, size_t size, struct buffer *out)
 {
     const struct buffer *kept = &capture->kept;
-    const size_t newer = capture->next - capture->first_size;
-    if (size > newer) {
-        buffer_append(out, kept->data + kept->size - (size - newer), size - newer);
-        size = newer;
+    if (size == 0)
+        return;
+    if (!capture->is_full) {
+        buffer_append(out, kept->data + kept->size - distance, size);
+        return;
     }
-    buffer_append(out, kept->data + capture->next - size, size);
+
+    /* The oldest byte of the ring is at `next`, and the bytes before it are the newest. */
+    const size_t newer = capture->next - capture->first_size;
+    if (distance > newer) {
+        const size_t older = distance - newer < size ? distance - newer : size;
+        buffer_append(out, kept->data + kept->size - (distance - newer), older);
+        size -= older;
+        distance = newer;
+    }
+    buffer_append(out, kept->data + capture->next - distance, size);
 }
 
 uint64_t capture_read_rest(struct capture *capture, size_t max, struct buffer *out)
 {
     (void)pthread_mutex_lock(&capture->lock);
-    const struct buffer *kept = &capture->kept;
-    const size_t hidden = capture->digesting != NULL ? kept->size - first_end(capture) : 0;
+    const size_t hidden = hidden_size(capture);
     const size_t size = hidden < max ? hidden : max;
-    if (size > 0 && capture->is_full)
-        read_ring(capture, size, out);
-    else if (size > 0)
-        buffer_append(out, kept->data + kept->size - size, size);
+    read_hidden(capture, size, size, out);
 
     const uint64_t total = capture->total;
     (void)pthread_mutex_unlock(&capture->lock);
     return total;
 }
+
+/* --- recent output --- */
+
+/* As capture_read_recent; `from` is not within the first part. */
+static uint64_t read_recent(const struct capture *capture, uint64_t from, size_t max, struct buffer *out)
+{
+    const size_t hidden = hidden_size(capture);
+    if (from >= capture->total)
+        return capture->total;
+
+    size_t distance = hidden < max ? hidden : max;
+    if (capture->total - from <= hidden)
+        distance = (size_t)(capture->total - from);
+
+    const size_t size = distance < max ? distance : max;
+    read_hidden(capture, distance, size, out);
+    return capture->total - distance + size;
+}
+
+static uint64_t after_first_part(const struct capture *capture, uint64_t position)
+{
+    const size_t first = first_end(capture);
+    return position > first ? position : first;
+}
+
+uint64_t capture_read_recent(struct capture *capture, uint64_t from, size_t max, struct buffer *out)
+{
+    (void)pthread_mutex_lock(&capture->lock);
+    const uint64_t end = read_recent(capture, after_first_part(capture, from), max, out);
+    (void)pthread_mutex_unlock(&capture->lock);
+    return end;
+}
+
+/* Replaces the ring of a copy by an empty one that begins at `position`. Without memory, the copy has none. */
+static void restart_recent(struct capture *capture, uint64_t position)
+{
+    struct error ignored; /* the last part arrives all the same */
+    const size_t size = capture->capacity - capture->first_max;
+    drop_recent(capture);
+    if (capture_new(capture->budget, size, capture->least_last, &capture->recent, &ignored) != STATUS_OK)
+        return;
+
+    capture->recent->capacity = size;
+    capture->recent->first_max = 0;
+    capture->recent->total = position;
+}
+
+void capture_copy_recent(struct capture *capture, uint64_t position, struct bytes data)
+{
+    (void)pthread_mutex_lock(&capture->lock);
+    const bool has_room = capture->digesting != NULL && capture->capacity > capture->first_max;
+    const bool continues = capture->recent != NULL && capture->recent->total == position;
+    if (has_room && !continues)
+        restart_recent(capture, position);
+    if (capture->recent != NULL)
+        (void)add(capture->recent, data.data, data.size);
+    (void)pthread_mutex_unlock(&capture->lock);
+}
+
+uint64_t capture_read_copied_recent(struct capture *capture, uint64_t from, size_t max, struct buffer *out)
+{
+    (void)pthread_mutex_lock(&capture->lock);
+    uint64_t end = capture->total;
+    if (capture->recent != NULL)
+        end = read_recent(capture->recent, after_first_part(capture, from), max, out);
+    else if (capture->digesting != NULL && capture->kept.size >= capture->first_max)
+        end = 0;
+    (void)pthread_mutex_unlock(&capture->lock);
+    return end;
+}
+
+/* --- the end of a copy --- */
 
 static void append_rest(struct capture *capture, uint64_t lacking, struct bytes rest)
 {
@@ -350,7 +444,7 @@ static void append_rest(struct capture *capture, uint64_t lacking, struct bytes 
     rest = utf8_last(rest, room - GAP_LINE_MAX);
     while (rest.size > 0 && continues_character(*(const char *)rest.data))
         rest = (struct bytes){(const char *)rest.data + 1, rest.size - 1};
-    const int length = snprintf(line, sizeof line, GAP_LINE, lacking - rest.size);
+    const int length = snprintf(line, sizeof line, CAPTURE_GAP_LINE, lacking - rest.size);
     (void)!capture_append(capture, 0, 0, line, (size_t)length); /* both fit */
     (void)!capture_append(capture, 0, 0, rest.data, rest.size);
 }

@@ -1,11 +1,15 @@
 /* The output of one attempt: a text, the number of all bytes, and a digest of the text. Of long output, the text has
  * the first and the last part, with a line "... N bytes left out ..." between them.
  *
+ * The text only grows, so before the close it has only the first part. The bytes after that part are the "recent
+ * output". They are addressed by their position in all of the output, and the oldest ones give way to new ones.
+ *
  * Threads share a capture: the plugin's write it, the loop reads it live, the local writer stores it. The last
  * reference frees it. */
 #ifndef CHRONOS_EXEC_ATTEMPT_CAPTURE_H
 #define CHRONOS_EXEC_ATTEMPT_CAPTURE_H
 
+#include <inttypes.h>
 #include <stdatomic.h>
 
 #include "lib/base/buffer.h"
@@ -14,6 +18,7 @@
 
 struct capture;
 
+#define CAPTURE_GAP_LINE "\n... %" PRIu64 " bytes left out ...\n"
 enum { CAPTURE_GAP_LINE_MAX = 48 }; /* a text may be longer than the limit by so many bytes */
 
 /* The memory of all captures on a node, and statistics about the output of plugins. */
@@ -47,6 +52,14 @@ uint64_t capture_read_rest(struct capture *capture, size_t max, struct buffer *o
 /* For a copy of another capture: the original had `total` bytes, and `rest` is from its capture_read_rest. Adds what
  * the copy lacks of `rest`, after a "left out" line if there is a gap. Then closes the copy. */
 void capture_close_copy(struct capture *capture, uint64_t total, struct bytes rest);
+/* Appends at most `max` bytes of the recent output from the position `from` on, or the newest bytes if those at `from`
+ * are gone. Returns the position after them. Without such bytes, it returns the size of all output. [any] */
+uint64_t capture_read_recent(struct capture *capture, uint64_t from, size_t max, struct buffer *out);
+/* For a copy of another capture: keeps bytes of the original's recent output, which begin at `position`. They use the
+ * memory of the last part until that part arrives. [any] */
+void capture_copy_recent(struct capture *capture, uint64_t position, struct bytes data);
+/* As capture_read_recent, for a copy. Returns 0 if its first part is full and no recent output has arrived. [any] */
+uint64_t capture_read_copied_recent(struct capture *capture, uint64_t from, size_t max, struct buffer *out);
 /* Appends the encoded marks of that text, at most OUTPUT_MARKS_ENCODED_MAX bytes. [any] */
 void capture_marks(struct capture *capture, struct buffer *out);
 

@@ -24,6 +24,7 @@ enum supervisor_message {
     NEWS_OUTPUT,     /* key, blob: the next records of the output stream */
     NEWS_ENDED,      /* key, blob report_record; it follows all output */
     NEWS_LOG,        /* as WIRE_LOG */
+    NEWS_RECENT,     /* key, blob: recent output (exec/attempt/capture.h), u64 position after it */
 };
 
 enum {

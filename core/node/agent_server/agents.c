@@ -214,6 +214,8 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         transfers_take_piece(server, agent, &message->piece);
     } else if (message->type == PROTOCOL_OUTPUT) {
         reports_take_output(server, agent, &message->output);
+    } else if (message->type == PROTOCOL_RECENT) {
+        reports_take_recent(server, agent, &message->output);
     } else if (message->type == PROTOCOL_DIFFERENCES) {
         differences_take(server, agent, &message->differences);
     } else if (message->type == PROTOCOL_CHECKED) {

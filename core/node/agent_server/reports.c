@@ -61,6 +61,18 @@ void reports_take_output(struct agent_server *server, struct agent *agent, const
         reports_store(server, assigned);
 }
 
+void reports_take_recent(struct agent_server *server, struct agent *agent, const struct protocol_output *recent)
+{
+    const struct assigned *assigned = assigned_find(agent, &recent->attempt);
+    if (assigned == NULL || recent->data.size == 0)
+        return;
+    if (!assigned->has_output || assigned->stage != ASSIGNED_OPEN)
+        return;
+
+    const struct id id = host_output_id(&assigned->id.run, agent->serial);
+    runner_host_output_recent(server->config.runner, &id, assigned->id.number, recent->offset, recent->data);
+}
+
 static void queue_report(struct agent_server *server, struct assigned *assigned)
 {
     if (assigned->is_decided)
@@ -135,6 +147,8 @@ void reports_store(struct agent_server *server, struct assigned *assigned)
         runner_host_output_drop(server->config.runner, &id, assigned->id.number);
         assigned->has_output = false;
     }
+    if (assigned->output_size >= assigned->stream_size && !assigned->is_output_broken)
+        runner_host_output_close(server->config.runner, &id, assigned->id.number, assigned->report.output_bytes);
     agent->is_storing = assigned->has_output &&
                         runner_host_output_store(server->config.runner, &id, assigned->id.number, &assigned->id.run,
                                                  on_stored, server, (uint64_t)agent->number, &ignored) == STATUS_OK;

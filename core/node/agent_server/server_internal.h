@@ -310,6 +310,7 @@ void attempts_forget_assignment(struct agent_server *server);
 
 /* reports.c */
 void reports_take_output(struct agent_server *server, struct agent *agent, const struct protocol_output *output);
+void reports_take_recent(struct agent_server *server, struct agent *agent, const struct protocol_output *recent);
 void reports_take(struct agent_server *server, struct agent *agent, const struct protocol_report *message);
 /* Reports for the agent, which does not have the attempt. `error` NULL: RELEASED. */
 void reports_make(struct agent_server *server, struct assigned *assigned, enum run_status outcome, const char *error);

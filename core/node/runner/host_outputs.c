@@ -100,6 +100,23 @@ enum status runner_host_output_append(struct runner *runner, const struct id *id
     return status;
 }
 
+void runner_host_output_recent(struct runner *runner, const struct id *id, uint32_t attempt, uint64_t position,
+                               struct bytes data)
+{
+    const struct local_key key = local_key(id, attempt);
+    const struct host_output *output = map_get(&runner->host_outputs.by_key, &key, sizeof key);
+    if (output != NULL)
+        capture_copy_recent(output->capture, position, data);
+}
+
+void runner_host_output_close(struct runner *runner, const struct id *id, uint32_t attempt, uint64_t written)
+{
+    const struct local_key key = local_key(id, attempt);
+    const struct host_output *output = map_get(&runner->host_outputs.by_key, &key, sizeof key);
+    if (output != NULL)
+        capture_close_copy(output->capture, written, (struct bytes){NULL, 0});
+}
+
 static void on_stored(void *arg, uint64_t token, bool is_stored)
 {
     const struct stored_waiter waiter = ((struct host_output *)arg)->waiter;

@@ -378,12 +378,15 @@ static enum status read_file(struct local_store *local, struct store_txn *txn, c
 enum status local_read_output(struct local_store *local, const struct local_key *key, uint64_t offset, size_t max,
                               struct buffer *out, uint64_t *ret_kept, struct error *err)
 {
-    bool is_cut;
-    return local_read_kept_part(local, key, offset, max, out, ret_kept, &is_cut, err);
+    struct stored_sizes sizes;
+    const enum status status = local_read_kept_part(local, key, offset, max, out, &sizes, err);
+    if (status == STATUS_OK)
+        *ret_kept = sizes.kept;
+    return status;
 }
 
 enum status local_read_kept_part(struct local_store *local, const struct local_key *key, uint64_t offset, size_t max,
-                                 struct buffer *out, uint64_t *ret_kept, bool *ret_is_cut, struct error *err)
+                                 struct buffer *out, struct stored_sizes *ret, struct error *err)
 {
     struct store_txn txn = {0};
     struct output_header header = {0};
@@ -399,10 +402,8 @@ enum status local_read_kept_part(struct local_store *local, const struct local_k
     else if (status == STATUS_NOT_FOUND)
         status = read_file(local, &txn, key, offset, max, out, &header, err);
     store_abort(&txn);
-    if (status == STATUS_OK) {
-        *ret_kept = header.kept;
-        *ret_is_cut = header.kept < header.total;
-    }
+    if (status == STATUS_OK)
+        *ret = (struct stored_sizes){.kept = header.kept, .written = header.total};
     return status;
 }
 

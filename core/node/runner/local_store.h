@@ -83,10 +83,12 @@ must_use enum status local_sync(struct local_store *local, struct error *err);
 /* As runner_output; appends to `out`. NOT_FOUND leaves err unchanged. */
 must_use enum status local_read_output(struct local_store *local, const struct local_key *key, uint64_t offset,
                                        size_t max, struct buffer *out, uint64_t *ret_kept, struct error *err);
-/* The same. *ret_is_cut: the middle of the output was not kept. */
+struct stored_sizes {
+    uint64_t kept, written; /* they differ if the middle of the output was not kept */
+};
+/* The same, with both sizes. */
 must_use enum status local_read_kept_part(struct local_store *local, const struct local_key *key, uint64_t offset,
-                                          size_t max, struct buffer *out, uint64_t *ret_kept, bool *ret_is_cut,
-                                          struct error *err);
+                                          size_t max, struct buffer *out, struct stored_sizes *ret, struct error *err);
 /* Appends the marks to `out`. NOT_FOUND leaves err unchanged. */
 must_use enum status local_read_marks(struct local_store *local, const struct local_key *key, struct buffer *out,
                                       struct error *err);

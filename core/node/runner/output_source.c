@@ -28,9 +28,13 @@ void output_source_deinit(struct output_source *source)
 enum status output_source_read(const struct output_source *source, uint64_t offset, size_t max, struct buffer *out,
                                bool *ret_is_cut, struct error *err)
 {
-    uint64_t kept;
-    if (source->capture == NULL)
-        return local_read_kept_part(source->local, &source->key, offset, max, out, &kept, ret_is_cut, err);
+    if (source->capture == NULL) {
+        struct stored_sizes sizes;
+        const enum status status = local_read_kept_part(source->local, &source->key, offset, max, out, &sizes, err);
+        if (status == STATUS_OK)
+            *ret_is_cut = sizes.kept < sizes.written;
+        return status;
+    }
     *ret_is_cut = capture_read(source->capture, offset, max, out) >= source->whole_below;
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "cannot buffer the output of a run");
 }

@@ -494,6 +494,30 @@ static enum status read_capture(struct capture *capture, uint64_t offset, size_t
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "cannot buffer the output of a run");
 }
 
+/* As read_capture, for an offset from OUTPUT_RECENT_AT on. */
+static enum status read_recent(struct capture *capture, bool is_copy, uint64_t offset, size_t max, struct buffer *out,
+                               uint64_t *ret_total, struct error *err)
+{
+    const uint64_t from = offset - OUTPUT_RECENT_AT;
+    const uint64_t end = (is_copy ? capture_read_copied_recent : capture_read_recent)(capture, from, max, out);
+    capture_unref(capture);
+    *ret_total = OUTPUT_RECENT_AT + (end < OUTPUT_POSITION_MAX ? end : OUTPUT_POSITION_MAX);
+    return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "cannot buffer the output of a run");
+}
+
+/* As runner_output. A stored output has no recent bytes, but it knows the position of its end. */
+static enum status read_stored(struct runner *runner, const struct local_key *key, uint64_t offset, size_t max,
+                               struct buffer *out, uint64_t *ret_total, struct error *err)
+{
+    if (offset < OUTPUT_RECENT_AT)
+        return local_read_output(runner->local, key, offset, max, out, ret_total, err);
+
+    struct stored_sizes sizes;
+    TRY(local_read_kept_part(runner->local, key, 0, 0, out, &sizes, err));
+    *ret_total = OUTPUT_RECENT_AT + (sizes.written < OUTPUT_POSITION_MAX ? sizes.written : OUTPUT_POSITION_MAX);
+    return STATUS_OK;
+}
+
 enum status runner_output(struct runner *runner, const struct id *execution, uint32_t attempt_number, uint64_t offset,
                           size_t max, struct buffer *out, uint64_t *ret_total, bool *ret_done, struct error *err)
 {
@@ -507,10 +531,12 @@ enum status runner_output(struct runner *runner, const struct id *execution, uin
         done = false;
     if (capture == NULL && attempt == NULL && runner->writer != NULL)
         capture = local_writer_find_output(runner->writer, &key, false);
-    if (capture != NULL)
+    if (capture != NULL && offset >= OUTPUT_RECENT_AT)
+        status = read_recent(capture, attempt == NULL || attempt->is_supervised, offset, max, out, &total, err);
+    else if (capture != NULL)
         status = read_capture(capture, offset, max, out, &total, err);
     else if (attempt == NULL)
-        status = local_read_output(runner->local, &key, offset, max, out, &total, err);
+        status = read_stored(runner, &key, offset, max, out, &total, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "no output of this attempt is kept on this node");
     if (status != STATUS_OK)

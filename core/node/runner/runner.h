@@ -91,6 +91,10 @@ void runner_free(struct runner *runner);
 must_use enum status runner_output(struct runner *runner, const struct id *execution, uint32_t attempt, uint64_t offset,
                                    size_t max, struct buffer *out, uint64_t *ret_total, bool *ret_done,
                                    struct error *err);
+/* An offset of OUTPUT_RECENT_AT plus a position reads the recent output (exec/attempt/capture.h) instead. *ret_total is
+ * then OUTPUT_RECENT_AT plus the result of capture_read_recent. Older nodes take it for an offset past the end. */
+#define OUTPUT_RECENT_AT ((uint64_t)3 << 61)
+#define OUTPUT_POSITION_MAX ((uint64_t)1 << 60)
 /* Appends the encoded marks of that output (output_marks.h), also if only the run's record has the text.
  * NOT_FOUND: this node has none. Loop thread. */
 must_use enum status runner_output_marks(struct runner *runner, const struct id *execution, uint32_t attempt,
@@ -125,6 +129,11 @@ void runner_assignment_deinit(struct buffer *memory); /* wipes it */
  * store what there is. */
 must_use enum status runner_host_output_append(struct runner *runner, const struct id *id, uint32_t attempt,
                                                uint64_t offset, struct bytes data, struct error *err);
+/* Takes recent output (exec/attempt/capture.h) that begins at `position`. No effect unless the output is open. */
+void runner_host_output_recent(struct runner *runner, const struct id *id, uint32_t attempt, uint64_t position,
+                               struct bytes data);
+/* Ends the text of an open output, of which the job has written `written` bytes. No effect unless it is open. */
+void runner_host_output_close(struct runner *runner, const struct id *id, uint32_t attempt, uint64_t written);
 /* Before output of the run is stored. False: shares.output_bytes of its team is used up; do not store it. `job` counts
  * if the state lacks the run, as with one that an agent has decided. */
 must_use bool runner_take_output_share(struct runner *runner, const struct id *run, const struct id *job,

@@ -3,6 +3,7 @@ chronos_unit_test(agent_input SOURCES test_input.c USES chronos_agent)
 chronos_unit_test(agent_adoptions SOURCES test_adoptions.c USES chronos_agent)
 chronos_unit_test(agent_inventory SOURCES test_inventory.c USES chronos_agent)
 chronos_unit_test(agent_guards SOURCES test_guards.c USES chronos_agent)
+chronos_unit_test(agent_recent SOURCES test_recent.c USES chronos_agent)
 foreach(name copies takeover)
   chronos_unit_test(agent_${name} SOURCES test_${name}.c machine.c USES chronos_agent)
   target_link_options(test_agent_${name} PRIVATE -Wl,--wrap=fsync,--wrap=fdatasync

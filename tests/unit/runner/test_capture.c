@@ -13,6 +13,7 @@
 
 #include "exec/attempt/capture.h"
 #include "exec/attempt/output_marks.h"
+#include "lib/base/cleanup.h"
 
 static struct capture_budget budget;
 static struct error err;
@@ -490,9 +491,98 @@ static void test_damaged_marks(void **state)
     assert_int_equal(marks.count, 0);
 }
 
+/* --- recent output --- */
+
+static char byte_at(uint64_t position)
+{
+    return (char)('!' + position * 2654435761U / 7 % 90);
+}
+
+static void assert_ends_at(const struct buffer *piece, uint64_t end)
+{
+    for (size_t i = 0; i < piece->size; i++)
+        assert_int_equal(piece->data[i], byte_at(end - piece->size + i));
+}
+
+static void append_next(struct capture *capture, size_t size)
+{
+    char data[2000];
+    for (size_t i = 0; i < size; i++)
+        data[i] = byte_at(capture_total(capture) + i);
+    assert_int_not_equal(capture_append(capture, 0, 0, data, size), STATUS_NOT_FOUND);
+}
+
+/* Passes the text of the original to the copy, and then its recent output after *position. */
+static void pass_on(struct capture *original, struct capture *copy, uint64_t *position, size_t piece_max)
+{
+    auto_buffer struct buffer piece = {.limit = 2000};
+    (void)capture_read(original, capture_total(copy), piece.limit, &piece);
+    assert_int_equal(capture_append(copy, 0, 0, piece.data, piece.size), STATUS_OK);
+    for (;;) {
+        buffer_clear(&piece);
+        const uint64_t end = capture_read_recent(original, *position, piece_max, &piece);
+        if (piece.size == 0)
+            return;
+        assert_ends_at(&piece, end);
+        capture_copy_recent(copy, end - piece.size, buffer_bytes(&piece));
+        *position = end;
+    }
+}
+
+/* In odd seeds the job can be faster than its readers. In the others, a reader of the copy must miss no byte. */
+static void test_recent_output_reaches_the_readers_of_a_copy(void **state)
+{
+    (void)state;
+    for (unsigned seed = 1; seed <= 200; seed++) {
+        unsigned random = seed;
+        struct capture *original = make(1000, 10), *copy = make(1000, 10);
+        uint64_t sent = 0, seen = 500;
+        while (capture_total(original) < 6000) {
+            append_next(original, 1 + (size_t)rand_r(&random) % (seed % 2 == 1 ? 2000 : 500));
+            pass_on(original, copy, &sent, 1 + (size_t)rand_r(&random) % 700);
+            assert_true(budget.kept_bytes <= (int64_t)2 * (1000 + CAPTURE_GAP_LINE_MAX));
+
+            while (seen < capture_total(original)) {
+                auto_buffer struct buffer piece = {.limit = 300};
+                const uint64_t end = capture_read_copied_recent(copy, seen, piece.limit, &piece);
+                assert_true(piece.size > 0 && end - piece.size >= seen);
+                assert_true(seed % 2 == 1 || end - piece.size == seen);
+                assert_ends_at(&piece, end);
+                seen = end;
+            }
+        }
+
+        capture_close(original);
+        pass_on(original, copy, &sent, 1);
+        assert_true(budget.kept_bytes <= (int64_t)2 * (1000 + CAPTURE_GAP_LINE_MAX));
+        capture_close_copy(copy, capture_total(original), (struct bytes){NULL, 0});
+        assert_memory_equal(capture_kept(copy).data, capture_kept(original).data, capture_kept(original).size);
+        capture_unref(original);
+        capture_unref(copy);
+        assert_int_equal(budget.kept_bytes, 0);
+    }
+}
+
+static void test_a_copy_says_that_it_gets_no_recent_output(void **state)
+{
+    (void)state;
+    struct capture *copy = make(1000, 10);
+    auto_buffer struct buffer piece = {.limit = 100};
+    append_next(copy, 499);
+    assert_int_equal(capture_read_copied_recent(copy, 499, 100, &piece), 499);
+    append_next(copy, 1);
+    assert_int_equal(capture_read_copied_recent(copy, 500, 100, &piece), 0);
+    capture_close_copy(copy, 7000, (struct bytes){NULL, 0});
+    assert_int_equal(capture_read_copied_recent(copy, 500, 100, &piece), 7000);
+    assert_int_equal(piece.size, 0);
+    capture_unref(copy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_recent_output_reaches_the_readers_of_a_copy, setup),
+        cmocka_unit_test_setup(test_a_copy_says_that_it_gets_no_recent_output, setup),
         cmocka_unit_test_setup(test_all_of_it, setup),
         cmocka_unit_test_setup(test_head_and_tail, setup),
         cmocka_unit_test_setup(test_first_and_last_part, setup),

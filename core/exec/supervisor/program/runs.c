@@ -4,6 +4,7 @@
 
 #include "exec/supervisor/report_record.h"
 #include "exec/supervisor/run_files.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/time_order.h"
 
@@ -17,6 +18,8 @@ struct supervised_run {
     struct attempt_watch watch;
     struct start_order order; /* until start() has returned */
     uint64_t told_bytes;      /* of the text of the output */
+    uint64_t told_position;   /* in the recent output */
+    int64_t recent_ms;        /* when more of that may be sent */
     struct buffer result;     /* a report_record; empty: it has not ended */
     struct saved_run *saved;  /* NULL: it has no files */
     struct run_list *list;    /* NULL: it is forgotten */
@@ -261,6 +264,32 @@ static bool tell_output(struct runs *runs, struct supervised_run *run, struct bu
     return run->told_bytes >= text_bytes;
 }
 
+/* Sends one piece of the recent output, unless the run must wait for its turn. */
+static void tell_recent(struct runs *runs, struct supervised_run *run, struct buffer *out)
+{
+    const int64_t now_ms = clock_boot_ms();
+    if (now_ms < run->recent_ms)
+        return;
+    struct capture *capture = attempts_capture(&runs->attempts, run->watch.attempt);
+    if (capture == NULL)
+        return;
+
+    auto_buffer struct buffer piece = {.limit = TOLD_PIECE_MAX};
+    const uint64_t end = capture_read_recent(capture, run->told_position, TOLD_PIECE_MAX, &piece);
+    const bool has_told_text = run->told_bytes >= capture_read(capture, 0, 0, &piece);
+    capture_unref(capture);
+    if (piece.size == 0 || piece.failed != STATUS_OK || !has_told_text)
+        return;
+
+    const size_t message = message_begin(out, NEWS_RECENT);
+    key_put(out, run->watch.attempt);
+    put_blob(out, piece.data, piece.size);
+    put_u64(out, end);
+    message_end(out, message);
+    run->told_position = end;
+    run->recent_ms = recent_pace_count(&runs->pace, now_ms, piece.size, RECENT_BYTES_PER_MS_ON_NODE);
+}
+
 static bool tell_result(struct runs *runs, struct supervised_run *run, struct buffer *out)
 {
     if (!tell_output(runs, run, out))
@@ -282,9 +311,11 @@ bool runs_tell(struct runs *runs, struct buffer *out)
     if (!runs->is_output_due)
         return false;
 
-    for (struct supervised_run *run = runs->running.first; run != NULL; run = run->next)
-        if (!tell_output(runs, run, out))
+    for (struct supervised_run *run = runs->running.first; run != NULL; run = run->next) {
+        if (!tell_output(runs, run, out) || out->size >= TOLD_BYTES_MAX)
             return true;
+        tell_recent(runs, run, out);
+    }
     runs->is_output_due = false;
     return false;
 }
@@ -296,6 +327,7 @@ static void list_runs(const struct run_list *list, struct buffer *out)
         identity_put(out, run->watch.attempt, run->watch.attempt->found_started_ms);
         message_end(out, message);
         run->told_bytes = 0;
+        run->told_position = 0;
     }
 }
 

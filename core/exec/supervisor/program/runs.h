@@ -2,6 +2,7 @@
 #ifndef CHRONOS_EXEC_SUPERVISOR_PROGRAM_RUNS_H
 #define CHRONOS_EXEC_SUPERVISOR_PROGRAM_RUNS_H
 
+#include "exec/attempt/recent_pace.h"
 #include "exec/supervisor/program/saver.h"
 #include "exec/supervisor/watch.h"
 
@@ -24,6 +25,7 @@ struct runs {
     struct run_list told;
     int64_t check_ms; /* when a running one needs attention next */
     bool is_output_due;
+    struct recent_pace pace;
 };
 
 void runs_init(struct runs *runs, const struct supervisor_setup *setup, void (*wake)(void *arg), void *arg);

@@ -616,7 +616,7 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines|marks - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams
+      format: text|lines|marks|recent - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams; `recent` returns the newest bytes of a long output while the job runs
       after: integer 0.. - lines to skip, with format=lines
     "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
@@ -683,7 +683,7 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines|marks - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams
+      format: text|lines|marks|recent - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams; `recent` returns the newest bytes of a long output while the job runs
       after: integer 0.. - lines to skip, with format=lines
     "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete

@@ -32,6 +32,7 @@ struct reading {
     uint64_t after;
     struct buffer marks; /* for lines: exec/attempt/output_marks.h; empty: unknown */
     bool is_asking_marks;
+    bool is_recent; /* `offset` and `total` are as for OUTPUT_RECENT_AT, and the answer is one piece */
 };
 void reading_init(
     struct reading *reading); /* keeps what the caller asks for: execution, host, attempt, offset, limit */

@@ -23,7 +23,7 @@ static void reading_free(void *data)
 
 /* --- the query --- */
 
-/* format=lines, and `after` with it; or format=marks. */
+/* format=lines, and `after` with it; format=marks; or format=recent. */
 static enum status parse_format(const struct http_request *request, struct reading *ret, struct error *err)
 {
     char format[8];
@@ -32,9 +32,10 @@ static enum status parse_format(const struct http_request *request, struct readi
     if (http_query_get(request, "format", format, sizeof format, &status)) {
         ret->has_only_marks = status == STATUS_OK && strcmp(format, "marks") == 0;
         ret->has_lines = ret->has_only_marks || (status == STATUS_OK && strcmp(format, "lines") == 0);
-        if (!ret->has_lines && (status != STATUS_OK || strcmp(format, "text") != 0))
+        ret->is_recent = status == STATUS_OK && strcmp(format, "recent") == 0;
+        if (!ret->has_lines && !ret->is_recent && (status != STATUS_OK || strcmp(format, "text") != 0))
             return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "format"),
-                                   "query parameter format is text, lines or marks");
+                                   "query parameter format is text, lines, marks or recent");
     }
     bool has_after = query_int(request, "after", 0, INT64_MAX, &after, &status, err);
     if (status == STATUS_OK && has_after && (!ret->has_lines || ret->has_only_marks))
@@ -69,12 +70,18 @@ static enum status parse_query(const struct http_request *request, struct readin
         status = error_set(err, STATUS_MALFORMED,
                            ret->has_only_marks ? "format=marks takes no offset, limit or follow"
                                                : "format=lines takes after, but no offset, limit or follow");
+    if (status == STATUS_OK && ret->is_recent && (has_limit || *ret_follow))
+        status = error_set(err, STATUS_MALFORMED, "format=recent takes offset, but no limit or follow");
     if (ret->has_lines)
         limit = ret->has_only_marks ? 1 : OUTPUT_MAX;
     ret->attempt = (uint32_t)attempt;
     ret->offset =
         (uint64_t)offset < OUTPUT_MARKS_AT ? (uint64_t)offset : OUTPUT_MARKS_AT - 1; /* no output is as long */
     ret->limit = (uint64_t)limit;
+    if (ret->is_recent) {
+        ret->offset = OUTPUT_RECENT_AT + (ret->offset < OUTPUT_POSITION_MAX ? ret->offset : OUTPUT_POSITION_MAX);
+        ret->limit = OUTPUT_PIECE_MAX;
+    }
     return status;
 }
 
@@ -108,6 +115,20 @@ static bool is_text(const struct reading *reading)
     return utf8_valid(at, (size_t)(end - at), &good) || is_begun_character(at + good, (size_t)(end - at) - good);
 }
 
+/* Makes `total` the position after the recent output, and lets bytes after a gap begin with a whole character. */
+static void settle_recent(struct reading *reading)
+{
+    struct buffer *out = &reading->out;
+    const bool follows_gap = reading->total > reading->offset + out->size;
+    for (int i = 0; i < 3 && follows_gap && out->size > 0 && ((unsigned char)out->data[0] & 0xc0) == 0x80; i++)
+        buffer_consume(out, 1);
+
+    if (reading->total >= OUTPUT_RECENT_AT)
+        reading->total -= OUTPUT_RECENT_AT;
+    else /* An older node or the record of the run has answered, and neither knows positions. */
+        reading->total = reading->is_complete ? 0 : reading->offset - OUTPUT_RECENT_AT;
+}
+
 static void answer_output(struct api *api, struct http_token token, struct reading *reading)
 {
     char headers[256];
@@ -119,6 +140,8 @@ static void answer_output(struct api *api, struct http_token token, struct readi
         answer_json(api, token, 200, &lines, NULL);
         return;
     }
+    if (reading->is_recent)
+        settle_recent(reading);
     (void)snprintf(headers, sizeof headers,
                    "X-Chronos-Output-Total: %llu\r\nX-Chronos-Output-Complete: %s\r\n"
                    "Content-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff\r\n",

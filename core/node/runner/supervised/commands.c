@@ -203,6 +203,19 @@ static bool take_output(struct runner *runner, struct attempt *attempt, struct b
     return status == STATUS_OK;
 }
 
+static bool take_recent(struct runner *runner, const struct attempt *attempt, struct bytes data, struct reader *rest)
+{
+    const uint64_t end = take_u64(rest);
+    if (rest->failed || end < data.size)
+        return false;
+
+    struct capture *capture = attempts_capture(&runner->attempts, attempt);
+    if (capture != NULL)
+        capture_copy_recent(capture, end - data.size, data);
+    capture_unref(capture);
+    return true;
+}
+
 bool supervised_take_news(struct supervisor_link *link, struct wire_frame *frame)
 {
     struct runner *runner = link->runner;
@@ -215,7 +228,7 @@ bool supervised_take_news(struct supervisor_link *link, struct wire_frame *frame
         link->attempts++;
         return true;
     }
-    if (kind != NEWS_OUTPUT && kind != NEWS_ENDED)
+    if (kind != NEWS_OUTPUT && kind != NEWS_RECENT && kind != NEWS_ENDED)
         return true;
 
     struct attempt *attempt = key_take(&frame->body, &runner->attempts);
@@ -224,5 +237,7 @@ bool supervised_take_news(struct supervisor_link *link, struct wire_frame *frame
         return false;
     if (attempt == NULL || attempt->supervisor != link || has_result(runner, attempt))
         return true; /* the node has stopped waiting for it */
+    if (kind == NEWS_RECENT)
+        return take_recent(runner, attempt, data, &frame->body);
     return kind == NEWS_OUTPUT ? take_output(runner, attempt, data) : end_with_record(runner, attempt, data);
 }

@@ -9,6 +9,7 @@ const ROWS_BYTES = 256 << 10; // their bytes,
 const PIECES_MAX = 200; // and the colours of each
 const PAINTED_MAX = 100000; // characters of a line that is read with its colours
 export const LINE_MAX = 10000; // characters that a row shows
+export const RECENT_BYTES = 4 << 20; // of recent output that the page keeps
 export const MATCHES_MAX = 100000;
 
 const decoder = new TextDecoder("utf-8", {ignoreBOM: true});
@@ -90,6 +91,55 @@ export class Log {
       offset = end;
     }
     return rows;
+  }
+}
+
+/** The log of a running attempt: the text that the server keeps, and after it the recent output that the page has seen. */
+export class Recent {
+  /** @param {Log} text grows in place. When it does, the recent output is dropped, because the text then has it */
+  constructor(text) {
+    this.text = text;
+    this.joined = null;
+    this.first = 0; // the size of the text in `joined`
+    this.end = 0; // the position after `joined`, in all that the attempt has written
+    this.stalled = 0; // responses in a row which say that the node gets no recent output
+  }
+
+  get log() {
+    return this.joined && this.first === this.text.size ? this.joined : this.text;
+  }
+
+  get position() {
+    return this.log === this.text ? this.text.size : this.end;
+  }
+
+  /** Adds bytes that end at the position `end`. Beyond RECENT_BYTES, it keeps only the newer half of them. */
+  add(bytes, end) {
+    if (bytes.length === 0) return;
+    const leftOut = end - bytes.length - this.position;
+    if (this.log === this.text) this.restart();
+    if (leftOut > 0) this.addGap(leftOut);
+    this.joined.add(bytes);
+    this.end = end;
+    this.unbroken += bytes.length;
+    if (this.joined.size - this.first <= RECENT_BYTES) return;
+
+    const kept = this.joined.bytes.subarray(-Math.min(this.unbroken, RECENT_BYTES / 2));
+    this.restart();
+    this.addGap(end - kept.length - this.first);
+    this.joined.add(kept);
+    this.unbroken = kept.length;
+  }
+
+  restart() {
+    this.joined = new Log().add(this.text.bytes);
+    this.first = this.text.size;
+    this.unbroken = 0; // the bytes since the last gap
+  }
+
+  addGap(size) {
+    this.joined.add(new TextEncoder().encode(`\n... ${size} bytes left out ...\n`));
+    this.unbroken = 0;
   }
 }
 

@@ -89,28 +89,32 @@ function copyLines(log, box, note) {
 const Problem = ({error}) =>
   h("p", {className: "problem", role: "alert"}, error.status === 503 ? "The node with the output cannot be reached. The page tries again every 10 s." : `Could not load the output: ${error.message}`);
 
-const Following = ({isFollowing, onFollow}) =>
+const Following = ({isFollowing, isStalled, onFollow}) =>
   h("p", {className: "quiet follow"},
     isFollowing
-      ? "New lines appear here as they are written. Of a very long output, only the beginning appears until the run has ended."
+      ? isStalled
+        ? "Newer output has not arrived. If the run has begun under a version before 0.8.0, it appears when the run ends."
+        : "New lines appear here as they are written."
       : h(Fragment, null, "The view stays where it is. ", h("button", {type: "button", onClick: onFollow}, "Follow again")),
   );
 
 /** The output of an attempt, or else the part of it that each node has in the record of the run. */
 function useLog(run, attempt, host) {
   const path = attempt ? outputPath(run.id, attempt, host) : null;
-  const {log, expected, isComplete, error} = useOutput(path);
+  const {log, firstBytes, isStalled, expected, isComplete, error} = useOutput(path);
   const isNewest = attempt === run.attempts.at(-1)?.attempt;
   const text = (!attempt || (error && log.size === 0 && isNewest)) && run.output; // pings have no attempt
   const spare = useMemo(() => text && new Log().add(new TextEncoder().encode(text)), [text]);
-  const marks = useApi(log.size > 0 ? `${path}&format=marks` : null, {topics: [], everyMs: isComplete ? 36e5 : 2000}).data?.marks || NO_MARKS;
+  const ofText = useApi(log.size > 0 ? `${path}&format=marks` : null, {topics: [], everyMs: isComplete ? 36e5 : 2000}).data?.marks || NO_MARKS;
+  const hasRecent = log.size > firstBytes; // which has no times
+  const marks = useMemo(() => (hasRecent ? [...ofText.filter(({offset}) => offset < firstBytes), {offset: firstBytes, at: null, stream: null}] : ofText), [ofText, hasRecent, firstBytes]);
   const note = spare ? (run.output_truncated ? `These are the beginning and the end of ${size(run.output_bytes)}.` : "") : lacking(log.size, isComplete && isNewest ? run.output_bytes : 0);
-  return {log: spare || log, marks, note, error, isComplete, isNewest, isSpare: Boolean(spare), loading: !isComplete && !error && log.size < expected ? expected : 0};
+  return {log: spare || log, marks, note, error, isComplete, isStalled, isNewest, isSpare: Boolean(spare), loading: !isComplete && !error && log.size < expected ? expected : 0};
 }
 
 /** `first`: the line and the text that the address names. `picker` chooses the attempt. */
 function Attempt({run, host, attempt, first, picker}) {
-  const {log, marks, note, error, isComplete, isNewest, isSpare, loading} = useLog(run, attempt, host);
+  const {log, marks, note, error, isComplete, isStalled, isNewest, isSpare, loading} = useLog(run, attempt, host);
   const {hasTimes, turn} = useTimes();
   const [text, setText] = useState(first.text);
   const rested = useRested(/^:\d*$/.test(text) ? "" : text, 200);
@@ -152,7 +156,7 @@ function Attempt({run, host, attempt, first, picker}) {
       !error && !loading && h("p", {className: "quiet"}, nothing(run, isComplete, isNewest)),
     ),
     loading > 0 && h("p", {className: "quiet follow"}, `Loading: ${size(log.size)} of ${size(loading)}`),
-    isLive && h(Following, {isFollowing: place.line === Infinity, onFollow: () => setPlace(END)}),
+    isLive && h(Following, {isFollowing: place.line === Infinity, isStalled, onFollow: () => setPlace(END)}),
   );
 }
 
