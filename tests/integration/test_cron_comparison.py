@@ -1,7 +1,8 @@
 """Random lines do the same under Debian's cron, as converted jobs, and under `--jobs --dialect cron`. Their advice keeps its promise.
 
-The programs `good` and `bad` are stand-ins, which record their arguments, user, directory and input in a file for each line."""
+The programs `good`, `bad`, `tar` and `diff` are stand-ins, which record their arguments, user, directory and input in a file for each line."""
 # ctest: once
+import fcntl
 import os
 import random
 import re
@@ -32,6 +33,26 @@ REDIRECTIONS = ["", "", "", " >/dev/null", " >>$OUT/$LINE.log 2>&1", " 2>/dev/nu
 FORMS = ["@", "@", "@; @", "@; @; @", "@ && @", "@ || @", "@ | @", "@ | @; @", "@ | @ && @", "@ || echo failed", "@ && echo ok || echo failed",
          "@ | grep printed", "@ | grep -v printed", "@; echo done"]
 ENDS = ["", "", "", "", " # note", "%input", r"%one%%50\%"]
+
+FIRST_GUARDS = ["test -d / && ", "[ -d / ] && ", "[ -d / ] || exit 0; ", "[ -e /missing ] && ", "{ [ -e /missing ] || [ -d / ]; } && ",
+                "{ [ -e /missing ] || [ -f / ]; } && ", "[ -e /missing ] && bad; [ -d / ] && "]
+SECOND_GUARDS = ["grep -q root /etc/passwd && ", "! pgrep -x absent && ", "! pidof absent && ", "cmp -s /etc/group /etc/group && ", "[ -d / ] && ",
+                 "flock -n $FREE ", "flock -n $OUT/$LINE.lock ", "", "grep -q absent: /etc/passwd && ", "pgrep -x absent && ",
+                 "cmp /etc/passwd /etc/group && ", "flock -n $TAKEN "]
+WORK = ["good", "good loud", "bad", "bad loud"]
+FILTERS = [" | grep printed", " 2>&1 | grep -v printed", " | sort | grep -v noise"]
+
+
+def make_guarded_crontab(draw, has_users):
+    """Each line has two guards, or a guard and a filter, or all of these. It calls one program at most."""
+    def line():
+        work = draw.choice(WORK + ["tar", "tar loud", "diff"]) + draw.choice(FILTERS) if draw.random() < 0.6 else draw.choice(WORK)
+        if draw.random() < 0.2:
+            return f"flock -n {draw.choice(('$FREE', '$TAKEN', '$OUT/taken'))} {work}"
+        return draw.choice(FIRST_GUARDS) + draw.choice(SECOND_GUARDS) + work
+
+    return "".join(f"LINE={number}\nFREE=@/{number}.free\nSHELL={draw.choice(('/bin/sh', '/bin/bash'))}\n"
+                   f"{RARE} {draw.choice(USERS) if has_users else ''} {line()}\n" for number in range(LINES))
 
 
 def make_crontab(draw, has_users):
@@ -72,9 +93,11 @@ class Comparison(CtlCase):
         self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.records = self.work / "records"
         self.records.mkdir()
-        for name in ("good", "bad"):
+        for name in ("good", "bad", "tar", "diff"):
             (self.work / name).write_text(STAND_IN)
-        for name, mode in ((".", 0o755), ("records", 0o777), ("good", 0o755), ("bad", 0o755)):
+            (self.work / name).chmod(0o755)
+        fcntl.flock(self.enterContext((self.records / "taken").open("w")), fcntl.LOCK_EX)
+        for name, mode in ((".", 0o755), ("records", 0o777), ("records/taken", 0o666)):
             (self.work / name).chmod(mode)
         self.followed = set()
 
@@ -104,17 +127,28 @@ class Comparison(CtlCase):
         self.take_calls(config["env"]["LINE"])
         return done.returncode != 0
 
-    def compare(self, node, expected):
+    def judge_any_line(self, run, config, calls):
+        if not self.fails_in_shell(config):
+            self.assertEqual(run["status"], "success", config)
+        elif has_failure(calls):
+            self.assertEqual(run["status"], "failed", config)
+
+    def judge_guarded_line(self, run, config, calls):
+        """Only the programs that were called decide. Each stand-in but `good` exits with 1."""
+        program = calls[0].split()[0] if calls else None
+        result = "warning" if run["status"] == "success" and run.get("warning") else run["status"]
+        wanted = {"bad": "failed" if self.fails_in_shell(config) else "warning", "tar": "warning"}.get(program, "success")
+        self.assertEqual(result, wanted, (config, run))
+        self.followed.add((program, result))
+
+    def compare(self, node, expected, judge):
         jobs = node.get("/api/v1/jobs").json["jobs"]
         self.assertEqual([job["enabled"] for job in jobs], [True] * LINES)
         for job, started in [(job, node.trigger(job["name"])) for job in jobs]:
             run, config = node.ended(started["id"]), job["config"]
             calls = self.take_calls(config["env"]["LINE"])
             self.assertEqual(calls, expected[config["env"]["LINE"]], config)
-            if not self.fails_in_shell(config):
-                self.assertEqual(run["status"], "success", config)
-            elif has_failure(calls):
-                self.assertEqual(run["status"], "failed", config)
+            judge(run, config, calls)
         return jobs
 
     def check_advice(self, node, config, before):
@@ -136,29 +170,37 @@ class Comparison(CtlCase):
             if not has_failure(calls) and "also fails" not in advice["message"] and not self.fails_in_shell(config):
                 self.assertEqual(run["status"], "success", story)
 
-    def try_seed(self, seed):
+    def try_seed(self, seed, make_lines, judge):
         for line in range(LINES):  # after a seed that has failed
             self.take_calls(line)
         has_users = seed % 2 == 1
-        text = f'MAILTO=""\nPATH={self.work}:/usr/bin:/bin\nOUT={self.records}\nA=first\n' + make_crontab(random.Random(seed), has_users)
+        text = f'MAILTO=""\nPATH={self.work}:/usr/bin:/bin\nOUT={self.records}\nTAKEN={self.records}/taken\nA=first\n'
+        text += make_lines(random.Random(seed), has_users).replace("FREE=@", f"FREE={self.records}")
         expected = self.run_by_cron(text, has_users)
-        self.assertGreater(sum(map(len, expected.values())), LINES // 2)
+        self.assertGreater(sum(map(len, expected.values())), LINES // (2 if make_lines is make_crontab else 4))
 
         with Node(f"executors: {{shell: {{allowed_users: [{', '.join(USERS)}]}}}}\n") as node:
             converted = self.out("migrate", "crontab", "--format", "system" if has_users else "user", "-", stdin=text)
             self.ctl("job", "import", "--on-conflict", "rename", "-f", "-", stdin=converted, server=f"127.0.0.1:{node.port}")
-            for job in self.compare(node, expected):
-                self.check_advice(node, job["config"], expected[job["config"]["env"]["LINE"]])
+            for job in self.compare(node, expected, judge):
+                if make_lines is make_crontab:
+                    self.check_advice(node, job["config"], expected[job["config"]["env"]["LINE"]])
 
         with FileNode(text, arguments=["--dialect", "cron", *["--user-column"] * has_users]) as node:
             # The lines of the node's own user start in its directory.
-            self.compare(node, {line: [call.replace(" in /root", f" in {node.work}") for call in calls] for line, calls in expected.items()})
+            self.compare(node, {line: [call.replace(" in /root", f" in {node.work}") for call in calls] for line, calls in expected.items()}, judge)
 
     def test_random_lines(self):
         for seed in range(SEED, SEED + SEEDS):
             with self.subTest(seed=seed):
-                self.try_seed(seed)
+                self.try_seed(seed, make_crontab, self.judge_any_line)
         self.assertLessEqual({"line_hides_failure", "pipe_hides_failure"}, self.followed)
+
+    def test_guards_and_filters(self):
+        for seed in range(SEED, SEED + SEEDS):
+            with self.subTest(seed=seed):
+                self.try_seed(seed, make_guarded_crontab, self.judge_guarded_line)
+        self.assertLessEqual({(None, "success"), ("good", "success"), ("bad", "failed"), ("bad", "warning")}, self.followed)
 
 
 if __name__ == "__main__":

@@ -36,6 +36,15 @@ LINES = {
     "echo a | grep -q b": FAILED,
     "false && echo a | grep b": FAILED,
     "false || grep b /dev/null": FAILED,
+    "test -d @ && grep -q a /dev/null && false": NOTHING,
+    "test -d @ && ! grep -q a /dev/null && false": FAILED,
+    "{ [ -e @/absent ] || [ -f @ ]; } && false": NOTHING,
+    "[ -e @/absent ] && false; [ -f @ ] && false": NOTHING,
+    "[ -d @ ] && false; [ -f @ ] && true": FAILED,
+    "LOCK=@/taken; flock -n $LOCK false | grep -v a": NOTHING,
+    "flock -n @/taken false 2>&1 | grep -v a": NOTHING,
+    "flock -n @/free -c 'test -f @ && false'": NOTHING,
+    "flock -n @/free -c 'test -d @ && false'": FAILED,
 }
 # Debian builds BusyBox without flock. This one has the same options, and the same code for its own errors.
 SMALL_FLOCK = """#!/bin/sh

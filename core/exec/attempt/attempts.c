@@ -800,17 +800,12 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
 static size_t take_guard_notice(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                                 struct bytes output)
 {
-    const size_t size = guard_notice_size(output);
-    if (size == 0)
-        return 0;
-
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
     const bool is_expected = is_active(attempt, dispatcher) && attempt->observes_guards;
-    if (is_expected)
-        attempt->has_guard_notice = true;
+    const size_t size = is_expected ? guard_notices_read(&attempt->guards, output) : 0;
     unlock(attempts);
-    return is_expected ? size : 0;
+    return size;
 }
 
 int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,

@@ -13,6 +13,7 @@
 #include "exec/attempt/capture.h"
 #include "exec/attempt/detaching.h"
 #include "exec/attempt/config_files.h"
+#include "exec/attempt/guard_notice.h"
 #include "exec/attempt/masker.h"
 #include "exec/attempt/output_stream.h"
 #include "exec/attempt/run_facts.h"
@@ -156,11 +157,11 @@ struct attempt {
     struct chronos_result result; /* its `message` is the next field */
     char message[ERROR_TEXT_SIZE];
     char cause[CHRONOS_CAUSE_MAX + 1];
-    struct buffer outputs;      /* of a success: a list of values */
-    struct capture *capture;    /* NULL: no output yet */
-    struct output_watch *watch; /* NULL: likewise, or the job expects nothing of its output */
-    bool has_guard_notice;      /* the script has written one */
-    bool has_dropped_output;    /* for lack of memory */
+    struct buffer outputs;       /* of a success: a list of values */
+    struct capture *capture;     /* NULL: no output yet */
+    struct output_watch *watch;  /* NULL: likewise, or the job expects nothing of its output */
+    struct guard_notices guards; /* what the script has reported, if it observes its guards */
+    bool has_dropped_output;     /* for lack of memory */
 };
 
 static inline bool attempt_needs_lease(const struct attempt *attempt)

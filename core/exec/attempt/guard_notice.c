@@ -1,5 +1,7 @@
 #include "exec/attempt/guard_notice.h"
 
+#include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -66,14 +68,83 @@ void observed_run_deinit(struct observed_run *observed)
     free(observed->params);
 }
 
-size_t guard_notice_size(struct bytes output)
+/* --- the output --- */
+
+/* Removes this text from the end of the output. False: the output does not end with it. */
+static bool take_suffix(struct bytes *output, const char *text)
 {
-    /* The executor adds the label if the job keeps its streams apart. */
-    static const char *const forms[] = {"stderr: " GUARD_NOTICE "\n", GUARD_NOTICE "\n"};
-    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
-        const size_t size = strlen(forms[i]);
-        if (output.size >= size && memcmp((const char *)output.data + output.size - size, forms[i], size) == 0)
-            return size;
+    const size_t size = strlen(text);
+    if (output->size < size || memcmp((const char *)output->data + output->size - size, text, size) != 0)
+        return false;
+    output->size -= size;
+    return true;
+}
+
+static bool take_notice(struct guard_notices *notices, struct bytes *output)
+{
+    if (take_suffix(output, GUARD_NOTICE_WITH_OUTPUT "\n"))
+        notices->is_output_of_guard = true;
+    else if (!take_suffix(output, GUARD_NOTICE "\n"))
+        return false;
+
+    notices->has_declined = true;
+    (void)take_suffix(output, "stderr: "); /* The executor adds this label if the job keeps its streams apart. */
+    return true;
+}
+
+static void read_byte(struct guard_notices *notices, char byte)
+{
+    enum { EXIT_CODE_MAX = 255 };
+    if (notices->matched < strlen(GUARD_PIPE_LINE)) {
+        const bool continues = byte == GUARD_PIPE_LINE[notices->matched];
+        notices->matched = continues ? notices->matched + 1 : byte == GUARD_PIPE_LINE[0];
+        return;
     }
-    return 0;
+    if (isdigit((unsigned char)byte) && notices->code <= EXIT_CODE_MAX) {
+        notices->code = notices->code * 10 + (byte - '0');
+        return;
+    }
+
+    if (byte == GUARD_PIPE_DOUBT[0]) {
+        notices->doubtful_code = notices->code;
+    } else if (!notices->has_pipe_failure) {
+        notices->has_pipe_failure = true;
+        notices->failed_code = notices->code;
+    }
+    notices->matched = 0;
+    notices->code = 0;
+}
+
+size_t guard_notices_read(struct guard_notices *notices, struct bytes output)
+{
+    const size_t size = output.size;
+    while (take_notice(notices, &output))
+        continue; /* A guard before a filter and the filter each write one. */
+
+    for (size_t i = 0; i < output.size; i++)
+        read_byte(notices, ((const char *)output.data)[i]);
+    return size - output.size;
+}
+
+/* --- the verdict --- */
+
+bool guard_notices_excuse_output(const struct guard_notices *notices)
+{
+    if (!notices->has_declined || notices->has_pipe_failure)
+        return false;
+    return notices->is_output_of_guard || notices->doubtful_code != 0;
+}
+
+bool guard_notices_describe(const struct guard_notices *notices, char *ret, size_t size)
+{
+    if (notices->has_pipe_failure)
+        (void)snprintf(ret, size,
+                       "a command before grep exited with code %d; if that code is harmless, write the command as "
+                       "`{ COMMAND || [ $? = %d ]; }`",
+                       notices->failed_code, notices->failed_code);
+    else if (notices->doubtful_code == GUARD_RSYNC_VANISHED)
+        (void)snprintf(ret, size, "rsync exited with code 24: files vanished before it could copy them");
+    else if (notices->doubtful_code != 0)
+        (void)snprintf(ret, size, "tar exited with code 1: usually, files changed while it read them");
+    return notices->has_pipe_failure || notices->doubtful_code != 0;
 }

@@ -17,7 +17,26 @@ struct observed_run {
 bool observed_run_init(struct observed_run *ret, const struct chronos_run *run);
 void observed_run_deinit(struct observed_run *observed); /* accepts a zeroed one */
 
-/* The size of the notice at the end of this piece of output; 0: there is none. */
-size_t guard_notice_size(struct bytes output);
+/* What the output of an observed script has reported so far. It begins with all zeros. */
+struct guard_notices {
+    bool has_declined;       /* a guard or the last grep has found nothing to do */
+    bool is_output_of_guard; /* and the output is only the answer of the guards */
+    bool has_pipe_failure;   /* of a command before the last grep */
+    int failed_code;         /* of the first such command */
+    int doubtful_code;       /* GUARD_TAR_CHANGED or GUARD_RSYNC_VANISHED; 0: no command had one */
+
+    /* A line about a failure may come in several pieces. */
+    size_t matched; /* bytes of GUARD_PIPE_LINE */
+    int code;       /* the digits after it */
+};
+
+/* Reads the next piece of output. Returns how many bytes at its end are notices, and no output of the job. */
+size_t guard_notices_read(struct guard_notices *notices, struct bytes output);
+
+/* Whether exit code 1 says that there was nothing to do, even if the script has printed something. */
+bool guard_notices_excuse_output(const struct guard_notices *notices);
+
+/* Writes what has happened before the last grep, as the error or warning of the run. False: all was well there. */
+bool guard_notices_describe(const struct guard_notices *notices, char *ret, size_t size);
 
 #endif

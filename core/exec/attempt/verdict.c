@@ -69,8 +69,9 @@ static bool judge_nothing_to_do(struct attempt *attempt)
 
     const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
     const struct exit_code_rules rules = {.skip_exit_codes = values.skip_exit_codes,
-                                          .is_guarded = values.is_guarded || attempt->has_guard_notice};
-    return policy_judge_exit_code(&rules, has_output(attempt), report);
+                                          .is_guarded = values.is_guarded || attempt->guards.has_declined};
+    const bool has_printed = has_output(attempt) && !guard_notices_excuse_output(&attempt->guards);
+    return policy_judge_exit_code(&rules, has_printed, report);
 }
 
 /* A plugin need not give a message, but problems and notifications show only that text. */
@@ -89,6 +90,11 @@ static void describe_failure(struct attempt *attempt)
 
 static void add_script_hint(struct attempt *attempt)
 {
+    /* Exit code 1 comes from the last grep, so the code of the command before it says more. */
+    const bool has_failed_before_grep = attempt->guards.has_declined && attempt->guards.has_pipe_failure;
+    if (has_failed_before_grep)
+        (void)guard_notices_describe(&attempt->guards, attempt->message, sizeof attempt->message);
+
     const char *hint = script_hint(attempt->report.exit_code, attempt->capture);
     if (attempt->is_of_shell && attempt->report.exit_code > 0 && !has_output(attempt))
         hint = script_hint_of_silence(attempt->report.exit_code, attempt->script_errors);
@@ -215,6 +221,15 @@ static void check_expectations(struct attempt *attempt)
     memcpy(attempt->cause, EXPECTATION_CAUSE, sizeof EXPECTATION_CAUSE);
 }
 
+/* A last grep hides the exit codes of the commands before it. */
+static void warn_of_pipe(struct attempt *attempt)
+{
+    if (attempt->report.outcome != RUN_SUCCESS)
+        return;
+    if (guard_notices_describe(&attempt->guards, attempt->message, sizeof attempt->message))
+        memcpy(attempt->cause, CHRONOS_CAUSE_WARNING, sizeof CHRONOS_CAUSE_WARNING);
+}
+
 /* A script without `set -e` continues after a command that could not start, and its exit code hides that. */
 static void warn_of_script(struct attempt *attempt)
 {
@@ -260,6 +275,7 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     allow_retry_of_missing_path(attempt);
     judge(attempt);
     check_expectations(attempt);
+    warn_of_pipe(attempt);
     warn_of_script(attempt);
     attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
 }

@@ -1,11 +1,15 @@
-/* Finds the guards of a script. It only inserts text, and from left to right. */
+/* Finds the guards of a script. It writes from left to right, and keeps each command of the script. */
 #include "lib/shell/guard_script.h"
+
+#include <stdlib.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
 
 enum { MARKED_TOKENS_MAX = 1024 }; /* each guard looks at the rest of its list */
+
+#define GREPS " grep egrep fgrep zgrep "
 
 struct writer {
     const char *directory; /* of the marks; NULL: the script gets notices */
@@ -14,6 +18,19 @@ struct writer {
     struct guard_plan plan;
     bool is_posix;
     bool has_spare_descriptor; /* the script does not use number 9, and for notices neither number 8 */
+
+    /* For notices: the pipeline that ends with a last grep. NULL: there is none. */
+    const struct script_token *filtered;
+    bool may_filtered_decline; /* no work comes before that pipeline, so its first command may have guards */
+    bool is_in_filtered;       /* the writer is in that first command */
+
+    /* For notices: what the line has before the place of the writer. */
+    bool has_guard;
+    bool has_probe;
+    bool has_printing_probe;
+    bool has_preparation;
+    bool may_ignore_error;  /* of a preparation, as in "cd DIR;" */
+    bool has_optional_work; /* which sets the variable chronos_worked if it runs */
 };
 
 /* --- tokens --- */
@@ -21,7 +38,7 @@ struct writer {
 /* Only the system's own programs count: /opt/app/test is a real command. */
 static const char *skip_system_directory(const char *path)
 {
-    static const char *const directories[] = {"/usr/bin/", "/bin/"};
+    static const char *const directories[] = {"/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/"};
     for (size_t i = 0; i < sizeof directories / sizeof *directories; i++)
         if (strncmp(path, directories[i], strlen(directories[i])) == 0)
             return path + strlen(directories[i]);
@@ -76,11 +93,46 @@ static struct script_call main_call_of(const struct script_command *command)
     return (struct script_call){.program = NULL};
 }
 
+/* `command` may be NULL. */
+static bool runs_program(const struct script_command *command, const char *list)
+{
+    if (command == NULL)
+        return false;
+    const struct script_token *program = main_call_of(command).program;
+    return program != NULL && is_program(program, list);
+}
+
+static bool is_grep(const struct script_command *command)
+{
+    return runs_program(command, GREPS);
+}
+
+/* Whether the command sends its standard output to /dev/null. */
+static bool discards_output(const struct script_command *command)
+{
+    for (const struct script_token *token = command->first; token < command->end; token++) {
+        const bool redirects_lines = token->kind == WORD_OUTPUT && *token->begin != '2';
+        if (redirects_lines && strcmp(token->value, "/dev/null") == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Whether grep, pgrep, pidof or cmp shows no lines. */
+static bool is_quiet(const struct script_command *command)
+{
+    const char option = script_command_is(command, " cmp ") ? 's' : 'q';
+    const bool has_option =
+        script_find_option(command, option) != NULL || script_find_argument(command, " --quiet --silent ") != NULL;
+    return has_option || discards_output(command);
+}
+
 /* --- flock --- */
 
 struct lock {
     const struct script_token *file; /* NULL: flock waits for ever, or has an unknown option */
     int conflict_code;
+    bool is_variable; /* the file is an unquoted variable, so only the shell knows whether that is one word */
 };
 
 static bool is_bare_expansion(const struct script_token *token)
@@ -110,11 +162,40 @@ static struct lock read_lock(struct script_call call)
     return lock;
 }
 
+/* Whether the token is "$NAME" or "${NAME}", which the shell can expand twice without an effect. */
+static bool is_plain_variable(const struct script_token *token)
+{
+    if (token->begin[0] != '$')
+        return false;
+
+    const bool has_braces = token->begin[1] == '{';
+    const char *name = token->begin + 1 + has_braces;
+    const size_t size = script_name_size(name);
+    return size > 0 && name + size + has_braces == token->end;
+}
+
+/* As read_lock, and it also accepts a variable as the file of an outermost flock that has a command. */
+static struct lock read_lock_or_variable(struct script_call call)
+{
+    const struct lock lock = read_lock(call);
+    if (lock.file != NULL || call.program == NULL || !is_program(call.program, " flock "))
+        return lock;
+
+    const bool has_variable = call.operand != NULL && is_plain_variable(call.operand);
+    const bool gives_up = call.wrapping.lock.never_waits || call.wrapping.lock.has_timeout;
+    if (!has_variable || !gives_up || call.operand[1].kind != WORD_PLAIN)
+        return lock;
+    return (struct lock){.file = call.operand,
+                         .conflict_code = call.wrapping.lock.has_code ? call.wrapping.lock.code : 1,
+                         .is_variable = true};
+}
+
 /* --- pipelines --- */
 
 enum role {
     ROLE_WORK,
     ROLE_TEST,
+    ROLE_PROBE,           /* only for notices: see is_probe */
     ROLE_LOOKUP,          /* command -v */
     ROLE_LOCK,            /* flock with a command */
     ROLE_DESCRIPTOR_LOCK, /* flock -n 9 */
@@ -124,6 +205,11 @@ enum role {
     ROLE_EXIT,
     ROLE_FAILURE, /* exit 1 */
 };
+
+static bool is_test_role(enum role role)
+{
+    return role == ROLE_TEST || role == ROLE_PROBE || role == ROLE_LOOKUP || role == ROLE_DESCRIPTOR_LOCK;
+}
 
 static enum role role_of_flock(const struct script_call *call, bool has_pipe)
 {
@@ -164,6 +250,26 @@ static enum role role_of(const struct script_token *first)
     return first + 1 == end && is_program(first, " true : ") ? ROLE_NOTHING : ROLE_WORK;
 }
 
+/* Whether the pipeline that begins with `first` only asks a question: it is `grep -q`, pgrep, pidof or cmp, or a group
+ * of these and tests. A probe is a guard only after another guard, because `pgrep app && report` is a health check. */
+static bool is_probe(const struct script_token *first)
+{
+    if (first->after->kind == WORD_PIPE)
+        return false;
+    first += script_token_is(first, " ! ");
+
+    if (script_is_group(first)) {
+        for (const struct script_token *inner = first + 1; inner < first->closing; inner = pipeline_end(inner) + 1)
+            if (role_of(inner) != ROLE_TEST && !is_probe(inner))
+                return false;
+        return true;
+    }
+
+    if (is_grep(first->command))
+        return is_quiet(first->command);
+    return runs_program(first->command, " pgrep pidof cmp ");
+}
+
 /* Whether this result of the guard before `sign` ends the list, so that a command is left out and none runs. */
 static bool declines(enum role guard, bool is_true, const struct script_token *sign, const struct script_token *end)
 {
@@ -174,9 +280,10 @@ static bool declines(enum role guard, bool is_true, const struct script_token *s
         /* "flock -n 9 || exit 1" is the usual way to give up. After a test, "exit 1" asks for a failure. */
         const bool gives_up = role == ROLE_EXIT || (role == ROLE_FAILURE && guard == ROLE_DESCRIPTOR_LOCK);
         const bool is_harmless = role == ROLE_NOTHING || (role == ROLE_MESSAGE && is_lock);
+        const bool is_question = role == ROLE_TEST || (guard == ROLE_PROBE && is_probe(sign + 1));
 
         if (has_exited || script_token_is(sign, is_true ? " || " : " && "))
-            leaves_work_out |= role != ROLE_TEST && role < ROLE_EXIT;
+            leaves_work_out |= !is_question && role < ROLE_EXIT;
         else if (gives_up)
             has_exited = true;
         else if (is_harmless)
@@ -252,20 +359,90 @@ static void mark_if(struct writer *w, const struct script_token *first)
     buffer_appendf(insert_at(w, last->begin), " else " DECLINE " || true; ", w->directory);
 }
 
-/* --- notices --- */
+/* No command of the line runs after this list. */
+static void mark_guards(struct writer *w, const struct script_token *first, const struct script_token *end)
+{
+    while (first < end) {
+        const struct script_token *sign = pipeline_end(first);
+        const enum role role = role_of(first);
+        const bool is_last = sign + 1 >= end;
+        if (is_last && script_is_group(first)) {
+            end = first->closing;
+            first++;
+            continue;
+        }
 
-/* Ends the group that the caller has opened before a command. The subshell keeps the variable from the line. */
-#define NOTICE_IF(condition) " || (s=$?; [ $s = 1 ] && " condition "echo '" GUARD_NOTICE "' >&2; exit $s); }"
+        if (is_test_role(role))
+            mark_test(w, role, first, end);
+        else if (role == ROLE_LOCK)
+            mark_lock(w, first, end);
+        else if (is_last && script_token_is(first, " if "))
+            mark_if(w, first);
+
+        if (role == ROLE_WORK || role == ROLE_LOCK)
+            return;
+        first = sign + 1;
+    }
+}
+
+static void mark_grep(struct writer *w, const struct script *script, const struct script_command *grep)
+{
+    const struct script_token *end = grep->end;
+    w->plan.always_greps = !grep->is_nested && pipeline_end(script->tokens) == end;
+    const bool can_mark = w->is_posix && w->has_spare_descriptor && end[-1].end >= w->copied;
+    if (can_mark && !w->plan.always_greps)
+        mark_start(w, end, MARK_GREP);
+}
+
+/* --- notices of guards --- */
+
+static void write_notices(struct writer *w, const struct script *script);
+
+/* The caller has opened a group before a guard, and appends further conditions between these two functions. The
+ * subshell keeps the variable from the line. */
+static void begin_notice(struct writer *w, const char *place, int code)
+{
+    struct buffer *out = insert_at(w, place);
+    buffer_appendf(out, " || %s s=$?; [ $s = %d ] && ", w->is_in_filtered ? "{" : "(", code);
+    if (w->has_optional_work)
+        buffer_append_string(out, "[ -z \"${chronos_worked-}\" ] && ");
+}
+
+static void end_notice(struct writer *w)
+{
+    const bool is_output_of_guard = w->has_printing_probe && !w->may_ignore_error;
+    buffer_appendf(w->out, "echo '%s' >&2", is_output_of_guard ? GUARD_NOTICE_WITH_OUTPUT : GUARD_NOTICE);
+
+    /* Before a pipe, nothing else reads the exit code, and it must not count as a failure before grep. */
+    buffer_append_string(w->out, w->is_in_filtered ? " && exit 0; (exit $s); }; }" : "; exit $s); }");
+}
+
+static bool has_role(const struct script_token *first, const struct script_token *end, enum role role)
+{
+    for (; first < end; first = pipeline_end(first) + 1)
+        if (role_of(first) == role)
+            return true;
+    return false;
+}
 
 static void notice_test(struct writer *w, enum role role, const struct script_token *first,
                         const struct script_token *end)
 {
     const struct script_token *sign = pipeline_end(first);
-    if (!declines(role, false, sign, end))
+    for (const struct script_token *token = first; token < sign; token++)
+        w->has_printing_probe |= runs_program(token->command, " pgrep pidof cmp ") && !is_quiet(token->command);
+    w->has_probe |= role == ROLE_PROBE;
+    w->has_guard = true;
+
+    const bool would_lose_message =
+        w->is_in_filtered && role == ROLE_DESCRIPTOR_LOCK && has_role(first, end, ROLE_MESSAGE);
+    const enum role guard = role == ROLE_TEST && w->has_probe ? ROLE_PROBE : role;
+    if (would_lose_message || !declines(guard, false, sign, end))
         return;
 
     buffer_append_string(insert_at(w, first->begin), " { ");
-    buffer_append_string(insert_at(w, sign[-1].end), NOTICE_IF(""));
+    begin_notice(w, sign[-1].end, 1);
+    end_notice(w);
 }
 
 /* How a shell starts the words after the lock file as flock would. NULL: unknown. */
@@ -283,34 +460,170 @@ static const char *start_behind_lock(const struct script_command *command, const
     return has_one_text && command_is_among(file[1].value, " -c --command ") ? "\"${SHELL:-/bin/sh}\" -c \"$2\"" : NULL;
 }
 
+/* Gives notices to the script in `flock FILE -c 'SCRIPT'`, if no shell expands it before flock gets it. */
+static void notice_inner_script(struct writer *w, const struct script_token *text)
+{
+    const char quote = *text->begin;
+    const size_t size = (size_t)(text->end - text->begin);
+    const bool is_quoted = size > 2 && strchr("'\"", quote) != NULL && text->end[-1] == quote;
+    auto_free char *inner = is_quoted ? strndup(text->begin + 1, size - 2) : NULL;
+    if (inner == NULL || strpbrk(inner, quote == '"' ? "\"$`\\" : "'") != NULL)
+        return;
+
+    auto_script struct script script;
+    auto_buffer struct buffer noticed = {.limit = w->out->limit};
+    struct writer inner_writer = {.copied = inner,
+                                  .out = &noticed,
+                                  .is_posix = true,
+                                  .has_guard = true,
+                                  .has_spare_descriptor = w->has_spare_descriptor};
+    script_read(inner, &script);
+    if (!can_take_marks(&script, GUARD_SHELL_POSIX))
+        return;
+    write_notices(&inner_writer, &script);
+    buffer_append_string(&noticed, inner_writer.copied);
+    if (!inner_writer.plan.has_marks || noticed.failed != STATUS_OK)
+        return;
+
+    struct buffer *out = insert_at(w, text->begin);
+    buffer_append_char(out, '\'');
+    for (const char *at = noticed.data; *at != '\0'; at++) {
+        if (*at == '\'')
+            buffer_append_string(out, "'\\'"); /* ends the quotes and adds one; the byte itself opens them again */
+        buffer_append_char(out, *at);
+    }
+    buffer_append_char(out, '\'');
+    w->copied = text->end;
+    if (inner_writer.plan.filtered != NULL)
+        w->plan.filtered = text->begin + 1 + (inner_writer.plan.filtered - inner);
+}
+
 /* A shell between flock and the command reports the lock through a pipe, closes the pipe and becomes the command. This
  * needs no option of flock, because BusyBox has neither -E nor -o. BusyBox also exits with 1 if it cannot open the
- * file. Only bash passes exported functions on, and with --posix it does not read BASH_ENV again. */
-static void notice_lock(struct writer *w, const struct script_token *first, const struct script_token *end)
+ * file. Only bash passes exported functions on, and with --posix it does not read BASH_ENV again.
+ *
+ * `ends_line`: the exit code of this command is that of the line. False: the command cannot get a notice. */
+static bool notice_lock(struct writer *w, const struct script_token *first, bool ends_line)
 {
-    const struct script_token *sign = pipeline_end(first);
-    const struct lock lock = read_lock(main_call_of(first->command));
-    const bool can_exit_with_1 = lock.file != NULL && lock.conflict_code == 1 && sign == first->after;
-    if (!can_exit_with_1 || !w->has_spare_descriptor)
-        return;
+    const struct lock lock = read_lock_or_variable(main_call_of(first->command));
+    const bool is_code_excused = lock.conflict_code == 1 || (w->is_in_filtered && lock.conflict_code != 0);
+    if (lock.file == NULL || !is_code_excused || !w->has_spare_descriptor)
+        return false;
     const char *start = start_behind_lock(first->command, lock.file);
-    if (start == NULL || !declines(ROLE_LOCK, false, sign, end))
-        return;
+    if (start == NULL)
+        return false;
 
-    buffer_append_string(insert_at(w, first->begin), " { { chronos_locked=$(exec 9>&1 >&8 8>&-; ");
+    /* A variable with further options or with the command starts flock as it is written. */
+    const char *last = first->after[-1].end;
+    const int file_size = (int)(lock.file->end - lock.file->begin);
+    struct buffer *out = insert_at(w, first->begin);
+    if (lock.is_variable)
+        buffer_appendf(out, " case %.*s in ''|-*|*[[:space:]]*) %.*s ;; *)", file_size, lock.file->begin,
+                       (int)(last - first->begin), first->begin);
+
+    buffer_append_string(out, " { { chronos_locked=$(exec 9>&1 >&8 8>&-; ");
     buffer_appendf(insert_at(w, lock.file->end),
                    " \"${BASH:-/bin/sh}\" ${BASH:+--posix} -c 'echo 1 >&9; exec 9>&-; exec %s' flock", start);
-    buffer_appendf(insert_at(w, sign[-1].end), "); } 8>&1" NOTICE_IF("[ -z \"$chronos_locked\" ] && [ -r %.*s ] && "),
-                   (int)(lock.file->end - lock.file->begin), lock.file->begin);
+    if (ends_line && !w->has_optional_work && lock.file[1].value[0] == '-')
+        notice_inner_script(w, script_next_word(first->command, lock.file + 1));
+    buffer_append_string(insert_at(w, last), "); } 8>&1");
+
+    begin_notice(w, last, lock.conflict_code);
+    buffer_appendf(out, "[ -z \"$chronos_locked\" ] && [ -r %.*s ] && ", file_size, lock.file->begin);
+    end_notice(w);
+    if (lock.is_variable)
+        buffer_append_string(out, " ;; esac");
+    return true;
 }
 
-static bool is_grep(const struct script_command *command)
+/* Whether nothing of the list runs after a lock that was taken, and so the notice may end the list. Before a filter,
+ * `{ flock ... || [ $? = 2 ]; }` is how a user accepts an exit code. */
+static bool lock_ends_list(const struct writer *w, const struct script_token *sign, const struct script_token *end)
 {
-    if (command == NULL)
-        return false;
-    const struct script_token *program = main_call_of(command).program;
-    return program != NULL && is_program(program, " grep egrep fgrep zgrep ");
+    if (!w->is_in_filtered)
+        return declines(ROLE_LOCK, false, sign, end);
+
+    const bool accepts_code =
+        script_token_is(sign, " || ") && role_of(sign + 1) == ROLE_TEST && pipeline_end(sign + 1) + 1 >= end;
+    return accepts_code || (declines(ROLE_LOCK, false, sign, end) && !has_role(sign + 1, end, ROLE_MESSAGE));
 }
+
+/* As role_of, with the guards that only notices have. */
+static enum role notice_role_of(const struct writer *w, const struct script_token *first)
+{
+    const enum role role = role_of(first);
+    if (role != ROLE_WORK)
+        return role;
+
+    const struct script_token *word = first;
+    while (script_token_is(word, " ! ( { "))
+        word++;
+    if (is_probe(first) && (w->has_guard || is_program(word, " test [ [[ ")))
+        return ROLE_PROBE;
+
+    if (first->command == NULL || script_find_argument(first->command, " ( ") != NULL)
+        return ROLE_WORK;
+    return read_lock_or_variable(main_call_of(first->command)).is_variable ? ROLE_LOCK : ROLE_WORK;
+}
+
+/* In `[ a ] && x; [ b ] && y`, the second test is a guard if x has not run. This lets x leave a note. False: no guard
+ * can follow this work. */
+static bool note_optional_work(struct writer *w, const struct script_token *first, const struct script_token *end)
+{
+    if (!w->has_guard || strstr(first->begin, "$?") != NULL) /* The note would change that code. */
+        return false;
+
+    bool has_later_guard = false;
+    for (const struct script_token *sign = pipeline_end(first); sign + 1 < end; sign = pipeline_end(sign + 1)) {
+        const enum role role = notice_role_of(w, sign + 1);
+        has_later_guard |= script_token_is(sign, " ; ") && (is_test_role(role) || role == ROLE_LOCK);
+    }
+    if (!has_later_guard)
+        return false;
+
+    buffer_append_string(insert_at(w, first->begin), " { chronos_worked=1; ");
+    buffer_append_string(insert_at(w, pipeline_end(first)[-1].end), "; }");
+    w->has_optional_work = true;
+    return true;
+}
+
+/* No command of the line runs after this list, except for the rest of a pipeline that it begins. */
+static void notice_guards(struct writer *w, const struct script_token *first, const struct script_token *end)
+{
+    const struct script_token *const start = first;
+    while (first < end) {
+        const struct script_token *sign = pipeline_end(first);
+        const bool is_last = sign + 1 >= end, has_pipe = first->after != sign;
+        if (first == w->filtered) {
+            w->may_filtered_decline = true;
+            return;
+        }
+        if (is_last && script_is_group(first)) {
+            end = first->closing;
+            first++;
+            continue;
+        }
+
+        const enum role role = notice_role_of(w, first);
+        if (is_test_role(role))
+            notice_test(w, role, first, end);
+
+        const bool is_lock_guard = role == ROLE_LOCK && !has_pipe && lock_ends_list(w, sign, end);
+        if (is_lock_guard && notice_lock(w, first, is_last && !w->is_in_filtered))
+            return;
+
+        const bool is_work = role == ROLE_WORK || role == ROLE_LOCK;
+        const bool is_optional = first > start && script_token_is(first - 1, " && || ");
+        if (is_work && !(is_optional && note_optional_work(w, first, end)))
+            return;
+
+        w->has_preparation |= role == ROLE_PREPARATION;
+        w->may_ignore_error |= w->has_preparation && script_token_is(sign, " ; ");
+        first = sign + 1;
+    }
+}
+
+/* --- notices of a last grep --- */
 
 /* The first element of the pipeline that ends with this command. */
 static const struct script_token *pipeline_begin(const struct script *script, const struct script_command *last)
@@ -321,95 +634,100 @@ static const struct script_token *pipeline_begin(const struct script *script, co
     return token;
 }
 
-/* grep also finds nothing if a command before it has failed. The line about that failure is output, so exit code 1
- * stays a failure. A trap leaves `set -e` as it is, unlike "||". Exit code 141 means that a reader had enough. */
+/* Returns patterns of `case` for the exit codes that are no failure. Code 141 means that a reader had enough. */
+static const char *harmless_codes(const struct script_command *command)
+{
+    if (command == NULL)
+        return "0|141";
+
+    struct script_call call = main_call_of(command);
+    while (call.program != NULL && is_program(call.program, " flock ") && call.text == NULL)
+        script_next_call(&call);
+    const bool answers_with_1 = call.program != NULL && is_program(call.program, GREPS "diff pgrep ");
+    return answers_with_1 ? "0|141|1" : "0|141";
+}
+
+/* Returns the exit code with which the program has done its work, but not all of it. 0: it has none. */
+static int doubtful_code(const struct script_command *command)
+{
+    if (command != NULL && script_command_is(command, " tar "))
+        return GUARD_TAR_CHANGED;
+    return command != NULL && script_command_is(command, " rsync ") ? GUARD_RSYNC_VANISHED : 0;
+}
+
+/* The exit code of grep says nothing about the commands before it, so each of those writes a line if it fails. That
+ * line is output, so exit code 1 stays a failure. A trap leaves `set -e` as it is, unlike "||". */
 static void report_failure_in_pipe(struct writer *w, const struct script_token *element)
 {
-    buffer_appendf(insert_at(w, element->begin),
-                   " ( trap 's=$?; case $s in 0|141%s) ;; *) echo \"chronos: a command before grep exited with code "
-                   "$s\" >&2; esac' EXIT; ( ",
-                   is_grep(element->command) ? "|1" : "");
+    struct buffer *out = insert_at(w, element->begin);
+    buffer_appendf(out, " ( trap 's=$?; case $s in %s) ;; ", harmless_codes(element->command));
+    if (doubtful_code(element->command) != 0)
+        buffer_appendf(out, "%d) echo \"" GUARD_PIPE_LINE "$s" GUARD_PIPE_DOUBT "\" >&2 ;; ",
+                       doubtful_code(element->command));
+    buffer_append_string(out, "*) echo \"" GUARD_PIPE_LINE "$s\" >&2; esac' EXIT; ( ");
+
+    w->is_in_filtered = element == w->filtered && w->may_filtered_decline;
+    if (w->is_in_filtered && script_is_group(element))
+        notice_guards(w, element + 1, element->closing);
+    else if (w->is_in_filtered && notice_role_of(w, element) == ROLE_LOCK)
+        (void)notice_lock(w, element, false); /* Without a notice, a taken lock is a failure. */
+    w->is_in_filtered = false;
+
     buffer_append_string(insert_at(w, element->after[-1].end), " ); exit )");
 }
 
-/* With pipefail, exit code 1 may also come from a program before grep. */
-static void notice_grep(struct writer *w, const struct script *script, const struct script_command *grep)
+static void notice_grep(struct writer *w, const struct script_command *grep)
 {
-    const struct script_token *element = pipeline_begin(script, grep);
-    if (!w->is_posix || element->begin < w->copied)
+    if (w->filtered->begin < w->copied)
         return;
+
+    w->plan.filtered = w->filtered->begin;
+    for (const struct script_token *element = w->filtered; element < grep->first; element = element->after + 1)
+        report_failure_in_pipe(w, element);
     if (grep->is_fallback) /* In `backup || grep ERROR log`, the work has failed. */
         return;
 
-    for (; element < grep->first; element = element->after + 1)
-        report_failure_in_pipe(w, element);
+    /* With pipefail, exit code 1 may also come from a program before grep. */
     buffer_append_string(insert_at(w, grep->first->begin), " { ");
-    buffer_append_string(insert_at(w, grep->end[-1].end), NOTICE_IF("(false | true) && "));
+    buffer_append_string(insert_at(w, grep->end[-1].end),
+                         " || (s=$?; [ $s = 1 ] && (false | true) && echo '" GUARD_NOTICE "' >&2; exit $s); }");
 }
 
 /* --- the script --- */
 
-/* No command of the line runs after this list. */
-static void mark_guards(struct writer *w, const struct script_token *first, const struct script_token *end)
-{
-    while (first < end) {
-        const struct script_token *sign = pipeline_end(first);
-        const enum role role = role_of(first);
-        const bool is_last = sign + 1 >= end;
-        const bool is_test = role == ROLE_TEST || role == ROLE_LOOKUP || role == ROLE_DESCRIPTOR_LOCK;
-        if (is_last && script_is_group(first)) {
-            end = first->closing;
-            first++;
-            continue;
-        }
-
-        const bool has_files = w->directory != NULL;
-        const bool is_last_if = is_last && script_token_is(first, " if ");
-        if (is_test)
-            (has_files ? mark_test : notice_test)(w, role, first, end);
-        else if (role == ROLE_LOCK)
-            (has_files ? mark_lock : notice_lock)(w, first, end);
-        else if (is_last_if && has_files)
-            mark_if(w, first);
-
-        if (role == ROLE_WORK || role == ROLE_LOCK)
-            return;
-        first = sign + 1;
-    }
-}
-
-/* A grep that shows no lines is no filter: its exit code is the result, as in `curl URL | grep -q OK`. */
-static bool is_quiet_grep(const struct script_command *grep)
-{
-    for (const struct script_token *token = grep->first; token < grep->end; token++) {
-        const bool redirects_lines = token->kind == WORD_OUTPUT && *token->begin != '2';
-        if (redirects_lines && strcmp(token->value, "/dev/null") == 0)
-            return true;
-    }
-    return script_find_option(grep, 'q') != NULL || script_find_argument(grep, " --quiet --silent ") != NULL;
-}
-
-static void mark_grep(struct writer *w, const struct script *script)
+/* Returns the last command if it is a filter. A grep that shows no lines is none: its exit code is the result, as in
+ * `curl URL | grep -q OK`. */
+static const struct script_command *find_filter(const struct script *script)
 {
     const struct script_command *last = &script->commands[script->command_count - 1];
-    const struct script_token *end = last->end;
-    if (!is_grep(last) || last->is_negated)
-        return;
-    if (is_quiet_grep(last))
-        return;
-    for (const struct script_token *token = end; token->kind != WORD_END; token++)
+    if (!is_grep(last) || last->is_negated || is_quiet(last))
+        return NULL;
+
+    for (const struct script_token *token = last->end; token->kind != WORD_END; token++)
         if (!script_is_redirection(token) && !script_token_is(token, " ; ) } "))
-            return;
+            return NULL;
+    return last;
+}
 
-    if (w->directory == NULL) {
-        notice_grep(w, script, last);
-        return;
-    }
+static void write_notices(struct writer *w, const struct script *script)
+{
+    const struct script_command *filter = find_filter(script);
+    if (filter != NULL)
+        w->filtered = pipeline_begin(script, filter);
 
-    w->plan.always_greps = !last->is_nested && pipeline_end(script->tokens) == end;
-    const bool can_mark = w->is_posix && w->has_spare_descriptor && end[-1].end >= w->copied;
-    if (can_mark && !w->plan.always_greps)
-        mark_start(w, end, MARK_GREP);
+    notice_guards(w, script->tokens, &script->tokens[script->token_count - 1]);
+    if (filter != NULL)
+        notice_grep(w, filter);
+}
+
+static void write_marks(struct writer *w, const struct script *script)
+{
+    if (w->is_posix)
+        mark_guards(w, script->tokens, &script->tokens[script->token_count - 1]);
+
+    const struct script_command *filter = find_filter(script);
+    if (filter != NULL)
+        mark_grep(w, script, filter);
 }
 
 struct guard_plan guard_script_write(const char *script, enum guard_shell shell, const char *directory,
@@ -422,29 +740,37 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
 
     auto_script struct script read;
     script_read(script, &read);
-    if (can_take_marks(&read, shell)) {
-        if (w.is_posix)
-            mark_guards(&w, read.tokens, &read.tokens[read.token_count - 1]);
-        mark_grep(&w, &read);
-    }
+    const bool can_change = can_take_marks(&read, shell);
+    if (can_change && directory != NULL)
+        write_marks(&w, &read);
+    else if (can_change && w.is_posix)
+        write_notices(&w, &read);
 
     buffer_append_string(out, w.copied);
     return w.plan;
 }
 
-bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out)
+static enum guard_shell shell_of_name(const char *shell)
 {
     const char *name = command_base_name(shell);
-    enum guard_shell kind = GUARD_SHELL_OTHER;
     if (strcmp(name, "bash") == 0)
-        kind = GUARD_SHELL_BASH;
-    else if (command_is_among(name, " sh dash ash "))
-        kind = GUARD_SHELL_POSIX;
-    return guard_script_write(script, kind, NULL, out).has_marks;
+        return GUARD_SHELL_BASH;
+    return command_is_among(name, " sh dash ash ") ? GUARD_SHELL_POSIX : GUARD_SHELL_OTHER;
+}
+
+bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out)
+{
+    return guard_script_write(script, shell_of_name(shell), NULL, out).has_marks;
 }
 
 bool guard_script_has_notices(const char *script, const char *shell)
 {
     auto_buffer struct buffer ignored = {.limit = SCRIPT_BYTES_MAX};
     return guard_script_write_notices(script, shell, &ignored);
+}
+
+const char *guard_script_find_filtered(const char *script, const char *shell)
+{
+    auto_buffer struct buffer ignored = {.limit = SCRIPT_BYTES_MAX};
+    return guard_script_write(script, shell_of_name(shell), NULL, &ignored).filtered;
 }

@@ -18,8 +18,9 @@ enum guard_shell { GUARD_SHELL_OTHER, GUARD_SHELL_POSIX, GUARD_SHELL_BASH };
 
 struct guard_plan {
     bool has_marks;
-    bool always_greps; /* the line is one pipeline that ends with grep, which needs no mark */
-    int conflict_code; /* the exit code of flock if the lock is taken */
+    bool always_greps;    /* the line is one pipeline that ends with grep, which needs no mark */
+    int conflict_code;    /* the exit code of flock if the lock is taken */
+    const char *filtered; /* only notices: see guard_script_find_filtered */
 };
 
 /* Appends the script with its marks; check out->failed. `directory` must need no quotes. */
@@ -30,8 +31,20 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
  * its script gets no marks, and writes this line to stderr if a guard or a last grep has caused exit code 1. */
 #define GUARD_NOTICE "chronos: a guard found nothing to do"
 
+/* Notices know further guards: `grep -q`, pgrep, pidof and cmp after another guard, and flock with a variable or before
+ * a filter. Some of these print their answer. This line says that all output of the script comes from its guards. */
+#define GUARD_NOTICE_WITH_OUTPUT "chronos: a guard printed that there is nothing to do"
+
+/* A command before a last grep writes this text and its exit code to stderr if it fails. GUARD_PIPE_DOUBT follows the
+ * two codes with which a program has done most of its work. */
+#define GUARD_PIPE_LINE "chronos: a command before grep exited with code "
+#define GUARD_PIPE_DOUBT ", which is only a warning"
+enum { GUARD_TAR_CHANGED = 1, GUARD_RSYNC_VANISHED = 24 };
+
 /* Appends the script with its notices; check out->failed. False: it has no such guard. `shell` is a path or a name. */
 bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out);
 bool guard_script_has_notices(const char *script, const char *shell);
+/* Returns the beginning of the pipeline in `script` whose commands write GUARD_PIPE_LINE, or NULL. */
+const char *guard_script_find_filtered(const char *script, const char *shell);
 
 #endif

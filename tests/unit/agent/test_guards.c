@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "agent/supervisor/guards.h"
+#include "exec/attempt/guard_notice.h"
 #include "lib/base/cleanup.h"
 #include "lib/shell/guard_script.h"
 #include "machine.h"
@@ -56,19 +57,29 @@ static struct ended run(const char *shell, const char *script, bool observes)
     return ended;
 }
 
+/* Removes each line from the place on at which it has this text. False: the output does not have the text. */
+static bool remove_lines(char *output, const char *text)
+{
+    const bool has_text = strstr(output, text) != NULL;
+    for (char *line; (line = strstr(output, text)) != NULL;) {
+        const char *next = strchr(line, '\n') + 1;
+        memmove(line, next, strlen(next) + 1);
+    }
+    return has_text;
+}
+
 /* As a job with observe_guards. */
 static struct ended run_with_notices(const char *shell, const char *script)
 {
-    auto_buffer struct buffer text = {.limit = 4096};
+    auto_buffer struct buffer text = {.limit = 16384};
     (void)guard_script_write_notices(script, shell, &text);
     struct ended ended = run(shell, text.data, false);
 
-    char *notice = strstr(ended.output, GUARD_NOTICE "\n");
-    if (notice == NULL)
-        return ended;
-    memmove(notice, notice + sizeof GUARD_NOTICE, strlen(notice + sizeof GUARD_NOTICE) + 1);
-    if (ended.code == 1 && ended.output[0] == '\0')
+    const bool has_notice = remove_lines(ended.output, GUARD_NOTICE);
+    const bool has_printed = remove_lines(ended.output, GUARD_NOTICE_WITH_OUTPUT);
+    if (ended.code == 1 && (has_printed || (has_notice && ended.output[0] == '\0')))
         ended.verdict = DECLINES;
+    (void)remove_lines(ended.output, GUARD_PIPE_LINE);
     return ended;
 }
 
@@ -149,9 +160,28 @@ static void marks_change_nothing(void **state)
                                            "if test -e /absent; then echo e; fi",
                                            "! test -d /",
                                            "set -e",
+                                           "cmp /bin/sh /dev/null",
+                                           "! grep -q a /dev/null",
+                                           "{ test -e /absent || cmp -s /dev/null /dev/null; }",
+                                           "flock -n $LOCK echo f",
+                                           "flock -n $LOCK_AND_COMMAND g",
+                                           "flock -n $LOCK echo h | grep h",
+                                           "flock -n taken echo i | grep i",
+                                           "flock -n $TAKEN echo j",
+                                           "flock -n lock -c 'test -e /absent && echo \"k  l\"'",
+                                           "flock -n lock -c \"echo 'm  n' | grep m\"",
+                                           "( test -e /absent && echo o ) | grep o",
+                                           "{ flock -n taken true || echo p; } | grep p",
+                                           "/bin/false | grep q",
                                            "command -v sh"};
     static const char *const joints[] = {" && ", " || ", "; "};
     (void)state;
+    FILE *taken = fopen("taken", "we");
+    assert_non_null(taken);
+    assert_int_equal(flock(fileno(taken), LOCK_EX), 0);
+    setenv("TAKEN", "taken", 1);
+    setenv("LOCK", "lock", 1);
+    setenv("LOCK_AND_COMMAND", "lock echo", 1);
     for (uint64_t seed = 1; seed <= 300; seed++) {
         struct random random;
         auto_buffer struct buffer script = {.limit = 1024};
@@ -169,6 +199,21 @@ static void marks_change_nothing(void **state)
         if (plain.code != noticed.code || strcmp(plain.output, noticed.output) != 0)
             fail_msg("seed %d with notices: %s", (int)seed, script.data);
     }
+    (void)fclose(taken);
+}
+
+static void a_line_about_a_failure_may_come_in_pieces(void **state)
+{
+    static const char output[] =
+        "chronos" GUARD_PIPE_LINE "24" GUARD_PIPE_DOUBT "\nc" GUARD_PIPE_LINE "123\n" GUARD_PIPE_LINE "2\n";
+    (void)state;
+    for (size_t cut = 0; cut < sizeof output; cut++) {
+        struct guard_notices notices = {.has_declined = false};
+        assert_int_equal(guard_notices_read(&notices, (struct bytes){output, cut}), 0);
+        assert_int_equal(guard_notices_read(&notices, (struct bytes){output + cut, sizeof output - 1 - cut}), 0);
+        assert_int_equal(notices.failed_code, 123);
+        assert_int_equal(notices.doubtful_code, 24);
+    }
 }
 
 int main(void)
@@ -177,11 +222,13 @@ int main(void)
         cmocka_unit_test(a_guard_declines_or_its_command_decides),
         cmocka_unit_test(no_other_failure_is_green),
         cmocka_unit_test(marks_change_nothing),
+        cmocka_unit_test(a_line_about_a_failure_may_come_in_pieces),
     };
     if (mkdtemp(folder) == NULL || chdir(folder) != 0)
         return 1;
     const int failures = cmocka_run_group_tests(tests, NULL, NULL);
     (void)unlink("lock");
+    (void)unlink("taken");
     (void)rmdir(folder);
     return failures;
 }

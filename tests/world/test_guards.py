@@ -1,0 +1,110 @@
+"""The results of `observe_guards` for second guards and for filters. integration/test_guards.py has the shells and the sources of jobs."""
+import fcntl
+import re
+import unittest
+
+from world import CtlCase, Fleet, Node, listens
+
+from test_commands import PLACES
+
+DONE, NOTHING, FAILED, WARNING = "done", "nothing to do", "failed", "warning"
+PROGRAM = '#!/bin/sh\n[ -z "$2" ] || echo "$2" >&2\nexit $1\n'  # its arguments are its exit code and its message
+GUARDS = {
+    "[ -d . ] && grep -q a /dev/null && ./work 1": NOTHING,
+    "[ -d . ] && grep -q a absent 2>/dev/null && ./work 0": FAILED,
+    "[ -d . ] && pgrep -x absent && ./work 1": NOTHING,
+    "[ -d . ] && ! pgrep -x absent && ./work 1": FAILED,
+    "[ -d . ] && pidof absent && ./work 1": NOTHING,
+    "[ -d . ] && ! cmp -s work tar && ./work 1": NOTHING,
+    "[ -d . ] || exit 0; cmp work /etc/passwd && ./work 1": NOTHING,
+    "[ -d . ] && cd absent; cmp work /etc/passwd && ./work 1": FAILED,
+    "[ -d . ] && echo a | grep -q b && ./work 0": FAILED,
+    "[ -d . ] && pgrep -x absent": FAILED,
+    "[ -d . ] && pgrep -x absent && pgrep -x other": FAILED,
+    "[ -f . ] && pgrep -x absent": NOTHING,
+    "pgrep -x absent && ./work 0": FAILED,
+    "( pgrep -x absent || [ -f . ] ) && ./work 0": FAILED,
+    "[ -d . ] && ./work 0 && grep -q a /dev/null && ./work 0": FAILED,
+    "[ -d . ] && ./work 0; [ -s absent ] && ./work 0": FAILED,
+    "[ -f . ] && ./work 0; [ -d . ] && ./work 1": FAILED,
+    "[ -f . ] && ./work 0; [ -f . ] && ./work 0; flock -n taken ./work 1": NOTHING,
+    "L=taken; flock -n $L ./work 1": NOTHING,
+    "L=free; flock -n ${L} ./work 1": FAILED,
+    "L='free ./work'; flock -n $L 1": FAILED,
+    "flock -n -E 75 taken ./work 1 | grep -v noise": NOTHING,
+    "flock -n free ./work 1 | grep -v noise": FAILED,
+    "./work 0 && flock -n taken ./work 0 | grep -v noise": FAILED,
+    "{ flock -n taken ./work 2 || [ $? = 2 ]; } | grep -v noise": NOTHING,
+    "( [ -f . ] && ./work 1 ) | grep -v noise": NOTHING,
+    "( [ -d . ] && ./work 0 ) | grep -v noise": NOTHING,
+    "( [ -d . ] && ./work 1 error ) 2>&1 | grep -v noise": WARNING,
+    "flock -n free -c './work 0 | grep -v noise'": NOTHING,
+    "flock -n free -c './work 2 error 2>&1 | grep -v noise'": WARNING,
+    "flock -n free -c './work 0 | grep -v noise' && ./work 0": FAILED,
+}
+FILTERS = {
+    "./work 0 news": DONE, "./work 0 noise": NOTHING, "./work 2 error": WARNING, "./work 2 noise": FAILED,
+    "./tar 1 noise": WARNING, "./tar 1 news": WARNING, "./tar 2 noise": FAILED, "nice ./rsync 24 noise": WARNING, "./rsync 23 noise": FAILED,
+    "./tar 1 noise 2>&1 | ./work 3": FAILED, "diff work /etc/passwd": DONE, "diff work absent": WARNING, "pgrep -x absent": NOTHING,
+    "{ ./work 2 error || [ $? = 2 ]; }": DONE,
+}
+
+
+class Guards(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def setUp(self):
+        super().setUp()
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.count = 0
+        for name in "work", "tar", "rsync":
+            (self.fleet.folder / name).write_text(PROGRAM)
+            (self.fleet.folder / name).chmod(0o755)
+        fcntl.flock(self.enterContext((self.fleet.folder / "taken").open("w")), fcntl.LOCK_EX)
+
+    def run_command(self, command, **fields):
+        self.count += 1
+        command = command.replace("flock", "/usr/bin/flock")  # that of the world can only wait
+        self.node.create(name=f"job-{self.count}", schedule="@manually", command=command, cwd=str(self.fleet.folder), observe_guards=True,
+                         retry_policy={"max_attempts": 1}, **fields)
+        return self.fleet.run(f"job-{self.count}")
+
+    def result(self, command, **fields):
+        run = self.run_command(command, **fields)
+        self.assertNotIn("nothing to do", run.get("output") or "", command)
+        if run["status"] != "success":
+            return run["status"]
+        return WARNING if run.get("warning") else NOTHING if run["reason"] else DONE
+
+    def test_guards(self):
+        self.assertEqual({command: self.result(command) for command in GUARDS}, GUARDS)
+
+    def test_filters(self):
+        for fields in {}, {"streams": "separate"}:
+            self.assertEqual({command: self.result(f"{command} 2>&1 | grep -v noise", **fields) for command in FILTERS}, FILTERS)
+
+    def test_a_failure_in_the_middle_of_long_output_is_a_warning(self):
+        self.assertEqual(self.result("{ seq 300000; exit 2; } | { cat; seq 300000; } | grep -v noise"), WARNING)
+
+    def test_a_taken_lock_before_a_filter_is_no_failure_with_strict(self):
+        self.assertEqual([self.result(f"flock -n {lock} ./work 1 | grep -v noise", strict=True) for lock in ("taken", "free")], [NOTHING, FAILED])
+
+    def test_a_host_has_the_same_results(self):
+        self.fleet.add("web-1")
+        lines = {"./work 2 error": WARNING, "./tar 1 noise": WARNING, "./work 2 noise": FAILED, "flock -n taken ./work 1": NOTHING}
+        for place in "host", "autonomous":
+            self.assertEqual({command: self.result(f"{command} 2>&1 | grep -v noise", **PLACES[place]) for command in lines}, lines, place)
+
+    def test_the_advice_accepts_only_that_exit_code(self):
+        for start in "./work", "flock -n free ./work":
+            for message, key, accepted in ("noise", "error", NOTHING), ("news", "warning", DONE):
+                said = self.run_command(f"{start} 3 {message} 2>&1 | grep -v noise")[key]
+                self.assertIn("a command before grep exited with code 3", said)
+                advice, = re.findall("`(.*?)`", said)
+                results = [self.result(advice.replace("COMMAND", f"{start} {code} {message} 2>&1") + " | grep -v noise") for code in (3, 0, 4)]
+                self.assertEqual(results, [accepted, accepted, FAILED if key == "error" else WARNING], advice)
+
+
+if __name__ == "__main__":
+    unittest.main()
