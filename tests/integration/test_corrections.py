@@ -66,7 +66,7 @@ ROWS = [
             """--executor shell --config '{"argv": ["work", ">", "log"]}'""", does="work",
             fill=lambda fix: {"argv": None, "executor": None, **yaml.safe_load(fix.replace("PROGRAM ARGUMENT ...", "work > log"))}),
     Row("pipe_hides_failure", "work | other"),
-    Row("pipe_hides_failure", "work | grep -v noise"),
+    Row("pipe_hides_failure", "work | grep -v noise", in_crontab=False),  # such a line gets observe_guards
     *(Row("line_hides_failure", command) for command in (
         "work; echo done", "work; git commit; git push", "mkdir .; work; echo done", "yes | work; echo done", "other; work # last",
         "n=$(grep -c zzz /dev/null); work; echo done", "test -e nothing && other; work")),

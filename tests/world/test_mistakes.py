@@ -22,6 +22,10 @@ def strict(command):
     return {"command": command, "strict": True}
 
 
+def observed(command):
+    return {"command": command, "observe_guards": True}
+
+
 # The code, a command or the fields of a job, and the corrected text.
 MISTAKES = [
     ("shell_syntax", "if check; then backup", "fi"),
@@ -56,6 +60,8 @@ MISTAKES = [
     ("line_hides_failure", LONG + "rsync -a a b\ndate", SAVE),
     ("pipe_hides_failure", LONG + "pg_dump a | gzip", "set -o pipefail;"),
     ("pipe_hides_failure", "backup | grep -v noise", FILTERED),
+    ("pipe_hides_failure", observed("backup | gzip >a && tar tf a | grep -v noise"), "strict: true"),
+    ("pipe_hides_failure", observed("date\nbackup | grep -v noise"), FILTERED),
     ("filter_fails_run", strict("backup | grep -v noise"), FILTERED),
     *(("shell_hides_failure", form(f"{call} 'dump | gzip'"), fix) for form in (str, strict) for call, fix in (
         ("bash -lc", "bash -o pipefail -lc '...'"), ("flock lock /bin/sh -c", "bash -o pipefail -c '...'"),
@@ -123,6 +129,7 @@ SOUND = [
     {"command": "php artisan schedule:run", "schedule": "* * * * *", "concurrency": "allow"}, {"command": "php artisan schedule:run", "schedule": "@daily"},
     *({"command": command, "schedule": "* * * * *"} for command in (
         "flock -n lock php artisan schedule:run", "php artisan schedule:run-reports", "php artisan queue:work --once", "echo schedule:run")),
+    *map(observed, ("backup 2>&1 | sort | grep -v noise", "flock -n lock -c 'backup | grep -v noise'", "{ backup || [ $? = 2 ]; } | grep -v noise")),
     "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
     "run $CHRONOS_PARAM_DAY $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",

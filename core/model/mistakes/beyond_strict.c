@@ -46,14 +46,16 @@ static bool can_start_bash(const struct review *review, const struct script_call
     return !is_elsewhere && mistake_find_shells(review) == MISTAKES_HAS_BASH;
 }
 
-static bool advise_inner_shell(const struct review *inner, const struct script_call *call, struct mistake *out)
+/* `observed`: as from mistake_find_observed_pipe, in the inner script. */
+static bool advise_inner_shell(const struct review *inner, const struct script_call *call, const char *observed,
+                               struct mistake *out)
 {
     const struct script *script = &inner->shell.script;
     if (script->state != SCRIPT_VALID)
         return false;
 
     const struct script_command *command = mistake_find_hidden_by_pipe(inner);
-    if (command != NULL) {
+    if (command != NULL && !mistake_is_in_pipe(script, command, observed)) {
         if (mistake_find_filter(script, command) != NULL)
             out->remedy = "write the filter as `{ grep ... || [ $? = 1 ]; }`, and use bash with pipefail, as in";
         mistake_name_command(inner, command, out);
@@ -101,7 +103,10 @@ bool finds_shell_hides_failure(const struct review *review, struct mistake *out)
             .shell = {
                 .is_argv = true, .has_errexit = call.options.has_errexit, .has_pipefail = call.options.has_pipefail}};
         job_shell_read_text(text, &inner.shell);
-        const bool is_found = advise_inner_shell(&inner, &call, out);
+        const char *observed = mistake_find_observed_pipe(review);
+        const bool is_inside = observed != NULL && observed > call.text->begin && observed < call.text->end;
+        observed = is_inside ? text + (observed - call.text->begin - 1) : NULL;
+        const bool is_found = advise_inner_shell(&inner, &call, observed, out);
         script_deinit(&inner.shell.script);
         if (is_found) {
             out->at = call.text->begin;

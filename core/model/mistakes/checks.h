@@ -71,6 +71,11 @@ bool mistake_is_script_file(const struct script_command *command);
 void mistake_weigh_pipefail(const struct review *review, const struct script_command *command, struct mistake *out);
 /* Both can return NULL. A filter is a grep later in the pipe, which fails if it prints no line. */
 const struct script_command *mistake_find_hidden_by_pipe(const struct review *review);
+/* With observe_guards, a failure before a last grep fails the run or gives it a warning, so that pipeline needs no
+ * advice. Returns its beginning in the script, or NULL. */
+const char *mistake_find_observed_pipe(const struct review *review);
+/* Whether the command is a part of the script's last pipeline, which begins at `pipe`. False if that is NULL. */
+bool mistake_is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe);
 const struct script_command *mistake_find_filter(const struct script *script, const struct script_command *command);
 
 /* Whether "2&1" begins at this token, which is a typo and not meant to start a program in the background. */

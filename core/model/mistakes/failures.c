@@ -7,6 +7,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/standalone/jobs.h"
+#include "lib/shell/guard_script.h"
 #include "model/mistakes/checks.h"
 
 static const char remedy_for_file[] =
@@ -67,6 +68,28 @@ const struct script_command *mistake_find_hidden_by_pipe(const struct review *re
         command = script_end_of_pipe(script, command);
     }
     return NULL;
+}
+
+const char *mistake_find_observed_pipe(const struct review *review)
+{
+    const struct job_shell *shell = &review->shell;
+    if (!json_has_true(review->job->input, "observe_guards"))
+        return NULL;
+
+    /* Only the plain form of argv is observed (exec/attempt/guard_notice.c). */
+    const cJSON *argv = json_get(review->config, "argv");
+    const char *option = cJSON_GetStringValue(cJSON_GetArrayItem(argv, 1));
+    const bool is_plain_argv = cJSON_GetArraySize(argv) == 3 && option != NULL && strcmp(option, "-c") == 0;
+    if (shell->is_argv && !is_plain_argv)
+        return NULL;
+    return guard_script_find_filtered(shell->script.text, shell->is_argv && shell->is_bash ? "bash" : "sh");
+}
+
+bool mistake_is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe)
+{
+    if (pipe == NULL || command->first->begin < pipe)
+        return false;
+    return script_next(script, script_end_of_pipe(script, command)) == NULL;
 }
 
 static bool is_status_handled(const struct script *script, const struct script_command *command);
@@ -152,7 +175,7 @@ bool finds_pipe_hides_failure(const struct review *review, struct mistake *out)
 {
     const struct job_shell *shell = &review->shell;
     const struct script_command *command = mistake_find_hidden_by_pipe(review);
-    if (command == NULL)
+    if (command == NULL || mistake_is_in_pipe(&shell->script, command, mistake_find_observed_pipe(review)))
         return false;
 
     mistake_name_command(review, command, out);
