@@ -474,8 +474,8 @@ const struct job_field job_fields[] = {
              "import does, the job keeps that URL."},
     {.name = "hook_url", ANSWER, .help = "The URL that receives the requests for a job with `hook`."},
     {.name = "stays_on", ANSWER,
-     .help = "The home of a job that [never fails over](../guides/placement.md#when-a-machine-is-away). If you create a job with this "
-             "field, as an import does, the job gets that home."},
+     .help = "The home of a job that [never fails over](../guides/placement.md#when-a-machine-is-away): its `node` and `hostname`. If "
+             "you create a job with this field, as an import does, the job gets that home."},
     {.name = "held", ANSWER, .help = "Why this node cannot read the schedule, for example a missing time zone file."},
     {.name = "health", ANSWER,
      .help = "The job's [health](codes.md#health): `state`, `reason`, `since`, and the run to look at in "

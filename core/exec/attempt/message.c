@@ -670,7 +670,7 @@ static void append_heading(struct buffer *out, int kind, const char *home, int c
 
 static void write_group(struct run_message *message, const cJSON *events, int kind, const char *home, int count)
 {
-    const cJSON *event;
+    const cJSON *event, *advised = NULL;
     if (message->subject.size > 0)
         buffer_append_string(&message->subject, ", ");
     append_heading(&message->subject, kind, home, count);
@@ -694,7 +694,12 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
             append_details(&message->text, event, "  ");
             append_due_time(&message->text, event, "  Scheduled: ");
             buffer_appendf(&message->text, "  Try: %s\n", json_get_text(event, "command"));
+        }
+
+        /* All jobs that wait for one machine have the same error, and the same advice but for their names. */
+        if (json_get(event, "advice") != NULL && !json_has_string(advised, "error", json_get_text(event, "error"))) {
             append_lines(&message->text, json_get_text(event, "advice"), "  ");
+            advised = event;
         }
     }
 }

@@ -193,9 +193,16 @@ enum status home_append_kept(struct state_view *view, uint64_t job, struct buffe
     if (kept.node[0] == '\0')
         return STATUS_OK;
 
+    struct node_row node;
+    TRY(row_get_or_zeros(view, KEY(&nodes_table, kept.node), &node, err));
+
     struct json_writer w = json_writer_on(out);
     buffer_append_string(out, ",\"stays_on\":");
-    json_string(&w, kept.node);
+    json_object_begin(&w);
+    json_member_string(&w, "node", kept.node);
+    if (node.host_name[0] != '\0')
+        json_member_string(&w, "hostname", node.host_name);
+    json_object_end(&w);
     return STATUS_OK;
 }
 

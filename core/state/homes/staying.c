@@ -42,6 +42,12 @@ void stay_follow_edit(const struct job_spec *before, bool has_new_user, struct j
     after->rules.stays_by_default = is_new && is_job_of_user && job_is_command_on_nodes(after);
 }
 
+void home_mark_as_old(char node[NODE_TEXT_SIZE])
+{
+    const size_t size = strnlen(node, NODE_TEXT_SIZE - sizeof OLD_HOME_SUFFIX);
+    memcpy(node + size, OLD_HOME_SUFFIX, sizeof OLD_HOME_SUFFIX);
+}
+
 enum status state_job_leaves_sandbox(struct state_view *view, const struct job_spec *spec, bool *ret, struct error *err)
 {
     *ret = spec->rules.has_left_sandbox != 0;

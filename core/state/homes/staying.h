@@ -30,6 +30,7 @@ must_use enum status state_get_kept_home(struct state_view *view, const struct j
 
 /* Follows the name of a home once another machine has got that name. No node can have the result as its name. */
 #define OLD_HOME_SUFFIX "(old)"
+void home_mark_as_old(char node[NODE_TEXT_SIZE]);
 
 /* Sets rules.stays_by_default for a new version. `before` NULL: a new job. */
 void stay_follow_edit(const struct job_spec *before, bool has_new_user, struct job_spec *after);

@@ -338,6 +338,8 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
             continue;
         if (!is_wide && says_nothing(job, member, non_default))
             continue;
+        if (!is_wide && strcmp(member->string, "stays_on") == 0)
+            continue; /* The summary says it. */
         if (has_waiting && strcmp(member->string, "running") == 0)
             continue;
         if (invocation->for_people && add_to_card(invocation, member, overview, non_default))

@@ -219,6 +219,8 @@ static void describe(struct invocation *invocation, const cJSON *problem)
     cJSON_ArrayForEach(member, problem) {
         if (strcmp(member->string, "missed_runs") == 0)
             continue; /* The cause says it. */
+        if (strcmp(member->string, "advice") == 0)
+            continue; /* Its lines follow below. */
         if (invocation->for_people && add_to_card(invocation, problem, member))
             continue;
         cJSON shown = *member;
@@ -233,15 +235,12 @@ static void describe(struct invocation *invocation, const cJSON *problem)
         card_end(invocation);
     problem_append_output(invocation, problem, SIZE_MAX, &invocation->out);
 
-    const char *line = json_get_text(problem, "changes");
-    buffer_append_string(&invocation->out, *line != '\0' ? "changed since the last success:\n" : "");
-    for (; *line != '\0'; line += *line == '\n') {
-        const size_t size = strcspn(line, "\n");
-        buffer_append_string(&invocation->out, "  ");
-        text_append_safe(&invocation->out, line, size, TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
-        line += size;
-    }
+    if (json_get_text(problem, "changes")[0] != '\0')
+        buffer_append_string(&invocation->out, "changed since the last success:\n");
+    problem_append_lines(problem, "changes", &invocation->out);
+    if (json_get_text(problem, "advice")[0] != '\0')
+        buffer_append_string(&invocation->out, "advice:\n");
+    problem_append_lines(problem, "advice", &invocation->out);
 }
 
 static int run_get(struct invocation *invocation)

@@ -11,6 +11,8 @@
 void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out);
 /* The list for people. Returns an exit code. */
 int problems_show_briefly(struct invocation *invocation, const cJSON *problems);
+/* Appends the lines of the problem's "changes" or "advice", indented. */
+void problem_append_lines(const cJSON *problem, const char *field, struct buffer *out);
 /* The problem's "subject", "cause", "alert" or "retry_refusal" in the present layout. It may borrow from `room`. */
 const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
                           struct buffer *room);

@@ -259,9 +259,9 @@ int problems_show_briefly(struct invocation *invocation, const cJSON *problems)
     return say_if_outdated(invocation);
 }
 
-static void append_advice(const cJSON *problem, struct buffer *out)
+void problem_append_lines(const cJSON *problem, const char *field, struct buffer *out)
 {
-    for (const char *line = json_get_text(problem, "advice"); *line != '\0';) {
+    for (const char *line = json_get_text(problem, field); *line != '\0';) {
         const size_t size = strcspn(line, "\n");
         buffer_append_string(out, "  ");
         text_append_safe(out, line, size, TEXT_ONE_LINE);
@@ -296,7 +296,7 @@ static void append_problem(const struct invocation *invocation, const cJSON *pro
     }
     append_safe(invocation, CELL_PLAIN, json_get_text(problem, "command"), out);
     buffer_append_char(out, '\n');
-    append_advice(problem, out);
+    problem_append_lines(problem, "advice", out);
 }
 
 static void append_rest(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out)

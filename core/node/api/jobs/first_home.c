@@ -3,6 +3,7 @@
  * An export names the home of a job that stays in `stays_on`, which comes before both.
  *
  * A check of the job has no say: on another machine, the command could succeed with the wrong files. */
+#include <stdio.h>
 #include <string.h>
 
 #include "node/api/cluster/consent.h"
@@ -31,17 +32,14 @@ static bool brings_allowed_user(const struct job_current *present, const struct 
 }
 
 /* `machine` and `fallback` may be "". A host name that several fitting nodes share tells nothing. */
-static enum status find_node(struct edit *edit, const struct job_spec *spec, const char *machine, const char *fallback,
-                             struct error *err)
+static enum status find_node_in(struct edit *edit, struct state_view *view, const struct job_spec *spec,
+                                const char *machine, const char *fallback, struct error *err)
 {
     const struct team *team = teams_get(change_teams(&edit->change), edit->check.team);
-    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
-    TRY(state_view_begin(edit_state(edit), &view, err));
-
     uint32_t matches = 0;
     bool fallback_fits = false;
     struct node_row node;
-    struct rows rows = rows_of(&view, KEY(&nodes_table), err);
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
     while (rows_next(&rows, &node)) {
         const bool fits = node_is_selected(&node, spec, team) && node_has_executor(&node, spec->executor);
         if (!fits || !cluster_has_member(edit->change.api->config.cluster, node.name))
@@ -57,6 +55,14 @@ static enum status find_node(struct edit *edit, const struct job_spec *spec, con
     if (matches != 1)
         (void)stpcpy(edit->first_home, fallback_fits ? fallback : "");
     return rows_end(&rows, STATUS_OK);
+}
+
+static enum status find_node(struct edit *edit, const struct job_spec *spec, const char *machine, const char *fallback,
+                             struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    return find_node_in(edit, &view, spec, machine, fallback, err);
 }
 
 /* --- jobs that stay (state/homes/staying.h) --- */
@@ -105,6 +111,12 @@ static enum status advise_stored_job(struct edit *edit, struct state_view *view,
     return STATUS_OK;
 }
 
+/* The value of `stays_on`. It borrows from the request. */
+struct given_home {
+    const char *node;
+    const char *machine; /* "": not known */
+};
+
 static bool is_name_of_home(const char *name)
 {
     const size_t size = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
@@ -112,30 +124,69 @@ static bool is_name_of_home(const char *name)
     return size > 0 && has_clean_end && strlen(name) <= NODE_NAME_MAX;
 }
 
-/* Sets edit->first_home, unless the job's placement excludes that node. A single node takes the jobs of an unknown one,
- * because it is the only candidate for that machine. */
-static enum status take_given_home(struct edit *edit, struct state_view *view, const struct job_spec *spec,
-                                   const char *name, struct error *err)
+static enum status read_given_home(const cJSON *value, struct given_home *ret, struct error *err)
+{
+    *ret = (struct given_home){json_get_text(value, "node"), json_get_text(value, "hostname")};
+    const int known_members = 1 + (ret->machine[0] != '\0');
+    const bool has_form = cJSON_IsObject(value) && cJSON_GetArraySize(value) == known_members;
+    if (has_form && is_name_of_home(ret->node))
+        return STATUS_OK;
+    return error_set_field(err, STATUS_INVALID, "/stays_on",
+                           "must name a node, and may name its machine: {node: chronos-1, hostname: db-1}");
+}
+
+/* Each installation has a node named chronos-1, so a name counts only if its machine agrees, or was replaced. */
+static enum status find_named_home(const struct edit *edit, struct state_view *view, struct given_home given,
+                                   char ret[NODE_TEXT_SIZE], bool *ret_is_name_taken, struct error *err)
 {
     struct node_row node;
-    const enum status status = state_find_node_or_heir(view, name, &node, err);
-    TRY(or_absent(status));
-    if (status == STATUS_OK && cluster_has_member(edit->change.api->config.cluster, node.name)) {
-        if (node_is_selected(&node, spec, NULL))
-            memcpy(edit->first_home, node.name, sizeof edit->first_home);
-        return STATUS_OK;
-    }
+    const enum status status = state_find_node_or_heir(view, given.node, &node, err);
+    if (status)
+        return or_absent(status);
+
+    const bool is_heir = strcmp(node.name, given.node) != 0;
+    const bool is_same_machine = given.machine[0] == '\0' || strcmp(node.host_name, given.machine) == 0;
+    *ret_is_name_taken = !is_heir && !is_same_machine;
+    if (!*ret_is_name_taken && cluster_has_member(edit->change.api->config.cluster, node.name))
+        memcpy(ret, node.name, NODE_TEXT_SIZE);
+    return STATUS_OK;
+}
+
+/* A single node takes the jobs of an unknown machine, because it may be the successor of that machine. */
+static void take_unknown_home(struct edit *edit, const struct job_spec *spec, struct given_home given,
+                              bool is_name_taken)
+{
+    char place[2 * NODE_TEXT_SIZE + sizeof " on "];
+    (void)snprintf(place, sizeof place, "%s%s%s", given.node, given.machine[0] != '\0' ? " on " : "", given.machine);
 
     struct cluster_status cluster;
     cluster_status_get(edit->change.api->config.cluster, &cluster);
-    if (cluster.member_count < 2 || job_stay_rule(spec) == STAYS_NOT)
-        return STATUS_OK;
+    if (cluster.member_count < 2) {
+        warnings_add(&edit->warnings, "home_unknown", "/stays_on",
+                     "the cluster has no node %s, so the job runs on its only node", place);
+        return;
+    }
 
-    (void)stpcpy(edit->first_home, name);
+    (void)stpcpy(edit->first_home, given.node);
+    if (is_name_taken)
+        home_mark_as_old(edit->first_home);
     warnings_add(
         &edit->warnings, "home_unknown", "/stays_on",
-        "the cluster has no node %s, so the job waits; give it a new home: chronosctl job update %s --node NODE", name,
+        "the cluster has no node %s, so the job waits; give it a new home: chronosctl job update %s --node NODE", place,
         spec->name);
+}
+
+/* Sets edit->first_home. The node may have got another name since the export, as when its machine joined a cluster. */
+static enum status take_given_home(struct edit *edit, struct state_view *view, const struct job_spec *spec,
+                                   struct given_home given, struct error *err)
+{
+    bool is_name_taken = false;
+    TRY(find_named_home(edit, view, given, edit->first_home, &is_name_taken, err));
+    if (edit->first_home[0] == '\0' && given.machine[0] != '\0')
+        TRY(find_node_in(edit, view, spec, given.machine, "", err));
+
+    if (edit->first_home[0] == '\0' && job_stay_rule(spec) != STAYS_NOT)
+        take_unknown_home(edit, spec, given, is_name_taken);
     return STATUS_OK;
 }
 
@@ -166,8 +217,9 @@ static enum status review_staying(struct edit *edit, const struct job_current *p
                                   struct error *err)
 {
     const cJSON *given = present == NULL ? json_get_given(edit->change.json, "stays_on") : NULL;
-    if (given != NULL && !(cJSON_IsString(given) && is_name_of_home(given->valuestring)))
-        return error_set_field(err, STATUS_INVALID, "/stays_on", "must be the name of a node");
+    struct given_home home = {"", ""};
+    if (given != NULL)
+        TRY(read_given_home(given, &home, err));
 
     const bool is_imported = present == NULL && (given != NULL || job_file_is_exported(edit->change.json));
     const bool may_be_old = present != NULL && !present->spec.rules.stays_by_default;
@@ -180,7 +232,7 @@ static enum status review_staying(struct edit *edit, const struct job_current *p
     if (present != NULL)
         return advise_stored_job(edit, &view, &spec, err);
     if (given != NULL)
-        return take_given_home(edit, &view, &spec, given->valuestring, err);
+        return take_given_home(edit, &view, &spec, home, err);
     return warn_of_new_default(edit, &view, &spec, err);
 }
 

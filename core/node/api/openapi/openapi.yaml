@@ -2482,6 +2482,9 @@ types:
     name: text
     node_id: text - its home
     failover_after: duration - how long its scheduled runs wait for the node
+  KeptHome:
+    node: text
+    hostname?: text - of its machine; an import prefers it to the name of the node
   FailoverChoice:
     name: text
     command: text - keeps the job at its home
@@ -3364,7 +3367,7 @@ job_answers:
   open_runs: OpenRuns
   call_counts: CallCounts
   ping_url: text
-  stays_on: text
+  stays_on: KeptHome
   hook_url: text
   held: text
   health: JobHealth

@@ -195,7 +195,8 @@ enum status home_keeps_run(struct apply *a, const struct open_run *run, bool *re
     struct node_row node;
     TRY(read_own_node(a, run, &own));
     TRY(apply_get_or_zeros(a, KEY(&nodes_table, run->node), &node));
-    *ret = own.node[0] != '\0' && node_stands_for(&node, own.node);
+    const bool is_heir = node_names_have(node.replaced, own.node);
+    *ret = own.node[0] != '\0' && (is_heir || strcmp(node.name, own.node) == 0);
     return STATUS_OK;
 }
 
@@ -329,9 +330,8 @@ static enum status lose_home(struct apply *a, uint64_t job, struct job_home *hom
     bool stays = false;
     TRY(find_if_stays(a, job, &stays));
 
-    const size_t size = strnlen(home->node, sizeof home->node - sizeof OLD_HOME_SUFFIX);
     if (stays)
-        memcpy(home->node + size, OLD_HOME_SUFFIX, sizeof OLD_HOME_SUFFIX);
+        home_mark_as_old(home->node);
     else
         home->node[0] = '\0';
     return STATUS_OK;

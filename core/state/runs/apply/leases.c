@@ -44,7 +44,8 @@ enum status run_grant_lease(struct apply *a, struct open_run *run, bool is_away)
 
     lease->wait_ms = is_away ? 0 : failover_wait_ms(&spec, run, &node);
     /* With `never`, the binding protects an attempt at its home. A first run has no home yet, and needs a lease. */
-    if (lease->wait_ms == INT64_MAX && !run->pinned)
+    const bool is_awaited_without_end = run->pinned && run->extras.is_bound;
+    if (lease->wait_ms == INT64_MAX && !is_awaited_without_end)
         lease->wait_ms = FAILOVER_DEFAULT_MS;
 
     const bool is_manual_at_home = run->trigger == TRIGGER_MANUAL && !is_away;
