@@ -103,6 +103,19 @@ class Condition(TestCase):
         self.assertEqual(self.titles(), ["node chronos-3 keeps failing"])
         self.step_until(lambda: not self.problems(), "the problem to end")
 
+    def test_orderly_stops_are_no_failures(self):
+        self.start()
+        for _ in range(3):
+            self.third.stop()
+            wait_for(lambda: self.first.metric('chronos_raft_peers{state="reachable"}') == 2, "the link to end")
+            for _ in range(4):
+                self.cluster.step(LOOK_S)
+            self.third.start()
+            self.cluster.settle()
+            for _ in range(2):
+                self.cluster.step(LOOK_S)
+            self.assertEqual(self.problems(), [])
+
     def test_runs_avoid_a_node_with_another_key_until_it_has_ours(self):
         for node, digit in zip(self.cluster.nodes, "aab"):
             self.give_key(node, digit)

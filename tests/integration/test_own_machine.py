@@ -65,6 +65,15 @@ class FirstHomeTest(TestCase):
         jobs = self.ctl("job", "export").stdout
         self.assertIn("3 unchanged", load(*rename).stdout)
 
+    def test_an_import_finds_the_machine_of_a_job_that_stays(self):
+        self.start("web", "db", "mail")
+        for name, machine in ("renamed", "db"), ("foreign", "other"):  # each was the only node of its installation
+            job = f"{{name: {name}, schedule: '@manually', command: hostname, failover_after: never, stays_on: {{node: chronos-1, hostname: {machine}}}}}"
+            said = self.ctl("job", "import", "-f", "-", stdin=job)
+            self.assertEqual("the job waits" in said.stdout + said.stderr, name == "foreign", said)
+        self.assertEqual(run(self.first, "renamed")["output"], "db\n")
+        self.assertEqual(self.first.get("/api/v1/jobs/foreign").json["stays_on"], {"node": "chronos-1(old)"})
+
     def test_each_way_to_create_a_job(self):
         self.start("twin", "web", "twin")
         self.assertIn("runs on chronos-2,", self.create("typed", "--failover-after", "7m"))

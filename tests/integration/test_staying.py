@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import socket
 import subprocess
 import unittest
 
@@ -79,6 +80,9 @@ class Steps:
         listed = self.first.get("/api/v1/problems").json["problems"]
         return {one["job_name"]: one for one in listed if one["job_name"] and kind in (None, one["kind"])}
 
+    def stays_on(self, job):
+        return self.first.get(f"/api/v1/jobs/{job}?consistent=true").json.get("stays_on", {}).get("node")
+
     def summary(self, job):
         return "\n".join(self.first.get(f"/api/v1/jobs/{job}?overview=true&consistent=true").json["summary"])
 
@@ -116,13 +120,15 @@ class NeverTest(Steps, TestCase):
         self.assertRegex(self.ctl("problem", "get", self.problems()["nightly"]["id"]),
                          rf"(?s)bring that machine back.*First bring {HOME} back.*Warning.*--failover-after 0s.*--failover-after never")
 
-        self.assertRegex(message["text"], rf"(?s)urgent is held: it stays on {HOME}, which is unavailable; bring that machine back.*Warning")
-        for name, text in ("urgent", message["text"]), ("by-hand", said):
-            move, restore = (words for words in commands_in(text) if name in words)
+        self.assertRegex(message["text"], rf"(?s)is held: it stays on {HOME}, which is unavailable; bring that machine back.*Warning.*0s.*never")
+        self.assertEqual(message["text"].count("Warning"), 1)
+        told = next(one["advice"] for one in message["events"] if one["job"] == "urgent")
+        for name, text in ("urgent", told), ("by-hand", said):
+            move, restore = commands_in(text)
             self.ctl(*move)
             self.assertEqual(self.end_of(waiting[name]), ("success", False))
             self.ctl(*restore)
-            self.assertEqual(self.first.get(f"/api/v1/jobs/{name}").json["stays_on"], HOME)
+            self.assertEqual(self.stays_on(name), HOME)
 
         last = self.waiting("watchdog")
         self.home.start()
@@ -215,8 +221,9 @@ class NeverTest(Steps, TestCase):
         create_at(self.first, "moves", HOME)
         export = self.first.work / "jobs.yaml"
         self.ctl("job", "export", "-f", export)
-        self.assertEqual(re.findall(r"stays_on: (\S+)", export.read_text()), [HOME])
-        self.assertEqual([json.loads(line).get("stays_on") for line in self.first.get("/api/v1/jobs:export").body.splitlines()], [HOME, None])
+        self.assertEqual(re.findall(r"stays_on:\W+node: ([\w-]+)", export.read_text()), [HOME])
+        self.assertEqual([json.loads(line).get("stays_on") for line in self.first.get("/api/v1/jobs:export").body.splitlines()],
+                         [{"node": HOME, "hostname": socket.gethostname()}, None])
         self.ctl("job", "diff", "-f", export)
 
         self.ctl("job", "delete", "nightly", "moves")
@@ -225,11 +232,29 @@ class NeverTest(Steps, TestCase):
 
         self.ctl("job", "delete", "nightly", "moves")
         export.write_text(export.read_text().replace(HOME, "gone"))
-        self.assertRegex(self.ctl("job", "import", "-f", export), "nightly.*the cluster has no node gone, so the job waits")
+        self.assertRegex(self.ctl("job", "import", "-f", export), "nightly.*the cluster has no node gone on .*, so the job waits")
         self.assertIn("stays on gone", wait_for(lambda: self.problems().get("nightly"), "the problem")["cause"])
         waiting = self.first.trigger("nightly")
         wait_for(lambda: self.newest("nightly").get("awaited_node") == "gone", "the run to wait")
         self.assertEqual(waiting["status"], "pending")
+
+    def test_a_job_whose_script_is_only_at_home_gets_no_early_warning(self):
+        self.home.stop()
+        self.home.environment["ONLY_HERE"] = "yes"
+        self.home.start()
+        self.cluster.settle()
+        for name, fields in ("stays", NEVER), ("could-move", {}):
+            create_at(self.first, name, HOME, env={"A": "${env:ONLY_HERE}"}, **fields)
+        create(self.first, "broken", schedule="@daily", env={"A": "${env:ONLY_HERE}"}, placement={"node": "chronos-2"})
+        self.home.stop()
+        for name in "stays", "could-move":
+            self.first.patch(f"/api/v1/jobs/{name}", {"schedule": "@daily"})
+
+        def warned():
+            return {one["job_name"] for one in self.first.get("/api/v1/problems").json.get("early_warnings", [])}
+        wait_for(lambda: self.cluster.step(5) or warned(), "the checks")
+        self.pass_time(200)  # the checks of the edits, and the first pass over all jobs
+        self.assertEqual(warned(), {"broken"})
 
 
 class DefaultTest(Steps, ServiceCase):
@@ -247,9 +272,6 @@ class DefaultTest(Steps, ServiceCase):
             self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(level)
         self.enterContext(self.cluster)
         wait_for(lambda: all(node["hostname"] for node in self.first.get("/api/v1/cluster/nodes").json["nodes"]), "each node to take runs")
-
-    def stays_on(self, job):
-        return self.first.get(f"/api/v1/jobs/{job}?consistent=true").json.get("stays_on")
 
     def test_a_new_command_outside_the_sandbox_stays(self):
         self.start()

@@ -115,7 +115,7 @@ def draw_parents(random, keys):
 @feature("observe_guards", 0, True)
 @feature("approval", 0)
 @feature("hook", 0)
-@feature("failover_after", 0, "0s", "2h", "2h")
+@feature("failover_after", 0, "0s", "2h", "2h", "never", "never")
 @feature("preflight", 0, False)
 @feature("ignore_advice", 0, ["pipe_hides_failure"])
 def judged_by_other_laws(world, job, value):

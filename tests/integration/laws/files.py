@@ -1,6 +1,7 @@
 """Laws 6 and 7, about job files. What needs an empty cluster is tried on the spare node, once for each content of the file."""
 import contextlib
 import difflib
+import re
 
 from ctl import DIFFERENT, DONE
 
@@ -54,7 +55,9 @@ def export(world, path, node=None):
 
 
 def content(path):
-    return [line for line in path.read_text().splitlines() if not line.startswith("#")]
+    """Without the homes, because the spare cluster has other nodes."""
+    text = re.sub(r"(?m)^( *)stays_on:.*\n(\1 +.*\n)*", "", path.read_text())
+    return [line for line in text.splitlines() if not line.startswith("#")]
 
 
 def check_export(world):

@@ -225,7 +225,8 @@ def export_and_import(world):
     for job in world.jobs.values():
         job.id, job.is_paused, job.earlier, job.changed_step = world.get(f"/jobs/{job.name}")["id"], False, [], world.step
         job.is_disabled = not job.shown["enabled"]  # an export does not say why
-        job.first_home = None
+        if job.fields.get("failover_after") != "never":  # only then does the export name the home
+            job.first_home = None
 
 
 # --- runs ---
