@@ -4,10 +4,10 @@
 
 #include "agent/cron/handover.h"
 #include "agent/cron/release.h"
-#include "agent/cron/replace.h"
 #include "agent/text.h"
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
+#include "lib/crontab/replace.h"
 
 enum {
     /* Orders arrive one by one, and those of a file should share a rename. */

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "agent/cron/replace.h"
 #include "agent/text.h"
 #include "lib/base/file.h"
 #include "lib/base/system_clock.h"
 #include "lib/crontab/job.h"
 #include "lib/crontab/work.h"
+#include "lib/crontab/replace.h"
 
 enum {
     LINES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX,

@@ -6,6 +6,7 @@
 #include "lib/base/file.h"
 #include "lib/crontab/daemon.h"
 #include "lib/crontab/fields.h"
+#include "lib/crontab/packages.h"
 #include "lib/crontab/scan.h"
 
 /* A text with its NUL, so that a reader can point to it. */
@@ -99,9 +100,6 @@ int cron_parse_random_delay(const char *text); /* in minutes */
 int cron_package_revision(const char *root);
 /* Whether a package that owns this file has written the line. Administrators add their own to /etc/crontab. */
 bool cron_package_has_line(const char *path, const char *command);
-/* Appends each path below /etc/cron.d, and /etc/crontab, that a package owns, with a newline before and after it.
- * `paths` has those of interest, each with a NUL. Returns NULL, or the database that it cannot read. */
-const char *cron_packages_list(const char *root, struct bytes paths, struct buffer *out);
 
 /* --- scan.c, scan_others.c --- */
 

@@ -1,4 +1,4 @@
-#include "agent/cron/replace.h"
+#include "lib/crontab/replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,6 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "agent/sockets.h"
 #include "lib/base/clock.h"
 #include "lib/base/fd.h"
 
@@ -33,6 +32,12 @@ bool crontab_is_unchanged(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+static void close_if_open(int fd)
+{
+    if (fd >= 0)
+        (void)close(fd);
 }
 
 static enum status failed(const char *what, struct error *err)
@@ -79,8 +84,8 @@ void crontab_remove_draft(const char *root, const char *path)
     struct error ignored; /* the next replacement removes it */
     if (open_folder(root, path, &files, &ignored) == STATUS_OK)
         (void)unlinkat(files.folder, DRAFT, 0);
-    fd_close(&files.folder);
-    fd_close(&files.lock);
+    close_if_open(files.folder);
+    close_if_open(files.lock);
 }
 
 /* --- the draft --- */
@@ -219,9 +224,9 @@ enum status crontab_replace(const struct replacement *replacement, int64_t *ret_
 {
     struct files files = {.lock = -1, .folder = -1, .old = -1, .draft = -1};
     const enum status status = replace(replacement, &files, ret_ms, err);
-    fd_close(&files.draft);
-    fd_close(&files.old);
-    fd_close(&files.folder);
-    fd_close(&files.lock);
+    close_if_open(files.draft);
+    close_if_open(files.old);
+    close_if_open(files.folder);
+    close_if_open(files.lock);
     return status == STATUS_OK ? status : error_wrap(err, "%.200s", replacement->path);
 }
