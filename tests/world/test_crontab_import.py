@@ -49,6 +49,23 @@ class Import(CtlCase):
         config = self.node.get("/api/v1/notifiers/mail-ann").json["config"]
         self.assertEqual((config["host"], config["tls"], config["to"]), ("localhost", "none", ["ann@localhost"]))
 
+    def test_a_line_or_timer_stays_unless_its_machines_are_selected(self):
+        def fields(*words, stdin):
+            text = self.out("migrate", *words, "-", "-o", "json", stdin=stdin)
+            self.ctl("job", "import", "--dry-run", "-f", "-", stdin=text)
+            job, = json.loads(text)["jobs"]
+            return job.get("failover_after"), job.get("catchup_window")
+
+        def timer(more):
+            return f"# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n{more}\n# /etc/systemd/system/a.service\n[Service]\nExecStart=/a\n"
+
+        self.assertEqual(fields("crontab", stdin="@daily /a\n"), ("never", "1h"))
+        self.assertEqual(fields("crontab", "--placement-tag", "role=db", stdin="@daily /a\n"), (None, "1h"))
+        self.assertEqual(fields("systemd", stdin=timer("")), ("never", "1h"))
+        self.assertEqual(fields("systemd", stdin=timer("Persistent=true")), ("never", None))
+        self.assertEqual(fields("systemd", stdin=timer("RandomizedDelaySec=12h")), ("never", "13h"))
+        self.assertEqual(fields("systemd", "--hosts", "db-1", stdin=timer("")), (None, "1h"))
+
     def test_variables_and_tags_tell_equal_lines_apart(self):
         for app, machine in 2 * (("shop", "a"), ("wiki", "a"), ("shop", "b")):
             self.load(f"APP={app}\nPASSWORD=hush\n@daily /bin/backup\n", "--tag", f"crontab={machine}")

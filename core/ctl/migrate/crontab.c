@@ -5,6 +5,7 @@
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/command.h"
 #include "ctl/migrate/crontab_users.h"
+#include "ctl/migrate/mail.h"
 #include "ctl/migrate/shell.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
@@ -34,6 +35,7 @@ struct crontab {
     bool has_zone;                 /* CRON_TZ names a known one */
     struct buffer comments;        /* the user's comments directly above the line */
     unsigned line, lookups;
+    unsigned mailto_line; /* of a MAILTO for which no notifier was proposed yet; or 0 */
 };
 
 /* The content of one line. */
@@ -92,8 +94,7 @@ static void warn_of_refusal(struct crontab *tab, const char *empty)
 
 static bool is_of_mail(const char *name)
 {
-    return strcmp(name, "MAILFROM") == 0 || strcmp(name, "CONTENT_TYPE") == 0 ||
-           strcmp(name, "CONTENT_TRANSFER_ENCODING") == 0;
+    return strcmp(name, "CONTENT_TYPE") == 0 || strcmp(name, "CONTENT_TRANSFER_ENCODING") == 0;
 }
 
 static void warn_of_value(struct crontab *tab, const char *name, const char *value)
@@ -109,27 +110,31 @@ static void warn_of_value(struct crontab *tab, const char *name, const char *val
             "%s looks like a secret, and is in the env of each job: write ${file:/path} or ${env:NAME} there", name);
 }
 
-/* The jobs have the tag `mailto`, so that one notifier covers all of them. */
-static void warn_of_mail(struct crontab *tab, const char *value)
+/* Proposes a notifier at the first job below a MAILTO, because MAILFROM may follow that variable. */
+static void propose_notifier(struct crontab *tab)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@._+-";
-    tab->mailed = true;
-    if (*value == '\0')
+    const unsigned line = tab->mailto_line;
+    tab->mailto_line = 0;
+    if (line == 0 || tab->options->sets_up_mail)
         return;
-    if (value[strspn(value, plain)] != '\0')
-        value = "ADDRESS";
-    const char *domain = strchr(value, '@') == NULL ? "@localhost" : ""; /* cron's mail goes to the local server, too */
-    migration_warn(tab->migration, NULL, tab->line,
-                   "Chronos mails no output; for mail when a job fails, make a notifier: chronosctl notifier set "
-                   "mail-%.*s --tag mailto=%s --email %s%s --smtp smtp://localhost --tls none --sender %s%s",
-                   (int)strcspn(value, "@+"), value, value, value, domain, value, domain);
+
+    struct mail_notifier notifier;
+    if (!mail_notifier_init(&notifier, variable(tab, "MAILTO"), variable(tab, "MAILFROM")))
+        (void)mail_notifier_init(&notifier, "ADDRESS", NULL);
+
+    auto_buffer struct buffer command = {.limit = TEXT_MAX};
+    mail_notifier_append_command(&notifier, &command);
+    migration_warn(tab->migration, NULL, line,
+                   "for mail about failures and the last lines of output, create a notifier: %s",
+                   command.size > 0 ? command.data : "");
 }
 
 static void warn_of_variable(struct crontab *tab, const char *name, const char *value)
 {
     struct migration *to = tab->migration;
     if (strcmp(name, "MAILTO") == 0) {
-        warn_of_mail(tab, value);
+        tab->mailed = true;
+        tab->mailto_line = *value != '\0' ? tab->line : 0;
     } else if (strcmp(name, "CRON_TZ") == 0) {
         if (*value != '\0' && !tab->has_zone)
             migration_warn(to, NULL, tab->line, "CRON_TZ: %s is not a known time zone; the jobs below use %s", value,
@@ -144,7 +149,7 @@ static void warn_of_variable(struct crontab *tab, const char *name, const char *
     } else if (strcmp(name, "LOGNAME") == 0) {
         migration_warn(to, NULL, tab->line, "left out: LOGNAME, which is always the user's name, as in cron");
     } else if (is_of_mail(name)) {
-        migration_warn(to, NULL, tab->line, "%s only affects the programs, as Chronos mails no output", name);
+        migration_warn(to, NULL, tab->line, "%s only affects the programs, and not the mail of a notifier", name);
     }
 
     auto_buffer struct buffer remarks = {.limit = MIGRATED_BYTES_MAX};
@@ -227,7 +232,7 @@ static void add_environment(struct crontab *tab, cJSON *json)
         add_text(tab, json, "cwd", "~");
     cJSON *env = cJSON_AddObjectToObject(json, "env");
     if (variable(tab, "PATH") == NULL) { /* a node's default would find programs in /usr/local first */
-        add_text(tab, env, "PATH", CRON_PATH);
+        add_text(tab, env, "PATH", tab->options->default_path != NULL ? tab->options->default_path : CRON_PATH);
         tab->has_default_path = true;
     }
     if (tab->options->lacks_locale && variable(tab, "LANG") == NULL) /* a node's default is C.UTF-8 */
@@ -239,14 +244,17 @@ static void add_environment(struct crontab *tab, cJSON *json)
 }
 
 /* Cron lets runs overlap, has no timeout, and does not catch up on missed due times. A run that stops its machine must
- * not be retried on the next node. */
+ * not be retried on the next node. A line may act on its machine, so it stays there, unless the user selects nodes. */
 static void add_manners(struct crontab *tab, cJSON *json)
 {
     add_text(tab, json, "timeout", "365d");
     add_text(tab, json, "concurrency", "allow");
     add_text(tab, json, "missed_run_policy", "ignore");
+    add_text(tab, json, "catchup_window", MIGRATE_CATCHUP_WINDOW);
     add_text(tab, json, "on_node_loss", "fail");
-    if (tab->options->placement != NULL) {
+    if (tab->options->placement == NULL) {
+        add_text(tab, json, "failover_after", "never");
+    } else {
         cJSON *placement = cJSON_Duplicate(tab->options->placement, true);
         if (placement == NULL || !cJSON_AddItemToObject(json, "placement", placement))
             tab->migration->failed = STATUS_NO_MEMORY;
@@ -381,6 +389,8 @@ static void add_job(struct crontab *tab, struct entry *entry)
     buffer_deinit(&name);
     if (job == NULL)
         return;
+    job->line = tab->line;
+    propose_notifier(tab);
     migration_quote(tab->migration, job, &tab->comments, entry->read->line);
     job->reading = entry->read->timing.reading;
     job->has_reading = !entry->read->timing.at_boot && entry->read->timing.refused == NULL;

@@ -250,6 +250,8 @@ void migration_warn(struct migration *migration, struct migrated_job *job, unsig
     va_start(args, format);
     buffer_vappendf(&text, format, args);
     va_end(args);
+    if (migration->on_warning != NULL && text.failed == STATUS_OK)
+        migration->on_warning(migration->on_warning_arg, line, text.data + strlen("warning: "));
     say(migration, &migration->warnings, job, line, &text);
 }
 
@@ -301,7 +303,7 @@ void migration_note_users(struct migration *migration)
 
     if (users.size > 0)
         migration_note(migration,
-                       "to allow the \"user\" of the jobs, run on the machine of each node: " REMEDY_COMMAND "%s",
+                       "to allow the \"user\" of the jobs, run on the machine that will run them: " REMEDY_COMMAND "%s",
                        users.failed == STATUS_OK ? users.data : " USER...");
 }
 

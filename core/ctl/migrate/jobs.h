@@ -40,11 +40,15 @@ enum {
 /* The tag of a job that the old scheduler runs and that migrate has disabled. `job check` fails for it. */
 #define MIGRATE_TAG "migrate"
 #define MIGRATE_TAG_VALUE "unfinished"
+/* For schedulers that do not catch up: a reboot delays a run, and a night without power does not. */
+#define MIGRATE_CATCHUP_WINDOW "1h"
+#define MIGRATE_CATCHUP_WINDOW_MS INT64_C(3600000)
 
 struct migrated_job {
     cJSON *json;            /* in the form of `job apply` */
     struct buffer comments; /* lines that begin with "#" */
     struct cron_reading reading;
+    unsigned line;      /* of a crontab, from 1; 0 for other sources */
     bool is_unfinished; /* only a remark has disabled it */
     bool has_reading;   /* false: the old scheduler has no times for it, as for @reboot */
 };
@@ -64,6 +68,9 @@ struct migration {
     size_t spent[MIGRATE_LIMITS];
     struct map names;
     struct zone_table *zones;
+    /* NULL: not used. Otherwise it also gets each warning, without its place and unescaped. */
+    void (*on_warning)(void *arg, unsigned line, const char *text);
+    void *on_warning_arg;
 };
 
 must_use enum status migration_init(struct migration *ret, const char *label, struct error *err);

@@ -84,8 +84,7 @@ static const char *crontab_zone(const struct invocation *invocation, struct migr
     return out;
 }
 
-/* Cron gets LANG from these files. */
-static bool machine_has_locale(void)
+bool migrate_machine_has_locale(void)
 {
     static const char *const paths[] = {"/etc/default/locale", "/etc/environment", "/etc/locale.conf",
                                         "/etc/security/pam_env.conf"};
@@ -118,7 +117,7 @@ static int convert_crontab(struct invocation *invocation, struct migration *migr
     if (code != EXIT_CODE_OK)
         return code;
     options.placement = placement;
-    options.lacks_locale = cron_path_is_crontab(path) && !machine_has_locale();
+    options.lacks_locale = cron_path_is_crontab(path) && !migrate_machine_has_locale();
     migration->nothing = "the file has no line with a schedule";
     options.timezone = crontab_zone(invocation, migration, zone);
     migrate_crontab(migration, text, &options);
@@ -392,7 +391,7 @@ const struct command command_migrate_crontab = {
                 "chronosctl migrate crontab /etc/crontab --dry-run\n",
     .details = "Standard error and comments in the file say how the jobs differ from cron. Create the jobs with\n"
                "job import --on-conflict rename. Then remove the lines from the crontab, or both schedulers run them.\n"
-               "Keep the lines with @reboot.\n",
+               "Keep the lines with @reboot. On a node's machine, `sudo chronos-setup import-cron` does all of that.\n",
 };
 
 static const struct flag migrate_dkron_flags[] = {

@@ -18,7 +18,12 @@ struct crontab_options {
     const char *timezone;       /* time zone of the machine that ran it; must exist */
     const cJSON *placement;     /* for each job; NULL: not set */
     bool lacks_locale;          /* cron is known to have given its lines no LANG */
+    const char *default_path;   /* the PATH that cron gives its lines; NULL: that of Debian's cron */
+    bool sets_up_mail;          /* the caller creates the notifiers for MAILTO, so no warning proposes them */
 };
+
+/* Whether one of the files from which this machine's cron gets LANG sets it (migrate.c). */
+bool migrate_machine_has_locale(void);
 
 /* Adds the jobs of the file to `migration`, whose `failed` has the first error. Changes the text. */
 void migrate_crontab(struct migration *migration, struct migrate_text *text, const struct crontab_options *options);

@@ -199,10 +199,18 @@ static void add_manners(struct timer *t, cJSON *json)
                             (t->times.boot_delay_ms > BOOT_DELAY_IGNORED_MS && !gets_reboot(t));
     (void)cJSON_AddStringToObject(json, "missed_run_policy", catches_up ? "execute_one" : "ignore");
     (void)cJSON_AddStringToObject(json, "on_node_loss", "fail");
+    if (t->options->hosts == NULL) /* a job for all of its hosts has no failover */
+        (void)cJSON_AddStringToObject(json, "failover_after", "never");
+    int64_t jitter_ms = 0;
     if (delay != NULL && unit_read_span(delay, &ms) && ms > 0) {
-        duration_format(ms < DAY_MS ? ms : DAY_MS, text);
+        jitter_ms = ms < DAY_MS ? ms : DAY_MS;
+        duration_format(jitter_ms, text);
         (void)cJSON_AddStringToObject(json, "jitter", text);
         buffer_append_string(&t->remarks, ms > DAY_MS ? "\nRandomizedDelaySec is cut to 1d, the most jitter" : "");
+    }
+    if (!catches_up) {
+        duration_format(MIGRATE_CATCHUP_WINDOW_MS + jitter_ms, text); /* the window counts from the due time */
+        (void)cJSON_AddStringToObject(json, "catchup_window", text);
     }
     if (t->options->hosts == NULL)
         return;

@@ -44,6 +44,8 @@ static void test_manners_of_cron(void **state)
     (void)state;
     assert_line(line, "missed_run_policy", "\"ignore\"");
     assert_line(line, "on_node_loss", "\"fail\"");
+    assert_line(line, "catchup_window", "\"1h\"");
+    assert_line(line, "failover_after", "\"never\"");
     assert_line(line, "concurrency", "\"allow\"");
     assert_line(line, "timeout", "\"365d\"");
     assert_line(line, "command", "\"shutdown now\"");
@@ -82,7 +84,7 @@ static void test_users(void **state)
     assert_member(&migration, 0, "command", "\"/usr/bin/log\"");
     assert_member(&migration, 1, "user", "\"root\"");
     assert_member(&migration, 1, "command", "\"make all\"");
-    assert_noted(&migration, "each node: sudo chronos-setup allow-user filter root");
+    assert_noted(&migration, "run them: sudo chronos-setup allow-user filter root");
     migration_deinit(&migration);
 
     migration =
@@ -232,7 +234,6 @@ static void test_variables_of_cron(void **state)
     assert_file_noted("0 0 * * * x\n", "nothing from PAM or /etc/environment; their PATH is that of Debian's cron");
     assert_line("LOGNAME=x\nMAILFROM=a\n0 0 * * * x\n", "env", "{" PATH ",\"MAILFROM\":\"a\"}");
     assert_file_warned("LOGNAME=x\n0 0 * * * x\n", "left out: LOGNAME");
-    assert_file_warned("MAILFROM=a\n0 0 * * * x\n", "MAILFROM only affects the programs");
     assert_file_warned("CONTENT_TYPE=a\n0 0 * * * x\n", "CONTENT_TYPE only affects the programs");
     assert_file_warned("CONTENT_TRANSFER_ENCODING=a\n0 0 * * * x\n", "ENCODING only affects the programs");
     assert_file_warned("RANDOM_DELAY=5\n0 0 * * * x\n", "without the RANDOM_DELAY");
@@ -500,11 +501,15 @@ static void test_mail(void **state)
     assert_file_warned(
         "MAILTO=root\n0 0 * * * x\n",
         "--tag mailto=root --email root@localhost --smtp smtp://localhost --tls none --sender root@localhost");
+    assert_file_warned("MAILTO=ann\n0 0 * * * x\n", " --on recommended,success --skip-empty --last-lines");
+    assert_file_warned("MAILTO=ann\nMAILFROM=cron@example.org\n0 0 * * * x\n", "--sender cron@example.org ");
+    assert_file_warned("MAILTO=ann, bob@example.org\n0 0 * * * x\n",
+                       "--tag 'mailto=ann, bob@example.org' --email ann@localhost,bob@example.org ");
     assert_file_warned("MAILTO='a b'\n0 0 * * * x\n", "--tag mailto=ADDRESS");
     assert_line("MAILTO=ann@example.org\n0 0 * * * x\n", "tags", "{\"mailto\":\"ann@example.org\"}");
     assert_file_noted("0 0 * * * x\n", "Chronos mails no output");
     struct migration migration = migrated_crontab("MAILTO=\"\"\n0 0 * * * x\n0 0 * * * y\n", plain);
-    assert_not_warned(&migration, "mails no output");
+    assert_not_warned(&migration, "notifier");
     assert_null(strstr(migration.notes.data, "mails no output"));
     assert_member(&migration, 0, "tags", "");
     assert_member(&migration, 1, "env", "{" PATH ",\"MAILTO\":\"\"}");
