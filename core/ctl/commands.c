@@ -220,3 +220,11 @@ const struct command_set chronosctl_commands = {
                   "4 the run did not succeed (--wait, host run) or there is a problem (status --check), 5 not found,\n"
                   "6 there are differences (job diff -f).\n",
 };
+
+const struct command_set setup_commands = {
+    .program = "chronos-setup",
+    .commands = (const struct command *const[]){&command_import_cron},
+    .command_count = 1,
+    .global_flags = global_flags,
+    .old_names = old_names,
+};

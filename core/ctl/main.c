@@ -266,6 +266,8 @@ int main(int argc, char **argv)
     int code = EXIT_CODE_OK;
     struct guess_memory guessed = {.size = 0};
     struct people_streams streams;
+    if (argc > 2 && strcmp(argv[1], "import-cron") == 0 && argv[2][0] == '/')
+        invocation.set = &setup_commands;
     if (people_choose(&streams, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     invocation.for_people = streams.output;

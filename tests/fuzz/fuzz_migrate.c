@@ -1,7 +1,10 @@
 /* Crontabs, timers, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read.
  * The first byte selects the reader. */
+#include <stdlib.h>
+
 #include "check.h"
 #include "ctl/manifest/manifest.h"
+#include "ctl/migrate/machine/lines.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
 #include "lib/base/error.h"
@@ -22,11 +25,24 @@ static void check_file(struct migration *migration)
     buffer_deinit(&out);
 }
 
+/* The markers of import-cron: writing the lines back changes no byte. */
+static void check_markers(struct bytes text)
+{
+    struct moved_lines lines;
+    struct buffer out = {.limit = 64 << 20};
+    CHECK(moved_lines_read(text, &lines));
+    moved_lines_write(&lines, &out);
+    CHECK(out.size == text.size && (text.size == 0 || memcmp(out.data, text.data, text.size) == 0));
+    buffer_deinit(&out);
+    free(lines.all);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct migrate_text text;
     struct migration migration;
     struct error err;
+    check_markers((struct bytes){data, size});
     if (size == 0 || migrate_text_decode(data + 1, size - 1, "file", &text, &err) != STATUS_OK)
         return 0;
     CHECK(migration_init(&migration, "file", &err) == STATUS_OK);

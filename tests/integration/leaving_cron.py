@@ -1,6 +1,7 @@
 """Follows docs/guides/leaving-cron.md as it is printed, from Debian's cron to Chronos and back: `sh tests/run.sh long leaving_cron`, as root.
 
 It takes about six minutes of real time. Each crontab also has a program named `tick`, which records each minute."""
+import shlex
 import time
 
 import everyday_jobs
@@ -9,8 +10,10 @@ from guests import main
 from harness import wait_for
 from installed import InstalledCase
 from manual import Page
+from networked_guests import line_of
 
-GUIDE = Page("guides/leaving-cron.md").between("Allow the users", "What a crontab becomes")
+GUIDE = Page("guides/leaving-cron.md").between("Import the crontabs", "Choose a way")
+IMPORT = "sudo chronos-setup import-cron\n"
 OWNERS = (*USERS, None)  # None is the file in /etc/cron.d, whose lines run as ann
 PERIOD_S = 120  # of the everyday jobs
 TICK = '#!/bin/sh\necho $(($(date +%s) / 60)) ${CHRONOS_JOB_ID:+not-}cron $PWD $LOGNAME $(locale charmap) $PATH $(umask) $(id -G) >>/srv/ticks/$(id -un)\n'
@@ -26,6 +29,10 @@ def crontab_of(owner):
 class LeavingCron(InstalledCase):
     def follow(self, section, words):
         return self.server.shell(GUIDE[section][words], timeout_s=600)
+
+    def answer(self, section, words):
+        """Runs the command on a terminal, and says yes."""
+        return self.server.shell(f"echo y | script -qec {shlex.quote(GUIDE[section][words])} /dev/null", timeout_s=600)
 
     def ticks(self, owner):
         return [line.split(" ", 2) for line in self.server.path(f"/srv/ticks/{owner or 'ann'}").read_text().splitlines()]
@@ -57,24 +64,20 @@ class LeavingCron(InstalledCase):
         for owner in OWNERS:
             server.path("/root/lines").write_text(crontab_of(owner))
             server.shell(f"crontab -u {owner} lines" if owner else "install -m 644 lines /etc/cron.d/shop")
-        server.shell("systemctl start cron")
+        server.shell("systemctl start cron exim4")
         before = server.shell(CRONTABS)
         self.check_next_round(self.mail)
 
-        self.follow("Allow the users", "allow-user")
-        said = self.follow("Convert and check", "migrate")
-        self.assertEqual([line for line in said.splitlines() if "NOT READY" in line], ["NOT READY: /var/spool/cron/crontabs/staff1"], said)
-        self.assertIn(consent := "sudo chronos-setup allow-user staff1", said)
-        server.shell(consent)
-
-        self.assertNotRegex(self.follow("Switch over", "job import"), "SKIPPED|Both cron")
-        self.follow("Switch over", "job import")
-        self.assertEqual(len(server.ask("job list")["jobs"]), len(JOBS) + 2 * len(OWNERS))
+        said = self.answer("Import the crontabs", IMPORT)
+        self.assertIn("The test mail was sent.", said)
+        self.assertIn("There is nothing to import.", self.answer("Import the crontabs", IMPORT))
+        self.assertEqual(len(server.ask("job list")["jobs"]), len(JOBS) + len(OWNERS))
         self.assertEqual(server.shell(CRONTABS).count("\n@reboot"), len(OWNERS))
         self.check_next_round(self.output)
-        self.assertNotIn("tick", self.follow("Switch over", "run list"))
+        wait_for(lambda: "nginx runs" in self.mail(None), "the notifier's mail with the output of a successful run")
+        self.assertNotIn("tick", self.follow("Import the crontabs", "run list"))
 
-        self.follow("Go back", "job delete")
+        self.answer("Go back", "--undo")
         self.assertEqual((server.shell(CRONTABS), server.ask("job list")["jobs"]), (before, []))
         wait_for(lambda: all(self.ticks(owner)[-1][1] == "cron" for owner in OWNERS), "the next minute", PERIOD_S)
         for owner in OWNERS:
@@ -82,6 +85,25 @@ class LeavingCron(InstalledCase):
             self.assertEqual(list(map(int, minutes)), list(range(int(minutes[0]), int(minutes[-1]) + 1)), owner)
             self.assertEqual((set(schedulers), len(set(surroundings))), ({"cron", "not-cron"}, 1), surroundings)
         self.assertEqual(GUIDE.untested(), [])
+
+    def test_each_machine_of_a_cluster_keeps_its_lines(self):
+        nodes = [self.add_node(name, number) for number, name in enumerate(("alder", "birch", "cedar"), 1)]
+        self.join(nodes[0], nodes[1:])
+        for node in nodes:
+            node.shell("chronos-setup allow-user root; echo '0 0 1 1 * hostname' | crontab -")
+        nodes[1].shell("install /bin/true /srv/only-here; echo '0 0 1 1 * root /srv/only-here' >/etc/cron.d/shop")
+        for node in reversed(nodes):
+            node.shell("chronos-setup import-cron --yes")
+
+        for name, node in (("hostname", nodes[2]), ("hostname-2", nodes[1]), ("hostname-3", nodes[0])):
+            self.assertIn(node.name, nodes[0].shell(f"chronosctl job trigger {name} --wait").split())
+        nodes[0].shell("chronosctl job trigger only-here --wait")
+        nodes[1].path("/etc/cron.d/copy").write_text(nodes[0].shell("crontab -l").replace("hostname", "root hostname"))
+        nodes[1].shell("chmod 644 /etc/cron.d/copy; chronos-setup import-cron --undo --yes")
+        self.assertEqual(nodes[1].shell("chronosctl job list -o name").split(), ["hostname", "hostname-3"])
+
+        restore = line_of(nodes[2].shell("apt-get remove -y chronos chronosctl"), "sed -i")
+        self.assertEqual(nodes[2].shell(f"{restore}; crontab -l"), "0 0 1 1 * hostname\n")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ REMEDY = "sudo chronos-setup allow-user root"
 SUDO = 'sudo() { "$@"; }\n'  # the shell is root's, and the machine may lack sudo
 TOLD = "/var/lib/chronos-jobs/told"
 MACHINE = """
+rm -f /etc/cron.d/*  # this host has no database of packages, which would claim them
 mkdir -p /home /var/spool/cron/crontabs; useradd -m ann; install -d -o root -m 755 /var/backups
 printf '#!/bin/sh\\necho once >>done\\n' | install -o ann /dev/stdin /home/ann/work
 echo '0 0 1 1 * ~/work >/tmp/work.log' | crontab -u ann -
@@ -80,21 +81,16 @@ class Sandbox(ManualCase):
         host.shell(f"chronosctl job trigger backup --wait && test -s {folder}/etc.tgz && chronosctl job delete backup")
 
     def check_recipe(self):
-        host, change_over = self.host, "date() { echo 10; }\n" + RECIPE["Switch over"]["job check"]  # no line is due, so nothing needs to wait
-        consent = re.search("each node: (.*)", host.shell(RECIPE["Convert and check"]["migrate crontab"]))[1]
-        self.assertRegex(host.shell(change_over), f"(?s)cannot start.*{consent}")
+        host, command = self.host, SUDO + RECIPE["Import the crontabs"]["sudo chronos-setup import-cron\n"].strip()
+        self.assertRegex(host.shell(command + " </dev/null", 2), "(?s)crontab of ann: work.*Users to allow: ann.*add --yes")
+        self.assertIn("/home/ann/work is not executable", host.shell(f"chmod -x /home/ann/work\n{command} --yes", 1))
         self.assertNotIn("#moved", host.shell("crontab -u ann -l"))
         self.assertEqual(self.jobs(host), set())
 
-        host.shell(SUDO + consent)
-        self.assertIn("/home/ann/work is not executable", host.shell("chmod -x /home/ann/work\n" + change_over))
-        host.shell("chmod +x /home/ann/work")
-        self.assertIn("Both cron and Chronos", host.shell("sed() { false; }\n" + change_over))
-        self.assertNotIn("Both", host.shell(change_over))
-        self.assertIn("#moved: 0 0 1 1", host.shell("crontab -u ann -l"))
+        self.assertIn("Moved 1 line", host.shell(f"chmod +x /home/ann/work\n{command} --yes"))
+        self.assertRegex(host.shell("crontab -u ann -l"), r"#moved:\w+ 0 0 1 1")
         host.shell("test ! -e /home/ann/done; test ! -e /tmp/work.log; chronosctl job trigger work --wait; test -e /tmp/work.log")
         self.assertEqual(host.shell("cat /home/ann/done"), "once\n")
-        self.assertNotIn("work", host.shell(RECIPE["Switch over"]["run list"]))
 
     def check_summary_with_a_drop_in(self):
         self.host.shell("cp /usr/share/chronos/systemd/run-as.conf /etc/systemd/system/chronos.service.d")

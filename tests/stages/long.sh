@@ -117,6 +117,7 @@ part_reboots() { # a rolling reboot of four guests under systemd
 
 part_leaving_cron() { # random lines against Debian's cron, and the guide from cron to Chronos and back on a guest
     check "600 random lines" env CHRONOS_TEST_SEEDS=30 python3 -B tests/integration/test_cron_comparison.py
+    check "import-cron, killed at each step" full python3 -B tests/integration/import_cron.py
     counted sh packaging/tests/run.sh leaving_cron
 }
 

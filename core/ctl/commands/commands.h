@@ -8,6 +8,9 @@
 extern const struct command command_call_create, command_call_list, command_call_get, command_call_delete,
     command_call_retry, command_call_drop;
 extern const struct command_set chronosctl_commands;
+/* Only `import-cron`, which chronos-setup starts. The help and the completion of chronosctl do not have it. */
+extern const struct command_set setup_commands;
+extern const struct command command_import_cron;
 
 extern const struct command command_job_list, command_job_get, command_job_create, command_job_update, command_job_edit,
     command_job_apply, command_job_check, command_job_try, command_job_export, command_job_import, command_job_delete,

@@ -113,7 +113,7 @@ export function Import() {
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h("h1", null, "Jobs from files"),
     h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables, notifiers and teams, too."),
-    h("p", {className: "quiet"}, "For a crontab, paste each line into the schedule of a ", h("a", {href: "#/new"}, "new job"), ", or ", h("a", {href: "#/manual/guides/leaving-cron?section=convert-a-crontab"}, "convert the whole file"), " on its machine."),
+    h("p", {className: "quiet"}, "For a crontab, paste each line into the schedule of a ", h("a", {href: "#/new"}, "new job"), ", or ", h("a", {href: "#/manual/guides/leaving-cron?section=import-the-crontabs"}, "convert the whole file"), " on its machine."),
     h("form", {className: "form", onSubmit: save},
       h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", disabled: isBusy, onChange: read, onClick: forgetChoice}),
       h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, disabled: isBusy, onChange: changeKeeps}),

@@ -1,0 +1,145 @@
+/* `chronos-setup import-cron` moves the lines of this machine's crontabs into jobs, and back.
+ *
+ * It keeps no state of its own. Cron runs a line without a marker (lines.h), and Chronos runs a line whose key is the
+ * tag of a job. In both directions, the new scheduler gets a line before the old one loses it. So a kill can only leave
+ * a line with both schedulers, and the next call sees that. Functions that return int return an exit code. */
+#ifndef CHRONOS_CTL_MIGRATE_MACHINE_MACHINE_H
+#define CHRONOS_CTL_MIGRATE_MACHINE_MACHINE_H
+
+#include <limits.h>
+#include <signal.h>
+
+#include "ctl/migrate/jobs.h"
+#include "ctl/migrate/machine/lines.h"
+#include "lib/crontab/system.h"
+
+#define MACHINE_TAG "crontab"   /* has the host name */
+#define LINE_TAG "crontab-line" /* has the key of the line */
+
+/* What the import knows about a line. */
+struct line_plan {
+    char user[CRON_USER_MAX + 1];
+    char zone[CRON_ZONE_MAX + 1]; /* in which cron reads the schedule */
+    const char *obstacle;         /* why no job can replace the line; or NULL */
+    struct buffer remarks;        /* the warnings of the conversion, each after a newline */
+    cJSON *new_job;               /* the job to create, or NULL; belongs to `migration` of the crontab */
+};
+
+struct machine_crontab {
+    char path[FILE_PATH_SIZE];
+    char label[FILE_PATH_SIZE]; /* for people: "crontab of ann" */
+    struct cron_file file;
+    enum cron_obstacle obstacle; /* of the whole file */
+    struct buffer plain;         /* the text without markers */
+    struct moved_lines lines;
+    struct line_plan *plans; /* one for each line */
+    struct migration migration;
+};
+
+struct machine {
+    struct invocation *invocation;
+    const char *setup; /* the path of chronos-setup */
+    char host_name[HOST_NAME_MAX + 1];
+    char node[NODE_NAME_MAX + 1];
+    bool has_other_nodes;
+    cJSON *other_host_names; /* of the other nodes, unless they equal `host_name` */
+
+    struct cron_system cron;
+    struct machine_crontab *crontabs;
+    size_t crontab_count;
+    bool has_adopted_lines;
+
+    cJSON *job_list;        /* all jobs of the cluster, in its field "jobs" */
+    struct map jobs_by_key; /* points into job_list */
+};
+
+/* --- crontabs.c --- */
+
+/* Reads /etc/crontab, /etc/cron.d and the spool. Needs `node`. Call crontabs_free in any case. */
+int crontabs_read(struct machine *machine);
+void crontabs_free(struct machine *machine);
+/* Replaces the file by its text with the wanted markers, unless it has changed since it was read. */
+int crontab_write(const struct machine_crontab *crontab);
+
+/* --- cluster.c --- */
+
+/* Sets the fields from `host_name` to `other_host_names`. Fails if the cluster has no node on this machine. */
+int machine_find_node(struct machine *machine);
+/* Fails unless the cluster has a leader now. The question may have been open for long. */
+int machine_check_leader(const struct machine *machine);
+/* Replaces the list of jobs by the leader's present one. */
+int machine_read_jobs(struct machine *machine);
+const cJSON *machine_job_of(const struct machine *machine, const struct moved_line *line); /* NULL: it has none */
+/* `jobs`: an array of names or ids. */
+int machine_delete_jobs(const cJSON *jobs);
+
+/* --- child.c --- */
+
+#define CHRONOSCTL "/proc/self/exe"
+
+struct child {
+    int code; /* its exit code; EXIT_CODE_REFUSED if it did not start or was killed */
+    struct buffer output, errors;
+    cJSON *json; /* the output, if that is JSON */
+};
+#define auto_child __attribute__((cleanup(child_deinit)))
+
+/* Runs a program until it ends. `words` ends with NULL. `operands` is an array of further words, and `input` goes to
+ * standard input; both may be NULL. */
+struct child child_run(const char *program, const char *const *words, const cJSON *operands, const cJSON *input);
+/* Passes the messages of the child on to standard error, and returns its exit code. */
+int child_report(const struct child *child);
+void child_deinit(struct child *child);
+
+/* --- switch.c --- */
+
+struct switch_window {
+    int64_t begin_ms;
+    sigset_t signals; /* that were blocked before */
+};
+/* Waits for the middle of a minute, when no line is due and cron reads no file. Until switch_end, it blocks the signals
+ * that would end the program between two steps. */
+struct switch_window switch_begin(void);
+/* Returns `code`, or an error if a minute has begun meanwhile. */
+int switch_end(const struct switch_window *window, const struct machine_crontab *crontab, int code);
+
+/* --- screen.c --- */
+
+/* Groups are a JSON object of arrays. Adds a text to the group `name`. */
+void group_add(cJSON *groups, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* Appends the texts of an array, and returns the text of `out`. */
+const char *list_join(const cJSON *texts, const char *separator, struct buffer *out);
+bool list_has(const cJSON *texts, const char *text);
+/* Prints the heading, and "NAME: a, b" for each group; nothing without groups. */
+void say_groups(struct invocation *invocation, const char *heading, const cJSON *groups);
+/* The same with "a, b: NAME", for groups that are named by a reason. */
+void say_reasons(struct invocation *invocation, const char *heading, const cJSON *groups);
+/* Names the imported jobs of this machine whose lines have left the crontabs. */
+void say_jobs_without_line(const struct machine *machine);
+bool machine_can_ask(const struct machine *machine); /* there is a terminal, or --yes */
+/* Prints the screen, and asks. OK: the answer is yes. */
+int machine_confirm(const struct machine *machine, const char *question);
+
+/* --- notifiers.c --- */
+
+/* Says what mail the new `jobs` will get. With `creates`, it creates and tests the missing notifiers, and adds their
+ * names to `created`. */
+int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created);
+
+/* --- convert.c --- */
+
+/* Sets `new_job` or `wants_marker` for each line that can move, and adds the others to the reasons `staying`.
+ * `allowed`: the users that root has allowed. */
+int convert_crontabs(struct machine *machine, const cJSON *allowed, cJSON *staying);
+
+/* --- import_switch.c --- */
+
+/* Creates the new jobs of a crontab, and comments out the lines that have a job. Adds their number to *moved. */
+int import_switch(struct machine *machine, struct machine_crontab *crontab, size_t *moved);
+
+/* --- import.c, undo.c --- */
+
+int machine_import(struct machine *machine);
+int machine_undo(struct machine *machine);
+
+#endif
