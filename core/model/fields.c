@@ -241,6 +241,11 @@ const struct job_field job_fields[] = {
      FLAG(NAME, "ignore-advice", "CODE", "do not point out this mistake; repeatable"),
      .label = "Advice to ignore",
      .help = "Codes of [advice](../guides/preflight.md#advice-on-classic-mistakes) that you do not want for this job, such as `pipe_hides_failure`: at most 64."},
+    {.name = "accepted_warnings", TEXTS(64, 64), .level = 8, IN_DOCUMENT,
+     FLAG(NOTIFY, "accepted-warning", "ID", "do not report this warning of a success, or this kind of warning; repeatable"),
+     .label = "Accepted warnings",
+     .help = "Ids or kinds of harmless [warnings](../guides/failures.md#warnings) of the job's successes: at most 64. "
+             "The kind `output` allows a command that is usually silent to print anything."},
     {.name = "preflight", BOOLEAN, .level = 5, IN_DOCUMENT, .keeps_zero = true, .standard = "true",
      FLAG(NOTIFY, "preflight", NULL, "=false turns off the automatic checks and early warnings for this job"),
      .label = "Early warnings",

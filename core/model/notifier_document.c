@@ -56,8 +56,9 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
     const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
-    const int64_t on_request =
-        1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_EARLY_WARNING | 1 << EVENT_UNUSUAL;
+    const int64_t on_request = 1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_EARLY_WARNING |
+                               1 << EVENT_UNUSUAL | 1 << EVENT_WARNING;
+    const int64_t recommended = 1 << EVENT_EARLY_WARNING | (level >= LEVEL_OWNERS && !pages ? 1 << EVENT_WARNING : 0);
     const int64_t of_deadlines = 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
     const int64_t unresolved = 1 << EVENT_APPROVAL | (level < LEVEL_POLICY ? of_deadlines : 0);
     const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
@@ -65,7 +66,7 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     cJSON_ArrayForEach(event, list) {
         int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
         if (cJSON_IsString(event) && strcmp(event->valuestring, RECOMMENDED_EVENTS) == 0)
-            bit = (event_bits(NULL) & ~left_out) | 1 << EVENT_EARLY_WARNING;
+            bit = (event_bits(NULL) & ~left_out) | recommended;
         tells = bit != 0 && tells >= 0 ? tells | bit : -1;
     }
     if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
@@ -73,12 +74,14 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
                      job_event_name((enum job_event)__builtin_ctzll((uint64_t)(tells & of_level_3))));
     if (tells > 0 && (tells >> EVENT_EARLY_WARNING & 1) != 0 && level < LEVEL_EVERYDAY)
         field_refuse(fields, "on", "\"early_warning\" needs feature level 5; upgrade all nodes");
+    if (tells > 0 && (tells >> EVENT_WARNING & 1) != 0 && level < LEVEL_OWNERS)
+        field_refuse(fields, "on", "\"warning\" needs feature level 8; upgrade all nodes");
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
-    field_refuse(fields, "on",
-                 "must be a list of these words: " RECOMMENDED_EVENTS
-                 ", failed, missed, recovered, running_too_long, silent, "
-                 "held, blocked, approval, unusual, early_warning, success, report, deadline_at_risk, deadline_missed");
+    field_refuse(
+        fields, "on",
+        "must be a list of these words: " RECOMMENDED_EVENTS ", failed, missed, recovered, running_too_long, silent, "
+        "held, blocked, approval, unusual, warning, early_warning, success, report, deadline_at_risk, deadline_missed");
     return 0;
 }
 

@@ -4,12 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "model/dependencies.h"
 #include "model/fields.h"
 #include "model/uses.h"
 #include "model/values.h"
 #include "state/rows/members.h"
+#include "state/warnings/kinds.h"
 
 struct reading {
     const struct fields *fields;
@@ -172,6 +175,24 @@ static void check_end(const struct reading *r)
         field_refuse(r->fields, "end_at", "is in the past");
 }
 
+static void check_accepted_warnings(const struct reading *r)
+{
+    const cJSON *given = field_get(r->fields, ACCEPTED_WARNINGS);
+    const cJSON *item;
+    JOB_FILE_EACH_REFERENCE(item, given) {
+        if (!cJSON_IsString(item) || warning_id_kind(item->valuestring) != WARNING_NONE)
+            continue;
+
+        auto_buffer struct buffer kinds = {.limit = ERROR_TEXT_SIZE};
+        for (int kind = WARNING_NONE + 1; kind < WARNING_KIND_COUNT; kind++)
+            buffer_appendf(&kinds, "%s%s", kinds.size > 0 ? ", " : "", warning_kind_name((enum warning_kind)kind));
+        field_refuse(r->fields, ACCEPTED_WARNINGS,
+                     "must have ids of warnings, such as output-3f2a9c1b, or these kinds: %s",
+                     kinds.size > 0 ? kinds.data : "");
+        return;
+    }
+}
+
 /* Compares a field with earlier ones. Called after each field, so that errors are in the order of the fields. */
 static void cross_check(const struct reading *r, const struct job_field *field)
 {
@@ -201,6 +222,7 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
         }
         cross_check(&reading, field);
     }
+    check_accepted_warnings(&reading);
     depends_read(document, defaults, job, out);
 }
 

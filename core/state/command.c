@@ -389,11 +389,14 @@ void put_report(struct buffer *out, const struct run_report *report)
     const bool has_more =
         report->attachment != 0 || report->handle.size > 0 || report->cause.size > 0 || report->is_output_lost;
     const bool has_usage = report->usage.cpu_ms != 0 || report->usage.peak_memory_bytes != 0;
+    const bool has_warning =
+        report->warning.kind != 0 || report->warning.output_hash != 0 || report->warning.is_filtered;
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
     put_u64(out, report->session);
     put_u8(out, (uint8_t)(report->kind | (report->outputs.size > 0 ? REPORT_HAS_OUTPUTS : 0) |
-                          (has_more ? REPORT_HAS_MORE : 0) | (has_usage ? REPORT_HAS_USAGE : 0)));
+                          (has_more ? REPORT_HAS_MORE : 0) | (has_usage ? REPORT_HAS_USAGE : 0) |
+                          (has_warning ? REPORT_HAS_WARNING : 0)));
     put_i64(out, report->started_ms);
     put_i64(out, report->duration_ms);
     put_u8(out, (uint8_t)report->outcome);
@@ -416,6 +419,12 @@ void put_report(struct buffer *out, const struct run_report *report)
     if (has_usage) {
         put_i64(out, report->usage.cpu_ms);
         put_i64(out, report->usage.peak_memory_bytes);
+    }
+    if (has_warning) {
+        put_u32(out, report->warning.kind);
+        put_u32(out, report->warning.lines_hash);
+        put_u32(out, report->warning.output_hash);
+        put_u8(out, report->warning.is_filtered);
     }
 }
 

@@ -293,6 +293,13 @@ enum report_kind {
      * started again, at most TAKEOVERS_MAX times; `reason` is that of the lost run after that. */
     REPORT_DETACHED = 7
 };
+/* Level 8: what the machine of a success knows about its warning and its output (state/warnings/kinds.h). */
+struct reported_warning {
+    uint32_t kind;        /* enum warning_kind */
+    uint32_t lines_hash;  /* of the lines of output that have caused the warning; 0: unknown */
+    uint32_t output_hash; /* of all output of a command, also if it has no warning; 0: unknown */
+    bool is_filtered;     /* it counts as having had nothing to do only because its last grep found no line */
+};
 struct run_report {
     struct id execution;
     uint32_t attempt;
@@ -322,6 +329,7 @@ struct run_report {
     struct bytes cause;     /* FINISHED: at most RUN_CAUSE_MAX of a-z, 0-9 and _; anything else counts as none */
     bool is_output_lost;    /* FINISHED: the executor could not get all of the output */
     struct run_usage usage; /* FINISHED; a negative value counts as 0 */
+    struct reported_warning warning; /* all zero below level 8: see report_fit_warning */
 };
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out);
 

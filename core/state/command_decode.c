@@ -285,7 +285,8 @@ void take_report(struct reader *r, struct run_report *ret)
     ret->attempt = take_u32(r);
     ret->session = take_u64(r);
     const uint8_t kind = take_u8(r);
-    ret->kind = (enum report_kind)(kind & ~(REPORT_HAS_OUTPUTS | REPORT_HAS_MORE | REPORT_HAS_USAGE));
+    ret->kind =
+        (enum report_kind)(kind & ~(REPORT_HAS_OUTPUTS | REPORT_HAS_MORE | REPORT_HAS_USAGE | REPORT_HAS_WARNING));
     ret->started_ms = take_i64(r);
     ret->duration_ms = take_i64(r);
     ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);
@@ -308,6 +309,12 @@ void take_report(struct reader *r, struct run_report *ret)
     if (kind & REPORT_HAS_USAGE) {
         ret->usage.cpu_ms = take_amount(r);
         ret->usage.peak_memory_bytes = take_amount(r);
+    }
+    if (kind & REPORT_HAS_WARNING) {
+        ret->warning.kind = take_u32(r);
+        ret->warning.lines_hash = take_u32(r);
+        ret->warning.output_hash = take_u32(r);
+        ret->warning.is_filtered = take_bool(r);
     }
     if (ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};

@@ -77,7 +77,7 @@ void put_tagged_header(struct buffer *out, enum command_type type);
 void end_command(struct buffer *out); /* after put_tagged_header and the body */
 /* In the byte of a report's kind. OUTPUTS: a blob follows the report. MORE: then its members from `attachment` to
  * `is_output_lost`. USAGE: then its usage. */
-enum { REPORT_HAS_OUTPUTS = 0x80, REPORT_HAS_MORE = 0x40, REPORT_HAS_USAGE = 0x20 };
+enum { REPORT_HAS_OUTPUTS = 0x80, REPORT_HAS_MORE = 0x40, REPORT_HAS_USAGE = 0x20, REPORT_HAS_WARNING = 0x10 };
 void put_nodes(struct buffer *out, const struct placement_node *nodes, uint32_t node_count);
 void put_report(struct buffer *out, const struct run_report *report);
 

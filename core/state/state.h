@@ -100,6 +100,7 @@ enum state_change_kind {
     CHANGE_HOME,          /* serial, `row` = row of homes alone */
     CHANGE_UNFIT_NODES,   /* serial, `row` = row of unfit_nodes alone; empty: it is deleted */
     CHANGE_EARLY_WARNING, /* level 6: serial of a job whose early warning is new or has changed */
+    CHANGE_RUN_WARNING,   /* level 8: serial of a job that has a warning of a success (state/warnings/warnings.h) */
 };
 struct state_change {
     enum state_change_kind kind;

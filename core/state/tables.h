@@ -54,6 +54,8 @@
     /* unusual/rows.c */ \
     X(usual_hours_table) X(usual_histories_table) X(usual_by_host_table) X(unusual_notes_table) \
     X(unusual_hosts_table) X(unusual_events_table) X(usual_sets_table) X(usual_size_table) \
+    /* warnings/rows.c */ \
+    X(run_warnings_table) X(silent_runs_table) X(silent_by_host_table) \
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
     /* retention/rows.c */ \

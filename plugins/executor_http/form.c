@@ -343,7 +343,8 @@ static void write_resolve(FILE *out, const struct chronos_run *run, const char *
 static void write_alert(FILE *out, const struct event *event)
 {
     const bool is_slow = is_kind(event, "running_too_long") || is_kind(event, "deadline_at_risk");
-    const bool is_note = is_kind(event, "approval") || is_kind(event, "early_warning") || is_kind(event, "unusual");
+    const bool is_note = is_kind(event, "warning") || is_kind(event, "approval") || is_kind(event, "early_warning") ||
+                         is_kind(event, "unusual");
 
     if (value_of(event, "url")[0] != '\0') {
         (void)fputs(",\"links\":[{\"text\":\"Open in Chronos\",", out);

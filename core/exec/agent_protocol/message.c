@@ -100,6 +100,10 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, assigned_due_ms),
     FIELD(BOOL, protocol_report, is_recalled),
     FIELD(BOOL, protocol_report, keeps_output),
+    FIELD(NUMBER, protocol_report, report.warning.kind),
+    FIELD(NUMBER, protocol_report, report.warning.lines_hash),
+    FIELD(NUMBER, protocol_report, report.warning.output_hash),
+    FIELD(BOOL, protocol_report, report.warning.is_filtered),
     {0},
 };
 static const struct field range_fields[] = {

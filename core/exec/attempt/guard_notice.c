@@ -83,8 +83,10 @@ static bool take_suffix(struct bytes *output, const char *text)
 static bool take_notice(struct guard_notices *notices, struct bytes *output)
 {
     if (take_suffix(output, GUARD_NOTICE_WITH_OUTPUT "\n"))
-        notices->is_output_of_guard = true;
-    else if (!take_suffix(output, GUARD_NOTICE "\n"))
+        notices->is_output_of_guard = notices->has_guard_declined = true;
+    else if (take_suffix(output, GUARD_NOTICE "\n"))
+        notices->has_guard_declined = true;
+    else if (!take_suffix(output, GUARD_NOTICE_OF_FILTER "\n"))
         return false;
 
     notices->has_declined = true;

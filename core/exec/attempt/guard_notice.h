@@ -20,6 +20,7 @@ void observed_run_deinit(struct observed_run *observed); /* accepts a zeroed one
 /* What the output of an observed script has reported so far. It begins with all zeros. */
 struct guard_notices {
     bool has_declined;       /* a guard or the last grep has found nothing to do */
+    bool has_guard_declined; /* a guard has, so the work has not run */
     bool is_output_of_guard; /* and the output is only the answer of the guards */
     bool has_pipe_failure;   /* of a command before the last grep */
     int failed_code;         /* of the first such command */

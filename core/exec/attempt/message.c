@@ -61,6 +61,7 @@ static const struct {
     {"early_warning", "job cannot start", "jobs cannot start"},
     {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
+    {"warning", "job has a warning", "jobs have warnings"},
     {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
     {SYSTEM_ENDED, "problem of the cluster is closed", "problems of the cluster are closed"},
@@ -376,6 +377,11 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_places(out, event);
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
+    } else if (strcmp(kind, "warning") == 0) {
+        buffer_append_string(out, " succeeded with a warning");
+        append_places(out, event);
+        if (number_of(event, "count") > 1)
+            buffer_appendf(out, " (and %d more)", number_of(event, "count") - 1);
     } else if (strcmp(kind, "success") == 0) {
         buffer_append_string(out, " succeeded");
         append_places(out, event);
@@ -574,6 +580,18 @@ static void append_cron_line(struct buffer *out, const cJSON *event, const char 
     }
 }
 
+/* The kind of a warning, and how to accept it. */
+static void append_warning(struct buffer *out, const cJSON *event, const char *indent)
+{
+    const char *id = json_get_string(event, "warning_id");
+    if (id == NULL)
+        return;
+
+    buffer_appendf(out, "%sKind of warning: %s\n", indent, json_get_text(event, "warning_kind"));
+    buffer_appendf(out, "%sIf it is harmless: chronosctl job update %s --add-accepted-warning %s\n", indent,
+                   json_get_text(event, "job"), id);
+}
+
 static void write_single(struct run_message *message, const cJSON *event)
 {
     struct buffer *out = &message->text;
@@ -599,6 +617,7 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Cause: ", event, "cause");
     append_cron_line(out, event, "");
+    append_warning(out, event, "");
     append_fact(out, "Execution: ", event, "execution");
     append_fact(out, "Problem: ", event, "problem");
     if (json_get_text(event, "problem_list")[0] != '\0')
@@ -687,6 +706,7 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         if (json_get_text(event, "url")[0] != '\0')
             buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
         append_cron_line(&message->text, event, "  ");
+        append_warning(&message->text, event, "  ");
         append_lines(&message->text, json_get_text(event, "output"), "    ");
         append_lines(&message->text, json_get_text(event, "inputs"), "    ");
         append_lines(&message->text, json_get_text(event, "changes"), "  Since the last success: ");

@@ -17,6 +17,7 @@ enum {
 };
 
 #define LACKS_INTERPRETER "if the file exists, its #! line has a Windows line ending or names a missing interpreter"
+#define TRACEBACK_LINE "Traceback (most recent call last):"
 #define CONTINUED ", but continued; see the output; `set -e` in the script makes such a run fail, and skips the rest"
 
 static const char is_php[] = "the shell has read a PHP file; write php before its path";
@@ -113,7 +114,7 @@ static const char *warning_of_line(const char *line)
         {NULL, NULL},
     };
 
-    if (strcmp(line, "Traceback (most recent call last):") == 0)
+    if (strcmp(line, TRACEBACK_LINE) == 0)
         return has_traceback;
 
     const char *complaint = complaint_of(line);
@@ -135,18 +136,25 @@ static const char *hint_of_relative_path(const char *line)
     return match(hints, line);
 }
 
+/* Reads the beginning and the end of the output into an empty buffer. */
+static void read_ends(struct capture *output, struct buffer *text)
+{
+    text->limit = (size_t)2 * INSPECTED_BYTES_MAX + 1;
+    const uint64_t size = capture_read(output, 0, INSPECTED_BYTES_MAX, text);
+    if (size > INSPECTED_BYTES_MAX) {
+        buffer_append_char(text, '\n');
+        (void)capture_read(output, size - INSPECTED_BYTES_MAX, INSPECTED_BYTES_MAX, text);
+    }
+}
+
 /* Returns the first text that `judge` has for a line near the beginning or the end of the output. */
 static const char *inspect(struct capture *output, const char *(*judge)(const char *line))
 {
     if (output == NULL)
         return NULL;
 
-    auto_buffer struct buffer text = {.limit = (size_t)2 * INSPECTED_BYTES_MAX + 1};
-    const uint64_t size = capture_read(output, 0, INSPECTED_BYTES_MAX, &text);
-    if (size > INSPECTED_BYTES_MAX) {
-        buffer_append_char(&text, '\n');
-        (void)capture_read(output, size - INSPECTED_BYTES_MAX, INSPECTED_BYTES_MAX, &text);
-    }
+    auto_buffer struct buffer text = {.size = 0};
+    read_ends(output, &text);
 
     const char *found = NULL;
     for (char *rest = text.data; rest != NULL && found == NULL;) {
@@ -169,9 +177,64 @@ const char *script_hint_of_directory(struct capture *output)
     return inspect(output, hint_of_relative_path);
 }
 
-const char *script_warning(struct capture *output)
+const char *script_warning(struct capture *output, bool has_default_directory, enum warning_kind *ret_kind)
 {
-    return inspect(output, warning_of_line);
+    static const struct {
+        const char *text;
+        enum warning_kind kind;
+    } kinds[] = {{skipped_command, WARNING_MISSING_COMMAND},
+                 {skipped_file, WARNING_UNUSABLE_FILE},
+                 {has_traceback, WARNING_TRACEBACK},
+                 {needs_terminal, WARNING_NEEDS_TERMINAL},
+                 {lacks_cwd, WARNING_RELATIVE_PATH}};
+
+    const char *warning = inspect(output, warning_of_line);
+    if (warning == NULL && has_default_directory)
+        warning = script_hint_of_directory(output);
+
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (kinds[i].text == warning)
+            *ret_kind = kinds[i].kind;
+    return warning;
+}
+
+static bool is_complaint(const char *line)
+{
+    if (strstr(line, "Permission denied") != NULL || strstr(line, "Read-only file system") != NULL)
+        return true;
+    if (strlen(line) > INSPECTED_LINE_MAX)
+        return false;
+    return warning_of_line(line) != NULL || hint_of_relative_path(line) != NULL;
+}
+
+uint32_t script_hash_complaints(struct capture *output)
+{
+    enum { DISTINCT_MAX = 64 };
+    uint32_t seen[DISTINCT_MAX];
+    size_t count = 0;
+    uint32_t sum = 0;
+    bool is_in_traceback = false;
+
+    auto_buffer struct buffer text = {.size = 0};
+    if (output != NULL)
+        read_ends(output, &text);
+    for (char *rest = text.data; rest != NULL;) {
+        const char *line = strsep(&rest, "\n");
+        const bool is_exception = is_in_traceback && line[0] != ' '; /* The frames before it are indented. */
+        is_in_traceback = strcmp(line, TRACEBACK_LINE) == 0 || (is_in_traceback && !is_exception);
+        if (!is_exception && !is_complaint(line))
+            continue;
+
+        const uint32_t hash = warning_hash_add(0, (struct bytes){line, strlen(line)});
+        size_t at = 0;
+        while (at < count && seen[at] != hash)
+            at++;
+        if (at == count)
+            sum += hash;
+        if (at == count && count < DISTINCT_MAX)
+            seen[count++] = hash;
+    }
+    return sum;
 }
 
 /* --- failures without output --- */

@@ -4,6 +4,7 @@
 #define CHRONOS_EXEC_ATTEMPT_SCRIPT_HINTS_H
 
 #include "exec/attempt/capture.h"
+#include "state/warnings/kinds.h"
 
 /* Where a command sends its standard error. */
 enum script_errors { SCRIPT_ERRORS_CAPTURED, SCRIPT_ERRORS_IN_FILE, SCRIPT_ERRORS_DISCARDED };
@@ -18,6 +19,10 @@ void script_name_error_file(const char *command, struct buffer *out);
 const char *script_hint(int exit_code, struct capture *output);               /* for a failure */
 const char *script_hint_of_silence(int exit_code, enum script_errors errors); /* for a failure without output */
 const char *script_hint_of_directory(struct capture *output); /* for a job that chooses no working directory */
-const char *script_warning(struct capture *output);           /* for a success */
+
+/* Returns the warning about a success, and sets its kind. NULL: the output gives no reason for one. */
+const char *script_warning(struct capture *output, bool has_default_directory, enum warning_kind *ret_kind);
+/* Returns the hash of the lines that give a reason for a warning. Their order and repetitions do not count. */
+uint32_t script_hash_complaints(struct capture *output);
 
 #endif

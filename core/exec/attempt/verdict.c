@@ -8,6 +8,7 @@
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "state/policy/exit_code.h"
 #include "exec/attempt/script_hints.h"
@@ -226,8 +227,17 @@ static void warn_of_pipe(struct attempt *attempt)
 {
     if (attempt->report.outcome != RUN_SUCCESS)
         return;
-    if (guard_notices_describe(&attempt->guards, attempt->message, sizeof attempt->message))
-        memcpy(attempt->cause, CHRONOS_CAUSE_WARNING, sizeof CHRONOS_CAUSE_WARNING);
+
+    const struct guard_notices *guards = &attempt->guards;
+    struct reported_warning *warning = &attempt->report.warning;
+    warning->is_filtered = guards->has_declined && !guards->has_guard_declined;
+    if (!guard_notices_describe(guards, attempt->message, sizeof attempt->message))
+        return;
+
+    memcpy(attempt->cause, CHRONOS_CAUSE_WARNING, sizeof CHRONOS_CAUSE_WARNING);
+    warning->kind = guards->has_pipe_failure ? WARNING_FAILED_IN_PIPE : WARNING_CHANGED_FILES;
+    if (!guards->has_pipe_failure)
+        warning->lines_hash = (uint32_t)guards->doubtful_code; /* Other files change each night. */
 }
 
 /* A script without `set -e` continues after a command that could not start, and its exit code hides that. */
@@ -239,14 +249,41 @@ static void warn_of_script(struct attempt *attempt)
     if (!attempt->is_of_shell || !is_plain_success)
         return;
 
-    const char *warning = script_warning(attempt->capture);
-    if (warning == NULL && attempt->has_default_directory)
-        warning = script_hint_of_directory(attempt->capture);
+    enum warning_kind kind = WARNING_NONE;
+    const char *warning = script_warning(attempt->capture, attempt->has_default_directory, &kind);
     if (warning == NULL)
         return;
 
     verdict_set_error(attempt, warning);
     memcpy(attempt->cause, CHRONOS_CAUSE_WARNING, sizeof CHRONOS_CAUSE_WARNING);
+    attempt->report.warning.kind = kind;
+    attempt->report.warning.lines_hash = script_hash_complaints(attempt->capture);
+}
+
+static uint32_t hash_output(struct capture *capture)
+{
+    enum { PIECE_SIZE = 64 * 1024 };
+    auto_buffer struct buffer piece = {.limit = PIECE_SIZE};
+    uint32_t hash = 0;
+    for (uint64_t offset = 0, size = 1; offset < size; offset += PIECE_SIZE) {
+        buffer_clear(&piece);
+        size = capture_read(capture, offset, PIECE_SIZE, &piece);
+        hash = warning_hash_add(hash, buffer_bytes(&piece));
+    }
+    return hash;
+}
+
+/* Adds what the cluster needs to tell one warning from another. Only the cluster knows whether output is a warning. */
+static void identify_warning(struct attempt *attempt)
+{
+    struct reported_warning *warning = &attempt->report.warning;
+    if (attempt->report.outcome != RUN_SUCCESS)
+        return;
+
+    if (warning->kind == WARNING_NONE && strcmp(attempt->cause, CHRONOS_CAUSE_WARNING) == 0)
+        warning->kind = WARNING_EXECUTOR;
+    if (attempt->is_of_shell && attempt->capture != NULL)
+        warning->output_hash = hash_output(attempt->capture);
 }
 
 static struct run_usage usage_of(const struct chronos_result *result)
@@ -277,6 +314,7 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     check_expectations(attempt);
     warn_of_pipe(attempt);
     warn_of_script(attempt);
+    identify_warning(attempt);
     attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
 }
 

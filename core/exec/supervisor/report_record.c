@@ -25,6 +25,10 @@ void report_record_put(const struct run_report *report, bool needs_store, struct
     put_u8(out, report->is_output_lost);
     put_i64(out, report->usage.cpu_ms);
     put_i64(out, report->usage.peak_memory_bytes);
+    put_u32(out, report->warning.kind);
+    put_u32(out, report->warning.lines_hash);
+    put_u32(out, report->warning.output_hash);
+    put_u8(out, report->warning.is_filtered);
 }
 
 bool report_record_take(struct reader *r, struct run_report *report, bool *ret_needs_store)
@@ -56,6 +60,12 @@ bool report_record_take(struct reader *r, struct run_report *report, bool *ret_n
         report->is_output_lost = take_u8(r) != 0;
         report->usage.cpu_ms = take_i64(r);
         report->usage.peak_memory_bytes = take_i64(r);
+    }
+    if (r->at < r->end) {
+        report->warning.kind = take_u32(r);
+        report->warning.lines_hash = take_u32(r);
+        report->warning.output_hash = take_u32(r);
+        report->warning.is_filtered = take_u8(r) != 0;
     }
     return !r->failed;
 }

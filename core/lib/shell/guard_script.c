@@ -690,7 +690,8 @@ static void notice_grep(struct writer *w, const struct script_command *grep)
     /* With pipefail, exit code 1 may also come from a program before grep. */
     buffer_append_string(insert_at(w, grep->first->begin), " { ");
     buffer_append_string(insert_at(w, grep->end[-1].end),
-                         " || (s=$?; [ $s = 1 ] && (false | true) && echo '" GUARD_NOTICE "' >&2; exit $s); }");
+                         " || (s=$?; [ $s = 1 ] && (false | true) && echo '" GUARD_NOTICE_OF_FILTER
+                         "' >&2; exit $s); }");
 }
 
 /* --- the script --- */

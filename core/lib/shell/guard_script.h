@@ -30,6 +30,7 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
 /* A job may have another user and another /tmp than the process that judges it, or no writable directory at all. So
  * its script gets no marks, and writes this line to stderr if a guard or a last grep has caused exit code 1. */
 #define GUARD_NOTICE "chronos: a guard found nothing to do"
+#define GUARD_NOTICE_OF_FILTER GUARD_NOTICE " in the last grep" /* The commands before that grep have run. */
 
 /* Notices know further guards: `grep -q`, pgrep, pidof and cmp after another guard, and flock with a variable or before
  * a filter. Some of these print their answer. This line says that all output of the script comes from its guards. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "exec/attempt/params.h"
+#include "exec/attempt/script_hints.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
@@ -12,6 +13,7 @@
 #include "state/homes/homes.h"
 #include "state/runs/warning.h"
 #include "state/level.h"
+#include "state/warnings/kinds.h"
 
 /* --- shared steps --- */
 
@@ -111,7 +113,7 @@ static bool may_store(struct runner *runner, const struct attempt *attempt, cons
 }
 
 /* A timeout counts, because the sendmail of Postfix tries again without end. */
-static void name_sandbox(struct runner *runner, struct attempt *attempt, const struct capture *capture)
+static void name_sandbox(struct runner *runner, struct attempt *attempt, struct capture *capture)
 {
     if (runner->sandbox == NULL || attempt->dispatcher == NULL)
         return;
@@ -130,6 +132,8 @@ static void name_sandbox(struct runner *runner, struct attempt *attempt, const s
     if (node_sandbox_hint(runner->sandbox, attempt, output)) {
         memcpy(attempt->cause, WARNING_CAUSE, sizeof WARNING_CAUSE);
         report->cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
+        report->warning.kind = WARNING_ACCESS_DENIED;
+        report->warning.lines_hash = script_hash_complaints(capture);
     }
 }
 
@@ -225,6 +229,13 @@ static void fit_to_level(const struct runner *runner, struct run_report *report)
     report->usage = (struct run_usage){0, 0};
 }
 
+/* The sandbox may have changed the text of the warning since the report got it. */
+static void fit_warning(const struct runner *runner, struct attempt *attempt)
+{
+    attempt->report.error = (struct bytes){attempt->message, strlen(attempt->message)};
+    report_fit_warning(&attempt->report, cluster_feature_level(runner->cluster));
+}
+
 void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
 {
     base_report(runner, attempt, REPORT_DETACHED);
@@ -256,6 +267,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
         judge_own_result(attempt, &times);
     fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
+    fit_warning(runner, attempt);
     runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);
 }

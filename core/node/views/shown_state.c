@@ -15,6 +15,7 @@
 #include "state/retention/history.h"
 #include "state/runs/ended.h"
 #include "state/unusual/unusual.h"
+#include "state/warnings/warnings.h"
 #include "state/words/result.h"
 
 enum {
@@ -32,7 +33,7 @@ static const struct {
     [SHOWN_ALWAYS_SLOW] = {"slow", "warning", true},      [SHOWN_SKIPPING] = {"skipping", "warning", false},
     [SHOWN_RUNNING] = {"running", "busy", false},         [SHOWN_WAITING] = {"waiting", "busy", false},
     [SHOWN_UNUSUAL] = {"unusual", "warning", false},      [SHOWN_CANCELLED] = {"cancelled", "neutral", false},
-    [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},
+    [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},      [SHOWN_WARNING] = {"warning", "warning", false},
 };
 
 const char *shown_name(enum shown_state state)
@@ -250,6 +251,22 @@ static enum status judge_skips(struct verdict *v, const struct job_marks *marks)
     return STATUS_OK;
 }
 
+/* NOT_FOUND: the newest successes have no warning. */
+static enum status judge_run_warning(struct verdict *v)
+{
+    struct run_warning warning;
+    TRY(run_warning_find(v->view, v->serial, &warning, NULL, v->err));
+    if (!offer(v, SHOWN_WARNING))
+        return STATUS_OK;
+
+    if (warning.is_on_host)
+        (void)snprintf(v->reason, sizeof v->reason, "on %s: %s", warning.place, warning.text);
+    else
+        (void)snprintf(v->reason, sizeof v->reason, "%s", warning.text);
+    private_params_cut_text((struct param_reader){v->view, v->reader->scope, v->serial}, v->reason);
+    return STATUS_OK;
+}
+
 /* NOT_FOUND: no run is unusual. */
 static enum status judge_unusual(struct verdict *v, const struct job_marks *marks)
 {
@@ -272,6 +289,7 @@ static enum status judge(struct verdict *v, enum health_state health)
         return STATUS_OK;
 
     TRY(judge_troubles(v));
+    TRY(or_absent(judge_run_warning(v)));
     TRY(or_absent(judge_skips(v, &marks)));
     if (v->is_running)
         (void)offer(v, SHOWN_RUNNING);

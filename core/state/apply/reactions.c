@@ -25,6 +25,7 @@
 #include "state/trends/apply_internal.h"
 #include "state/trials/trials.h"
 #include "state/unusual/apply_internal.h"
+#include "state/warnings/apply_internal.h"
 
 /* --- a job is deleted --- */
 
@@ -89,6 +90,7 @@ static const struct job_deletion_reaction {
     {.by_serial = delete_lockouts, .since = RULE_LOCKOUTS},
     {.by_serial = homes_forget_job},
     {.by_job = trials_forget_job},
+    {.by_job = warnings_delete_job, .since = RULE_RUN_WARNINGS},
     {.by_job = job_delete_rows}, /* The rows below cannot read the job from the tables. */
     {.by_job = copies_follow_delete},
     {.by_serial = overlaps_delete_job, .since = RULE_OVERLAP_NOTICES},
@@ -125,6 +127,7 @@ static const struct job_edit_reaction {
     {.run = host_health_follow_edit, .since = RULE_HOSTS},
     {.run = collected_follow_edit, .since = RULE_JOB_RULES},
     {.run = calls_follow_edit, .needs_put = true},
+    {.run = warnings_follow_edit, .since = RULE_RUN_WARNINGS},
 };
 
 enum status react_to_job_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after, bool is_put)
@@ -161,6 +164,7 @@ static const struct host_deletion_reaction {
     {.by_serial = leave_problems, .since = RULE_PROBLEMS, .needs_single_host = true},
     {.by_serial = inventory_forget_host},
     {.by_serial = usual_forget_host},
+    {.by_serial = warnings_delete_host, .since = RULE_RUN_WARNINGS},
 };
 
 enum status react_to_host_deletion(struct apply *a, const struct host_row *host, bool is_single)

@@ -8,6 +8,8 @@
 
 /* Level 6: with this bit in the job's serial, the row is about the job's early warnings, and ends with them. */
 #define ALERT_OF_WARNING (UINT64_C(1) << 62)
+/* Level 8: likewise for the warnings of its successes. The row outlasts them, because `told_ms` limits the messages. */
+#define ALERT_OF_RUN_WARNING (UINT64_C(1) << 61)
 
 struct alert_state {
     int64_t troubles; /* that were reported */

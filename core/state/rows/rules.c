@@ -195,15 +195,15 @@ static const struct member_field link_fields[] = {
     INT(14, link_row, stands_for_ms),
 };
 static const struct member_field event_fields[] = {
-    INT(1, event_row, kind),        INT(2, event_row, serial),     INT(3, event_row, at_ms),
-    INT(4, event_row, status),      INT(5, event_row, reason),     INT(6, event_row, scheduled_ms),
-    INT(7, event_row, attempts),    INT(8, event_row, count),      INT(9, event_row, cursor),
-    TEXTS(10, event_row, job_name), TEXTS(11, event_row, error),   BYTES(12, event_row, executions),
-    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat), ID(15, event_row, round),
-    INT(16, event_row, source),     ID(17, event_row, job),        INT(18, event_row, notifier),
-    TEXTS(19, event_row, nodes),    ID(20, event_row, problem),    TEXTS(21, event_row, about),
-    INT(22, event_row, closes),     INT(23, event_row, remains),   INT(24, event_row, not_repeated),
-    INT(25, event_row, streak),
+    INT(1, event_row, kind),        INT(2, event_row, serial),        INT(3, event_row, at_ms),
+    INT(4, event_row, status),      INT(5, event_row, reason),        INT(6, event_row, scheduled_ms),
+    INT(7, event_row, attempts),    INT(8, event_row, count),         INT(9, event_row, cursor),
+    TEXTS(10, event_row, job_name), TEXTS(11, event_row, error),      BYTES(12, event_row, executions),
+    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat),    ID(15, event_row, round),
+    INT(16, event_row, source),     ID(17, event_row, job),           INT(18, event_row, notifier),
+    TEXTS(19, event_row, nodes),    ID(20, event_row, problem),       TEXTS(21, event_row, about),
+    INT(22, event_row, closes),     INT(23, event_row, remains),      INT(24, event_row, not_repeated),
+    INT(25, event_row, streak),     TEXTS(26, event_row, warning_id), INT(27, event_row, output_group),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),

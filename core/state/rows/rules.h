@@ -330,7 +330,8 @@ struct link_row {
     X(DEADLINE_MISSED, "deadline_missed")                                                                              \
     X(SUCCESS, "success") /* level 5, as the next one */                                                               \
     X(REPORT, "report")   /* `serial` is the notifier, and `scheduled_ms` the time of its last report */               \
-    X(EARLY_WARNING, "early_warning")
+    X(EARLY_WARNING, "early_warning")                                                                                  \
+    X(WARNING, "warning") /* level 8 */
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X
@@ -368,6 +369,9 @@ struct event_row {
     int64_t closes, remains; /* RECOVERED: the troubles that have ended, and those that have not */
     int64_t not_repeated;    /* RECOVERED: earlier due times that the success covers */
     int64_t streak;          /* level 5, FAILED: see problem_streak */
+    /* Feature level 8, WARNING, as in struct run_warning: */
+    struct bytes warning_id; /* one text */
+    int64_t output_group;
 };
 
 /* Table `backfills`. */

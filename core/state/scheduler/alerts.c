@@ -65,6 +65,8 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
         return STATUS_CORRUPT;
     if ((key_number(&parsed, 1) & ALERT_OF_WARNING) != 0)
         return early_warning_changed(s, key_number(&parsed, 1) & ~ALERT_OF_WARNING, row);
+    if ((key_number(&parsed, 1) & ALERT_OF_RUN_WARNING) != 0)
+        return run_warning_changed(s, key_number(&parsed, 1) & ~ALERT_OF_RUN_WARNING, row);
     const uint64_t notifier = key_number(&parsed, 0);
     struct watched *watched = watched_need(s, key_number(&parsed, 1));
     if (watched == NULL)
@@ -163,11 +165,13 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
 }
 
 static void compare_warning(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                            struct owing *owing, int64_t now_ms)
+                            enum job_event kind, struct owing *owing, int64_t now_ms)
 {
-    const uint32_t event = 1U << EVENT_EARLY_WARNING;
+    const uint32_t event = 1U << kind;
     struct alert alert = {.next = NULL};
-    if (!early_warning_is_owed(s, notifier, watched, &alert.given_up) || notifier_has_events(s, notifier, watched))
+    const bool is_owed = kind == EVENT_WARNING ? run_warning_is_owed(s, notifier, watched, &alert.given_up)
+                                               : early_warning_is_owed(s, notifier, watched, &alert.given_up);
+    if (!is_owed || notifier_has_events(s, notifier, watched))
         return;
 
     const int64_t due_ms = retry_at(s, notifier, &alert, event);
@@ -220,7 +224,9 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
             continue;
         compare(s, notifier, watched, owing, now_ms);
         if (owing->count == count) /* a notifier has one item; the next look finds the warning */
-            compare_warning(s, notifier, watched, owing, now_ms);
+            compare_warning(s, notifier, watched, EVENT_EARLY_WARNING, owing, now_ms);
+        if (owing->count == count)
+            compare_warning(s, notifier, watched, EVENT_WARNING, owing, now_ms);
     }
 }
 

@@ -87,7 +87,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     int64_t ignored;
     if (!notifier->job->enabled || texts_have(event->told, notifier->name))
         return false;
-    if (event->kind == EVENT_REPORT || (event->kind == EVENT_EARLY_WARNING && event->notifier != 0))
+    const bool is_warning = event->kind == EVENT_EARLY_WARNING || event->kind == EVENT_WARNING;
+    if (event->kind == EVENT_REPORT || (is_warning && event->notifier != 0))
         return event->notifier == notifier->job->serial;
     if (event->printed == PRINTED_NOTHING && notifier->given.skips_empty)
         return false;

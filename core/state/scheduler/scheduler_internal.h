@@ -647,14 +647,15 @@ bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
 
 /* watch.c */
 struct watched {
-    uint64_t serial;   /* the job may be deleted */
-    int64_t troubles;  /* as in health_row */
-    int64_t untold;    /* see health_untold */
-    uint64_t hold;     /* hold_hash of the reason in that row */
-    bool has_problems; /* that row sums up problems */
-    bool is_undecided; /* the search for a host goes on */
-    bool is_warned;    /* it may have an early warning */
-    int64_t remind_ms; /* a stamp: when growth of its problems is told; 0: never */
+    uint64_t serial;      /* the job may be deleted */
+    int64_t troubles;     /* as in health_row */
+    int64_t untold;       /* see health_untold */
+    uint64_t hold;        /* hold_hash of the reason in that row */
+    bool has_problems;    /* that row sums up problems */
+    bool is_undecided;    /* the search for a host goes on */
+    bool is_warned;       /* it may have an early warning */
+    bool has_run_warning; /* it may have a warning of a success */
+    int64_t remind_ms;    /* a stamp: when growth of its problems is told; 0: never */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */
     struct heap_node look;              /* key: when the leader checks it next */

@@ -14,6 +14,7 @@ const char *const watched_settings[] = {"tags",
                                         "preflight",
                                         "notify_after_failures",
                                         "notify_after",
+                                        "accepted_warnings",
                                         NULL};
 
 /* Tags are on disk and in the log: append only. */

@@ -378,6 +378,7 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
     case CHANGE_HEALTH:
     case CHANGE_ALERT:
     case CHANGE_EARLY_WARNING:
+    case CHANGE_RUN_WARNING:
         break;
     case CHANGE_CLOCK:
         sim->model->clock_behind_ms = change->clock_behind_ms;

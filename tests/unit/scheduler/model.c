@@ -446,6 +446,7 @@ void model_change(struct sim *sim, const struct state_change *change)
     case CHANGE_HEALTH:
     case CHANGE_ALERT:
     case CHANGE_EARLY_WARNING:
+    case CHANGE_RUN_WARNING:
         break;
     case CHANGE_NODE:
     case CHANGE_NODE_GONE:

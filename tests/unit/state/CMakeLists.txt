@@ -23,7 +23,7 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
   foreach(path store tables random check packing rows/lifetimes snapshot/snapshot
       apply/jobs apply/decide apply/runs apply/report apply/restore apply/sweep apply/idempotency apply/level2 apply/rewind
       apply/approval apply/rules apply/counts apply/follow apply/selection apply/audit apply/strikes apply/kept apply/pause_limits apply/inventory
-      apply/calls apply/deploy apply/trends apply/unusual)
+      apply/calls apply/deploy apply/trends apply/unusual apply/warnings)
     get_filename_component(test ${path} NAME)
     string(REGEX REPLACE "${test}$" "test_${test}.c" source ${path})
     chronos_unit_test(state_${test} SOURCES ${source} fixture.c USES chronos_state_faults chronos_state_check)

@@ -48,6 +48,7 @@ static struct {
     bool lacks_memory; /* until the next operation of the store, because buffers survive one failed allocation */
     bool is_complete;  /* it has reached the commit */
     uint64_t writes;   /* a hash */
+    uint32_t write_count;
     void *damaged;     /* has the exact size, so that ASan sees a read behind it */
     void *callers[10]; /* of the operation with the fault */
     int caller_count;
@@ -172,6 +173,7 @@ WRAP(struct state_change *, state_changes_add, struct state_changes *changes, en
 }
 
 uint64_t faults_map_seed = 1;
+uint32_t faults_committed_writes;
 
 WRAP(void, map_init, struct map *map)
 {
@@ -212,6 +214,7 @@ static void damage_row(struct bytes *row)
 
 static void note_write(uint32_t table, struct bytes key, struct bytes value)
 {
+    trial.write_count++;
     if (trial.name != NULL)
         trial.writes = mix_bytes(mix_bytes(mix(trial.writes, table), key), value);
 }
@@ -279,6 +282,7 @@ WRAP(enum status, store_commit, struct store_txn *txn, struct error *err)
 {
     if (trial.name == NULL || trial.fault == FAULT_NONE) {
         trial.name = NULL;
+        faults_committed_writes = trial.write_count;
         return __real_store_commit(txn, err);
     }
     trial.is_complete = true;

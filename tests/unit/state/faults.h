@@ -23,4 +23,7 @@ enum status faults_try(const char *name, bool may_lack_memory, enum status (*cal
 /* The seed of the hashes of new maps, which otherwise comes from the system; it decides the order of map_next. */
 extern uint64_t faults_map_seed;
 
+/* How many rows the newest call has written or deleted. */
+extern uint32_t faults_committed_writes;
+
 #endif

@@ -212,6 +212,7 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_HOME:
     case CHANGE_UNFIT_NODES:
     case CHANGE_EARLY_WARNING:
+    case CHANGE_RUN_WARNING:
     case CHANGE_ROUND:
         assert_int_not_equal(change->serial, 0);
         return;

@@ -29,6 +29,20 @@ const char *released_warning_code(const char *text)
     return find_code(patterns, text);
 }
 
+const char *released_run_warning_kind(const char *text)
+{
+    static const struct pattern patterns[] = {
+        {"the shell did not find a command, but continued", "missing_command"},
+        {"the shell could not use a file or directory, but continued", "unusable_file"},
+        {"Python printed a traceback, but the exit code was 0", "traceback"},
+        {"a program needs a terminal, which a job does not have", "needs_terminal"},
+        {"a relative path was not found; if it depends on the job's directory", "relative_path"},
+        {"", "executor"},
+        {NULL, NULL},
+    };
+    return find_code(patterns, text);
+}
+
 /* The text after `front`, or NULL if the text begins differently. */
 static const char *after(const char *text, const char *front)
 {

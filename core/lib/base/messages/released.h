@@ -27,6 +27,11 @@ size_t released_advice_phrase(const char *text, struct buffer *out);
  */
 struct bytes released_summary_place(const char *sentence);
 
+/* --- reports of released agents and supervisors --- */
+
+/* The name of the kind of a success's warning (state/warnings/kinds.h). */
+const char *released_run_warning_kind(const char *text);
+
 /* --- stored sentences ---
  *
  * These words are part of the results of released feature levels, so the state machine cannot change them. */

@@ -7,6 +7,7 @@
 #include "node/api/jobs/jobs.h"
 #include "node/api/monitoring/left_out.h"
 #include "node/api/monitoring/notices.h"
+#include "node/api/monitoring/run_warnings.h"
 #include "node/api/monitoring/unusual.h"
 #include "node/api/preflight/preflight.h"
 #include "node/api/problems/problems.h"
@@ -92,6 +93,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = unusual_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
         status = early_warnings_append(view, &scan->reader.health, 0, out, err);
+    if (status == STATUS_OK)
+        status = run_warnings_append(view, &scan->caller.scope, out, err);
     if (status == STATUS_OK)
         status = left_out_append(view, &scan->caller.scope, out, err);
     if (status == STATUS_OK)
@@ -222,6 +225,8 @@ static enum status read_one(const struct api *api, const struct attention_reader
         status = typical_append(&view, serial, reader->health.now_ms, out, err);
     if (status == STATUS_OK)
         status = early_warnings_append(&view, &reader->health, serial, out, err);
+    if (status == STATUS_OK)
+        status = run_warnings_append_of_job(&view, reader->health.scope, serial, out, err);
     buffer_append_char(out, '}');
     state_view_end(&view);
     return status;

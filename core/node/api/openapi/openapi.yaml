@@ -2714,7 +2714,7 @@ types:
     mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, unusual, success and report. `recommended` is stored as the default events and early_warning
+    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, warning, unusual, success and report. `recommended` is stored as the default events, early_warning and, except for PagerDuty, warning
     tags?: map 0..JOB_TAGS_MAX of text - report only the jobs with these tags; by default all jobs in the token's scope
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
@@ -3093,11 +3093,25 @@ types:
     execution_id: RunId
     completed_at: time
     unusual: text
+  RunWarning:
+    job_id: JobId
+    job_name: text
+    execution_id: RunId - the newest run with the warning
+    host?: text
+    node_id?: text
+    about?: text - the parameters of that run
+    since: time - the end of the first run in a row with a warning
+    completed_at: time
+    warning: text
+    warning_kind: text - such as output or traceback; later versions may add kinds
+    warning_id: text - a value for `accepted_warnings` of the job
+    others?: integer - further warnings of the job, on other machines or for other sets
   AttentionList:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
     early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
+    run_warnings?: list 1..100 of RunWarning - jobs whose newest success has a warning
     left_out?: list 1..100 of LeftOut - jobs with placement all whose newest runs have left out a node
     notices?: list 1..100 of Notice - each job's newest move, repeated start and late result in the last 36 hours, the newest first
     overlaps?: list 1..100 of Overlap - the jobs that have skipped a due time in the last 24 hours because an earlier run was still going, the newest first
@@ -3131,7 +3145,7 @@ types:
     cannot_start: integer - jobs with this shown state
     running?: integer - in the list of jobs, those whose activity is running
   ShownState:
-    state: text - a HealthState, or cannot_start, late, skipping, running, waiting, unusual, cancelled or no_runs; later versions may add states
+    state: text - a HealthState, or cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs; later versions may add states
     reason: text - text for people to read; it can be empty
     tone: good|busy|neutral|warning|bad - chooses the colour
     needs_attention?: boolean
@@ -3176,6 +3190,7 @@ types:
     attention: Attention or null
     typical_ms: integer or null
     early_warnings?: list 1..10 of EarlyWarning - where the job cannot start
+    run_warnings?: list 1..100 of RunWarning - the warnings of its newest successes
   Timeline:
     from: time
     until: time

@@ -99,7 +99,8 @@ static const char *const open_fields[] = {
     "one_round_at_a_time",
     /* Failures and alerts: */
     "timeout", "retry_policy", "on_node_loss", "on_lease_loss", "disable_on_failure", "every_run_counts", "deadline",
-    "notify", "warn_after", "max_silence", "notify_after_failures", "notify_after", "ignore_advice", "preflight"};
+    "notify", "warn_after", "max_silence", "notify_after_failures", "notify_after", "ignore_advice",
+    "accepted_warnings", "preflight"};
 
 static bool is_open_field(const char *name)
 {

@@ -39,6 +39,7 @@ enum section {
     SECTION_FAILED,
     SECTION_LATE,
     SECTION_MISSED,
+    SECTION_RUN_WARNINGS,
     SECTION_SKIPPING,
     SECTION_UNUSUAL,
     SECTION_APPROVAL,
@@ -59,6 +60,7 @@ static const struct {
     {"failed_jobs", "Failed", "job failed", "jobs failed"},
     {"late_jobs", "Missed a deadline", "job missed its deadline", "jobs missed their deadlines"},
     {"missed_jobs", "Missed runs", "job missed runs", "jobs missed runs"},
+    {"jobs_with_warnings", "Succeeded with a warning", "job has a warning", "jobs have warnings"},
     {"skipping_jobs", "Skipping runs", "job skips runs", "jobs skip runs"},
     {"unusual_jobs", "Unusual newest run", "unusual run", "unusual runs"},
     {"approvals", "Waiting for approval", "run waits for approval", "runs wait for approval"},
@@ -400,6 +402,8 @@ static enum status add_shown_state(struct report *report, const struct job_spec 
             report->by_state[shown.state]++;
     }
 
+    if (shown.state == SHOWN_WARNING)
+        add_line(report, SECTION_RUN_WARNINGS, "%s: %s", job->name, shown.reason);
     if (shown.state == SHOWN_SKIPPING)
         add_line(report, SECTION_SKIPPING, "%s: %s", job->name, shown.reason);
     if (shown.state == SHOWN_UNUSUAL)

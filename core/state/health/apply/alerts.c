@@ -12,6 +12,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
+#include "state/warnings/apply_internal.h"
 
 /* --- rows --- */
 
@@ -178,9 +179,29 @@ enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct 
     return STATUS_OK;
 }
 
-enum status alerts_forget_warning(struct apply *a, uint64_t job)
+enum status alert_send_run_warning(struct apply *a, uint64_t notifier, const struct event_row *event)
 {
-    const uint64_t serial = job | ALERT_OF_WARNING;
+    bool has_job = false;
+    TRY(apply_exists(a, KEY(&sched_table, event->serial), &has_job));
+    if (!has_job)
+        return STATUS_OK;
+
+    char key[JOB_NAME_TEXT_SIZE];
+    bool is_first = false;
+    struct event_row of_warning = *event;
+    of_warning.serial |= (int64_t)ALERT_OF_RUN_WARNING;
+    TRY(alert_send(a, notifier, &of_warning, key, &is_first));
+
+    uint8_t serial[SERIAL_KEY_SIZE];
+    store_be64(serial, (uint64_t)of_warning.serial);
+    if (is_first)
+        buffer_append(&a->state->alerted, serial, sizeof serial);
+    return STATUS_OK;
+}
+
+/* Makes each notifier forget what it has reported under this serial. With `keeps_rows`, it still knows when. */
+static enum status reset_alerts(struct apply *a, uint64_t serial, bool keeps_rows)
+{
     for (uint64_t notifier = 0;;) {
         struct alert_row alert;
         uint64_t found = serial;
@@ -188,10 +209,29 @@ enum status alerts_forget_warning(struct apply *a, uint64_t job)
         if (status)
             return or_absent(status);
 
-        if (found == serial)
+        if (found == serial && keeps_rows) {
+            alert.delivered.troubles = alert.sending.troubles = 0;
+            TRY(save_alert(a, notifier, serial, &alert));
+        } else if (found == serial) {
             TRY(delete_alert(a, notifier, serial));
+        }
         notifier += found >= serial;
     }
+}
+
+enum status alerts_forget_warning(struct apply *a, uint64_t job)
+{
+    return reset_alerts(a, job | ALERT_OF_WARNING, false);
+}
+
+enum status alerts_owe_run_warning(struct apply *a, uint64_t job)
+{
+    return reset_alerts(a, job | ALERT_OF_RUN_WARNING, true);
+}
+
+enum status alerts_delete_run_warning(struct apply *a, uint64_t job)
+{
+    return reset_alerts(a, job | ALERT_OF_RUN_WARNING, false);
 }
 
 /* Such an answer is about the message, so the events of other jobs in it may be welcome. */
@@ -342,12 +382,17 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
 
 static enum status owe_warning(struct apply *a, const struct owed *owed)
 {
+    const bool is_early = owed->events == 1U << EVENT_EARLY_WARNING;
+    const uint64_t serial = owed->serial | (is_early ? ALERT_OF_WARNING : ALERT_OF_RUN_WARNING);
     struct alert_row alert;
-    TRY(or_absent(load_alert(a, owed->notifier, owed->serial | ALERT_OF_WARNING, &alert)));
+    TRY(or_absent(load_alert(a, owed->notifier, serial, &alert)));
 
     enum status status = STATUS_NOT_FOUND;
-    if (id_is_zero(&alert.message) && alert.delivered.troubles == 0)
+    const bool is_owed = id_is_zero(&alert.message) && alert.delivered.troubles == 0;
+    if (is_owed && is_early)
         status = early_warning_tell(a, owed->serial, owed->notifier);
+    else if (is_owed)
+        status = warnings_add_event(a, owed->serial, owed->notifier);
     if (status == STATUS_NOT_FOUND)
         apply_void_item(a, STATUS_STALE);
     return or_absent(status);
@@ -374,7 +419,8 @@ enum status apply_owe(struct apply *a)
             TRY(subscription_add_report(a, owed.notifier));
             continue;
         }
-        if (owed.events == 1U << EVENT_EARLY_WARNING && has_rule(a, RULE_OWED_WARNINGS)) {
+        const bool is_run_warning = owed.events == 1U << EVENT_WARNING && has_rule(a, RULE_RUN_WARNINGS);
+        if (is_run_warning || (owed.events == 1U << EVENT_EARLY_WARNING && has_rule(a, RULE_OWED_WARNINGS))) {
             TRY(owe_warning(a, &owed));
             continue;
         }

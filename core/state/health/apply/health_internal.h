@@ -73,6 +73,12 @@ must_use enum status alert_send_warning(struct apply *a, uint64_t notifier, cons
 /* The job's next early warning is news. */
 must_use enum status alerts_forget_warning(struct apply *a, uint64_t job);
 
+/* A message takes this event about the warning of a success. */
+must_use enum status alert_send_run_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
+/* The job has a new warning, which each notifier owes a day after its last message about one. */
+must_use enum status alerts_owe_run_warning(struct apply *a, uint64_t job);
+must_use enum status alerts_delete_run_warning(struct apply *a, uint64_t job);
+
 /* --- subscriptions.c --- */
 
 must_use enum status subscription_follow(struct apply *a, const struct job_spec *spec); /* of any job that is saved */

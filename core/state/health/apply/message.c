@@ -17,6 +17,7 @@
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
+#include "state/warnings/kinds.h"
 
 enum { EXPLAINED_BYTES_MAX = 8192 };
 
@@ -80,6 +81,15 @@ static enum status mark_told(struct apply *a, const struct caused_event *item, s
     return status;
 }
 
+static void write_last_lines(struct json_writer *w, const char *output)
+{
+    const struct bytes lines = text_last_lines(output, MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
+    if (lines.size == 0)
+        return;
+    json_key(w, "output");
+    json_string_bytes(w, lines.data, lines.size);
+}
+
 /* A message without events is a test: it has one that looks real. */
 static void write_sample(struct apply *a, struct json_writer *w)
 {
@@ -113,11 +123,7 @@ static enum status write_failure(struct apply *a, struct json_writer *w, struct 
     free(cause);
     if (with_output && ended_text(&row, ENDED_OUTPUT, &output, a->err))
         return key_wrap_error(at, a->err);
-    struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
-    if (lines.size > 0) {
-        json_key(w, "output");
-        json_string_bytes(w, lines.data, lines.size);
-    }
+    write_last_lines(w, output != NULL ? output : "");
     free(output);
     /* A long message has one line for each event, and must fit into its row. */
     if (!has_rule(a, RULE_PREFLIGHT) || w->out->size > EXPLAINED_BYTES_MAX)
@@ -152,6 +158,42 @@ static enum status write_success(struct apply *a, struct json_writer *w, const s
     return rows_end(&rows, STATUS_OK);
 }
 
+/* NOT_FOUND: retention has deleted the output. */
+static enum status write_output_of_warning(struct apply *a, struct json_writer *w, const struct event_row *event,
+                                           const struct id *execution)
+{
+    if (event->output_group == 0) {
+        struct execution_row run;
+        auto_free char *output = NULL;
+        TRY(apply_get(a, KEY(&executions_table, execution), &run));
+        TRY(ended_text(&run, ENDED_OUTPUT, &output, a->err));
+        write_last_lines(w, output != NULL ? output : "");
+        return STATUS_OK;
+    }
+
+    struct output_group group;
+    TRY(apply_get(a, KEY(&output_groups_table, execution, (uint32_t)event->output_group), &group));
+    auto_buffer struct buffer output = {.limit = ENTRY_SIZE_MAX};
+    if (!group.is_truncated || group.tail.size == 0)
+        buffer_append(&output, group.head.data, group.head.size);
+    buffer_append(&output, group.tail.data, group.tail.size);
+    if (output.failed)
+        return apply_buffer_failed(a, &output, "the output of a run");
+    write_last_lines(w, output.size > 0 ? output.data : "");
+    return STATUS_OK;
+}
+
+static enum status write_warning(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
+                                 const struct event_row *event, const struct id *execution)
+{
+    const char *id = event->warning_id.size > 0 ? event->warning_id.data : "";
+    json_member_string(w, "warning_kind", warning_kind_name(warning_id_kind(id)));
+    json_member_string(w, "warning_id", id);
+    if (notifier->rules.tells_output)
+        TRY(or_absent(write_output_of_warning(a, w, event, execution)));
+    return alert_send_run_warning(a, notifier->serial, event);
+}
+
 /* Level 3: the event opens, changes or closes an alert. */
 static enum status write_alert(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
                                const struct event_row *event)
@@ -173,6 +215,8 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
         json_member_string(w, "alert_key", key);
         if (event->kind == EVENT_EARLY_WARNING && has_rule(a, RULE_OWED_WARNINGS))
             return alert_send_warning(a, notifier->serial, event);
+        if (event->kind == EVENT_WARNING)
+            return write_warning(a, w, notifier, event, &execution);
         if (event->kind == EVENT_SUCCESS)
             return or_absent(write_success(a, w, &execution));
         return STATUS_OK;

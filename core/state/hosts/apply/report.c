@@ -5,6 +5,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/unusual/apply_internal.h"
+#include "state/warnings/apply_internal.h"
 
 enum { RELEASED_DELAY_MS = 1000, ASSIGNMENTS_MAX = 2 * ATTEMPTS_MAX };
 
@@ -115,6 +116,7 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     if (report->outcome != RUN_SUCCESS && is_retried(r, run, report))
         return rollout_keep_attempt(r, run);
     host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? if_success : reason);
+    TRY(warnings_judge_host_run(r, run, report));
     return usual_judge_host_run(r, run, report);
 }
 

@@ -9,6 +9,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/unusual/apply_internal.h"
+#include "state/warnings/apply_internal.h"
 #include "state/watched/decline.h"
 
 struct reporting {
@@ -236,6 +237,8 @@ static enum status report_to_round(struct reporting *p)
     status = take_attempt(p, r, &run);
     if (!status && p->item.kind != DUE_STARTED)
         status = take_end(p, r, &run, before.is_packed);
+    if (!status && p->item.kind == DUE_ENDED)
+        status = warnings_judge_host_run(r, &run, &p->item.report);
     if (!status && p->item.kind == DUE_ENDED)
         status = usual_judge_host_run(r, &run, &p->item.report);
     if (status)

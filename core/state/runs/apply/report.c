@@ -10,6 +10,7 @@
 #include "state/runs/leases.h"
 #include "state/runs/recall.h"
 #include "state/runs/warning.h"
+#include "state/warnings/apply_internal.h"
 
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
@@ -122,6 +123,7 @@ static enum status end_run(struct apply *a, const struct open_run *run, struct j
         .output_truncated = report->output_truncated,
         .outputs = report->outputs,
     };
+    TRY(warnings_judge_run(a, run, report, &end));
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);
 }

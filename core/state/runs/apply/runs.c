@@ -27,6 +27,7 @@
 #include "state/trends/apply_internal.h"
 #include "state/trials/names.h"
 #include "state/unusual/apply_internal.h"
+#include "state/warnings/apply_internal.h"
 
 /* --- ends of runs --- */
 
@@ -228,7 +229,9 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     ended.names_round = has_rule(a, RULE_ROUNDS);
     if (!status && run->extras.on_hosts)
         status = rollout_follow_end(a, &run->execution, end->reason);
-    char unusual[ERROR_TEXT_SIZE], moved[ERROR_TEXT_SIZE];
+    char unusual[ERROR_TEXT_SIZE], moved[ERROR_TEXT_SIZE], warning[ERROR_TEXT_SIZE];
+    if (!status)
+        status = warnings_follow_end(a, run, &ended, warning);
     if (!status)
         status = home_explain_failure(a, run, &ended, moved);
     if (!status && has_rule(a, RULE_TRENDS))

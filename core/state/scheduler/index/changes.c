@@ -82,6 +82,9 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_EARLY_WARNING:
         must_be(early_warning_changed(s, change->serial, change->row));
         break;
+    case CHANGE_RUN_WARNING:
+        must_be(run_warning_changed(s, change->serial, change->row));
+        break;
     case CHANGE_ALERT:
         must_be(alert_changed(s, change->row));
         break;

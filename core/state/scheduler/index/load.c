@@ -189,6 +189,7 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
         {&health_table, .take_of_job = health_changed},
         {&alerts_table, .take_keyed = alert_changed},
         {&early_warnings_table, .take_of_job = early_warning_changed},
+        {&run_warnings_table, .take_of_job = run_warning_changed},
     };
     clear(s);
     s->is_loading = true;

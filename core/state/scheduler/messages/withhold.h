@@ -24,4 +24,9 @@ must_use enum status early_warning_changed(struct scheduler *s, uint64_t serial,
 bool early_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
                            struct alert_given_up *ret_given_up);
 
+/* The same for the warnings of a job's successes. */
+must_use enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct bytes row);
+bool run_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
+                         struct alert_given_up *ret_given_up);
+
 #endif

@@ -1,0 +1,28 @@
+/* Warnings of successes in apply, by the rules of state/apply/apply_internal.h. */
+#ifndef CHRONOS_STATE_WARNINGS_APPLY_INTERNAL_H
+#define CHRONOS_STATE_WARNINGS_APPLY_INTERNAL_H
+
+#include "state/apply/apply_internal.h"
+
+struct rollout;
+struct host_run;
+
+/* These two take the report that has ended a run on a node or a host. They open or end the job's warning, and give
+ * the run a warning for output if its command is usually silent. */
+must_use enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct run_report *report,
+                                        struct run_end *end);
+must_use enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, const struct run_report *report);
+
+/* Call it before the row of an ended run is written. It ends the warnings of places where the job no longer runs. If
+ * a host of a run on all hosts has a warning, it points `end->warning` to `text`. */
+must_use enum status warnings_follow_end(struct apply *a, const struct open_run *run, struct run_end *end,
+                                         char text[ERROR_TEXT_SIZE]);
+
+/* Adds the event about the job's warning for this notifier; 0: for all. NOT_FOUND: the job has no warning. */
+must_use enum status warnings_add_event(struct apply *a, uint64_t job, uint64_t notifier);
+
+must_use enum status warnings_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+must_use enum status warnings_delete_job(struct apply *a, const struct job *job);
+must_use enum status warnings_delete_host(struct apply *a, uint32_t host);
+
+#endif

@@ -1,0 +1,77 @@
+/* Names, ids and hashes of warnings. */
+#include "state/warnings/kinds.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/messages/released.h"
+#include "state/level.h"
+#include "state/runs/warning.h"
+
+enum { HASH_DIGITS = 8 };
+
+#define X(symbol, name) name,
+static const char *const names[] = {WARNING_KIND_TABLE(X)};
+#undef X
+
+const char *warning_kind_name(enum warning_kind kind)
+{
+    return names[kind];
+}
+
+void warning_id_format(enum warning_kind kind, uint32_t hash, char ret[WARNING_ID_SIZE])
+{
+    (void)snprintf(ret, WARNING_ID_SIZE, "%s-%08" PRIx32, names[kind], hash);
+}
+
+enum warning_kind warning_id_kind(const char *text)
+{
+    const size_t size = strcspn(text, "-");
+    if (text[size] == '-') {
+        const char *hash = text + size + 1;
+        if (strlen(hash) != HASH_DIGITS || strspn(hash, "0123456789abcdef") != HASH_DIGITS)
+            return WARNING_NONE;
+    }
+
+    for (int kind = WARNING_NONE + 1; kind < WARNING_KIND_COUNT; kind++)
+        if (strlen(names[kind]) == size && strncmp(names[kind], text, size) == 0)
+            return (enum warning_kind)kind;
+    return WARNING_NONE;
+}
+
+/* FNV-1a. The offset basis is removed from the result, so that an empty text has the hash 0. */
+uint32_t warning_hash_add(uint32_t hash, struct bytes text)
+{
+    const uint32_t basis = UINT32_C(2166136261);
+    const uint32_t prime = UINT32_C(16777619);
+    const uint8_t *bytes = text.data;
+
+    hash ^= basis;
+    for (size_t i = 0; i < text.size; i++)
+        if (bytes[i] < '0' || bytes[i] > '9')
+            hash = (hash ^ bytes[i]) * prime;
+    return hash ^ basis;
+}
+
+bool report_has_warning(const struct run_report *report)
+{
+    if (report->outcome != RUN_SUCCESS || report->error.size == 0)
+        return false;
+    return report->cause.size == strlen(WARNING_CAUSE) &&
+           memcmp(report->cause.data, WARNING_CAUSE, report->cause.size) == 0;
+}
+
+void report_fit_warning(struct run_report *report, uint32_t feature_level)
+{
+    if (feature_level < LEVEL_OWNERS) {
+        report->warning = (struct reported_warning){.kind = WARNING_NONE};
+        return;
+    }
+    if (report->warning.kind != WARNING_NONE || !report_has_warning(report))
+        return;
+
+    char text[ERROR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text, "%.*s", (int)report->error.size, (const char *)report->error.data);
+    report->warning.kind = warning_id_kind(released_run_warning_kind(text));
+}

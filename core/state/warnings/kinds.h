@@ -1,0 +1,47 @@
+/* The kinds of warnings that a success can have, and the ids by which a person accepts them. Pure; any thread.
+ *
+ * An id is the kind and a hash of the warning's text, such as "output-3f2a9c1b". Users store ids in their jobs, and
+ * apply compares them, so neither a name nor the hash may ever change. */
+#ifndef CHRONOS_STATE_WARNINGS_KINDS_H
+#define CHRONOS_STATE_WARNINGS_KINDS_H
+
+#include "state/command.h"
+
+#define ACCEPTED_WARNINGS "accepted_warnings" /* the field of a job */
+
+/* The numbers are in the log and in the messages of agents: only append, with a new feature level. */
+/* clang-format off */
+#define WARNING_KIND_TABLE(X) \
+    X(NONE,            "") \
+    X(EXECUTOR,        "executor")        /* a plugin has given it */ \
+    X(OUTPUT,          "output")          /* of a command that is usually silent; only apply gives it */ \
+    X(MISSING_COMMAND, "missing_command") \
+    X(UNUSABLE_FILE,   "unusable_file") \
+    X(TRACEBACK,       "traceback") \
+    X(NEEDS_TERMINAL,  "needs_terminal") \
+    X(RELATIVE_PATH,   "relative_path") \
+    X(ACCESS_DENIED,   "access_denied")   /* its text can quote paths from the output */ \
+    X(FAILED_IN_PIPE,  "failed_in_pipe")  /* this one and the next: before a last grep, with observe_guards */ \
+    X(CHANGED_FILES,   "changed_files")
+/* clang-format on */
+#define X(symbol, name) WARNING_##symbol,
+enum warning_kind { WARNING_KIND_TABLE(X) WARNING_KIND_COUNT };
+#undef X
+
+enum { WARNING_ID_SIZE = 40 };
+
+const char *warning_kind_name(enum warning_kind kind);
+void warning_id_format(enum warning_kind kind, uint32_t hash, char ret[WARNING_ID_SIZE]);
+/* Returns the kind of a text that is an id or the name of a kind, and WARNING_NONE for any other text. */
+enum warning_kind warning_id_kind(const char *text);
+
+/* Adds a piece of text to a hash that begins as 0. Digits do not count, so dates and sizes do not change the hash. */
+uint32_t warning_hash_add(uint32_t hash, struct bytes text);
+
+/* Whether the report is that of a success with a warning. */
+bool report_has_warning(const struct run_report *report);
+/* Prepares `warning` of a report for the log: below feature level 8 the log must not have it, and agents and
+ * supervisors of 0.7.0 send a warning without its kind. */
+void report_fit_warning(struct run_report *report, uint32_t feature_level);
+
+#endif
