@@ -15,6 +15,9 @@
 #define REASON_WORD(symbol, text, ...) " " text
 
 static const char host_statuses[] = "up away lost draining paused";
+static const char events[] =
+    "recommended failed recovered missed running_too_long silent held blocked approval unusual "
+    "warning early_warning success report deadline_at_risk deadline_missed";
 
 /* The first row that matches counts. The test world.job_model compares the written lists with the node's. */
 static const struct {
@@ -30,8 +33,8 @@ static const struct {
     {"reason", "run", "list", REASON_TABLE(REASON_WORD)},
     {"health", NULL, NULL, "ok failing blocked held missed slow silent paused disabled"},
     {"report", "notifier", NULL, "daily weekly none"},
-    {"on", "notifier", NULL,
-     "recommended failed recovered missed running_too_long silent held blocked approval unusual early_warning success report deadline_at_risk deadline_missed"},
+    {"on", "notifier", NULL, events},
+    {"add-on", "notifier", NULL, events},
     {"status", "call", NULL, "waiting running failed"},
     {"status", "round", NULL, "pending running success failed cancelled skipped"},
     {"status", NULL, NULL, RUN_STATUS_TABLE(WORD)},

@@ -459,6 +459,39 @@ static void append_early_warnings(const struct invocation *invocation, const cJS
     buffer_deinit(&text);
 }
 
+void overview_describe_warning(const cJSON *warning, struct buffer *text)
+{
+    const char *job = text_in(warning, "job_name");
+    buffer_append_string(text, job);
+    if (json_get_string(warning, "about") != NULL)
+        buffer_appendf(text, " (%s)", text_in(warning, "about"));
+    if (json_get_string(warning, "host") != NULL)
+        buffer_appendf(text, " on %s", text_in(warning, "host"));
+    if (json_get_int(warning, "others", 0) > 0)
+        buffer_appendf(text, " and %" PRId64 " more", json_get_int(warning, "others", 0));
+    append_when(text, "succeeded", warning, "completed_at");
+
+    buffer_appendf(text, ": %s. See chronosctl run get %s", text_in(warning, "warning"),
+                   text_in(warning, "execution_id"));
+    buffer_appendf(text, "; if it is harmless: chronosctl job update %s --add-accepted-warning %s", job,
+                   text_in(warning, "warning_id"));
+}
+
+static void append_run_warnings(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    enum { SHOWN_MAX = 20 };
+    const cJSON *warning = cJSON_GetArrayItem(json_get(attention, "run_warnings"), 0);
+    auto_buffer struct buffer text = {.limit = LINE_MAX};
+    for (int shown = 0; warning != NULL && shown <= SHOWN_MAX; shown++, warning = warning->next) {
+        buffer_clear(&text);
+        if (shown < SHOWN_MAX)
+            overview_describe_warning(warning, &text);
+        else
+            buffer_append_string(&text, "and more; see chronosctl job list");
+        append_line(invocation, out, "Warning:", CELL_BUSY, &text);
+    }
+}
+
 static void append_left_out(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *job;
@@ -598,6 +631,10 @@ static void append_headline(const struct invocation *invocation, const struct ov
     else
         buffer_append_string(out, "No problems"); /* not green, because warnings may follow */
 
+    const int warned = cJSON_GetArraySize(json_get(overview->attention, "run_warnings"));
+    if (warned > 0)
+        buffer_appendf(out, "; %d %s", warned, warned == 1 ? "job has a warning" : "jobs have warnings");
+
     buffer_appendf(out, " (%" PRId64 " job%s, ", jobs, jobs == 1 ? "" : "s");
     for (size_t i = 0; i < sizeof idle_states / sizeof *idle_states; i++) {
         const int64_t count = json_get_int(json_get(counts, "health"), idle_states[i], 0);
@@ -626,6 +663,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_risks(invocation, overview, out);
     append_late_work(invocation, overview->attention, out);
     append_early_warnings(invocation, overview->attention, out);
+    append_run_warnings(invocation, overview->attention, out);
     append_left_out(invocation, overview->attention, out);
     append_notices(invocation, overview->attention, out);
     append_overlaps(invocation, overview->attention, out);

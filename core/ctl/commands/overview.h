@@ -19,6 +19,8 @@ bool overview_is_late(const cJSON *run, int64_t now_ms); /* of a pending run */
 int overview_read(struct invocation *invocation, int64_t limit, struct overview *ret, char *message);
 int64_t overview_count_problems(const struct overview *overview);
 void overview_deinit(struct overview *overview); /* accepts a zeroed one */
+/* Appends the sentences for an item of `run_warnings`. */
+void overview_describe_warning(const cJSON *warning, struct buffer *text);
 /* Appends some lines, and the problems. */
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out);
 

@@ -146,28 +146,32 @@ static int run_lock_set(struct invocation *invocation)
 
 /* --- notifiers --- */
 
-/* --on failed,missed --on recovered */
-static bool put_events(const struct arguments *arguments, cJSON *notifier)
+/* Appends the events of each use of the flag, as in --on failed,missed --on recovered. False: out of memory. */
+static bool append_events(const struct arguments *arguments, const char *flag, cJSON *events)
 {
     size_t cursor = 0;
     const char *text;
-    cJSON *events = cJSON_CreateArray();
-    if (!arguments_has(arguments, "on")) {
-        cJSON_Delete(events);
-        return true;
-    }
-    while ((text = arguments_next(arguments, "on", &cursor)) != NULL)
+    while ((text = arguments_next(arguments, flag, &cursor)) != NULL)
         while (*text != '\0') {
             char event[64];
             size_t size = strcspn(text, ",");
             (void)snprintf(event, sizeof event, "%.*s", (int)size, text);
-            if (!cJSON_AddItemToArray(events, cJSON_CreateString(event))) {
-                cJSON_Delete(events);
+            if (!cJSON_AddItemToArray(events, cJSON_CreateString(event)))
                 return false;
-            }
             text += size + (text[size] == ',');
         }
-    return put(notifier, "on", events);
+    return true;
+}
+
+static bool put_events(const struct arguments *arguments, cJSON *notifier)
+{
+    if (arguments_has(arguments, "on") && !put(notifier, "on", cJSON_CreateArray()))
+        return false;
+
+    cJSON *events = json_get(notifier, "on");
+    if (!append_events(arguments, "on", events))
+        return false;
+    return append_events(arguments, "add-on", events);
 }
 
 /* Sets *ret to the form whose flag was given; NULL: none. */
@@ -322,6 +326,10 @@ static bool put_threshold_and_report(const struct arguments *arguments, cJSON *n
 static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier)
 {
     struct error err;
+    const bool has_events = arguments_has(arguments, "on") || cJSON_IsArray(json_get(notifier, "on"));
+    if (arguments_has(arguments, "add-on") && !has_events)
+        return complain_usage("--add-on changes an existing notifier; check its name, or create it with --on");
+
     bool done = put_events(arguments, notifier);
     done &= put_threshold_and_report(arguments, notifier);
     if (done && arguments_has(arguments, "repeat"))
@@ -525,7 +533,8 @@ const struct command command_notifier_get = {
 
 static const struct flag flags_before_forms[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "events to send (default: all but blocked, early_warning, unusual, success and report)"},
+     "events to send (default: all but blocked, early_warning, warning, unusual, success and report)"},
+    {"add-on", 0, FLAG_LIST, "EVENT[,EVENT...]", "send these events too, and keep the others"},
     JOB_TAG_FLAG,
     {"notify-after-failures", 0, FLAG_NUMBER, "N", "notify only after N failures in a row; 0 removes it"},
     {"notify-after", 0, FLAG_DURATION, "DURATION", "notify only when a problem has lasted this long; 0s removes it"},
@@ -548,7 +557,7 @@ static const struct flag flags_after_forms[] = {
     {"config", 0, FLAG_TEXT, "JSON", "options of the executor, as an object"},
     {"description", 0, FLAG_TEXT, "TEXT", "text for people"},
     {"repeat", 0, FLAG_SWITCH, NULL, "notify of each failure, not only the first one in a row"},
-    {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
+    {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failure or a warning"},
     {"skip-empty", 0, FLAG_SWITCH, NULL, "send the event success only for a run that has output"},
     {"group-wait", 0, FLAG_DURATION, "DURATION", "combine the events within this time into one message (default 10s)"},
     {"job", 'j', FLAG_LIST, "JOB",
@@ -593,7 +602,8 @@ const struct command command_notifier_set = {
         "chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
-        "blocked, early_warning, unusual, success and report. The word recommended means the default events and early_warning.\n",
+        "blocked, early_warning, warning, unusual, success and report. The word recommended means the default events\n"
+        "with early_warning and warning.\n",
 };
 
 static const struct flag delete_flags[] = {

@@ -32,9 +32,9 @@ static void append_drift(struct invocation *invocation, const cJSON *answer)
 
 static int show_values(struct invocation *invocation, struct overview *overview, cJSON *drift)
 {
-    static const char *const same[] = {"counts",         "attention",       "notifiers", "lost_hosts",
-                                       "paused_hosts",   "paused_rollouts", "unusual",   "deadlines",
-                                       "early_warnings", "left_out",        "notices",   "overlaps"};
+    static const char *const same[] = {"counts",          "attention", "notifiers",   "lost_hosts",     "paused_hosts",
+                                       "paused_rollouts", "unusual",   "deadlines",   "early_warnings", "left_out",
+                                       "notices",         "overlaps",  "run_warnings"};
     cJSON *all = cJSON_CreateObject();
     const char *leader = json_get_string(overview->cluster, "leader_id");
     (void)cJSON_AddItemToObject(all, "leader_id", leader != NULL ? cJSON_CreateString(leader) : cJSON_CreateNull());

@@ -9,6 +9,7 @@
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/job/shown.h"
 #include "ctl/commands/job/view.h"
+#include "ctl/commands/overview.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/text.h"
@@ -224,6 +225,14 @@ static void append_wording(struct invocation *invocation, char *name, const cJSO
         append_member_line(invocation, name, true, text->valuestring);
 }
 
+static void append_run_warning(struct invocation *invocation, const cJSON *warning)
+{
+    auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
+    overview_describe_warning(warning, &text);
+    if (text.size > 0)
+        append_member_line(invocation, (char[]){"warning"}, true, text.data);
+}
+
 /* The node's text has the code of the reason. */
 static void append_skips(struct invocation *invocation, const cJSON *skips)
 {
@@ -360,6 +369,8 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     append_skips(invocation, json_get(overview, "recent_skips"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));
+    cJSON_ArrayForEach(member, json_get(attention, "run_warnings"))
+        append_run_warning(invocation, member);
 
     if (invocation->for_people) {
         card_end(invocation);

@@ -28,6 +28,8 @@ struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
     if (problems > 0 && !is_refined)
         (void)snprintf(result.word, sizeof result.word, "ok, %" PRId64 " problem%s", problems,
                        problems == 1 ? "" : "s");
+    else if (json_has_string(shown, "state", "warning") && !is_refined)
+        (void)snprintf(result.word, sizeof result.word, "ok, warning");
     else
         (void)snprintf(result.word, sizeof result.word, "%s", state);
     result.style = is_refined ? style_of(shown) : show_status_style(result.word);
