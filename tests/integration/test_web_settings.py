@@ -41,7 +41,7 @@ class Settings(PageCase):
             node.put("/api/v1/notifiers/ops", {**stored, "description": "theirs"})
             page.press("Notify of each failure, not only the first in a row")
             page.press("Send the last lines of the output, too")
-            page.press("Recommended events: the default ones and early warnings")
+            page.press("Recommended events: the default ones and warnings")
             page.press("Save")
             page.sees("Somebody has changed this notifier meanwhile")
             page.press("Keep my text, to save it over theirs")

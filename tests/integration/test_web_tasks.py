@@ -99,6 +99,16 @@ class Tasks(PageCase):
             self.show(node, "jobs/dump").sees(r"(?s)Its newest run printed nothing.*printed nothing, usually 39 kB.*15 runs succeeded")
             self.show(node, "jobs").sees(r"unusual\s+printed nothing")
 
+    def test_a_success_with_a_warning(self):
+        with Node() as node:
+            node.create(name="deploy", schedule="@manually", command="npm-of-nvm run build; echo deployed")
+            node.ended(node.trigger("deploy")["id"])
+            self.show(node).sees(r"(?s)1 job has a warning.*Succeeded with a warning\s+deploy\s+the shell did not find a command")
+            self.show(node, "jobs").sees(r"warning\s+the shell did not find a command")
+            self.show(node, "jobs/deploy").press("Accept as harmless")
+            wait_for(lambda: "run_warnings" not in node.get("/api/v1/attention").json, "the acceptance")
+            self.assertRegex(node.get("/api/v1/jobs/deploy").json["accepted_warnings"][0], "^missing_command-")
+
     def test_a_notifier_from_the_editor(self):
         with Node() as node, Receiver(lambda path, nth: (403 if nth == 1 else 200, {}, b"")) as chat:
             node.create(name="a", schedule="@manually", command="true")

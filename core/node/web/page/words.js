@@ -243,7 +243,7 @@ export function standingOf(job) {
   const {health} = job;
   const {state, reason, tone} = shownOf(job);
   if (state === health.state) return {mark: healthMark(health), word: state, reason: healthReason(health)};
-  const mark = {no_runs: "open", waiting: "open", unusual: "unusual"}[state] || {bad: "bad", busy: "run", neutral: "off"}[tone] || "slow";
+  const mark = {no_runs: "open", waiting: "open", unusual: "unusual", warning: "unusual"}[state] || {bad: "bad", busy: "run", neutral: "off"}[tone] || "slow";
   return {mark, word: state.replaceAll("_", " "), reason: told(reason, job.last_run)};
 }
 

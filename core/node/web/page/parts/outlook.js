@@ -1,7 +1,7 @@
-// What the overview shows beside the problems: deadlines, early warnings and unusual runs.
+// What the overview shows beside the problems: deadlines, warnings and unusual runs.
 import {h} from "../h.js";
 import {about, plain, when} from "../words.js";
-import {Mark} from "./parts.js";
+import {act, Action, Mark} from "./parts.js";
 
 export const LateWork = ({deadlines, now}) =>
   h("section", {className: "within"},
@@ -39,6 +39,29 @@ export const EarlyWarnings = ({warnings, now}) =>
       ),
     ),
   );
+
+/** With `job`, a button adds each warning to the job's accepted ones. */
+export function RunWarnings({warnings, job = null, now}) {
+  const accept = (id) => act("PATCH", `jobs/${job.id}`, {accepted_warnings: [...(job.accepted_warnings ?? []), id]});
+  const place = ({about: values, host, others}) => [values, host && `on ${host}`, others && `and ${others} more`].filter(Boolean).join(" ");
+  return h("section", {className: "within"},
+    h("h2", null, "Succeeded with a warning"),
+    h("ul", {className: "lines"},
+      warnings.map((one) =>
+        h("li", {key: `${one.execution_id} ${one.host}`},
+          h(Mark, {of: "unusual"}),
+          h("a", {href: `#/${job ? `runs/${one.execution_id}` : `jobs/${one.job_name}`}`}, job ? "See the run" : one.job_name),
+          h("span", null,
+            place(one) && `${place(one)}: `,
+            plain(one.warning),
+            h("span", {className: "quiet"}, `, ${when(Date.parse(one.completed_at), now)} `),
+            job && h(Action, {needs: "editor", onClick: () => accept(one.warning_id)}, "Accept as harmless"),
+          ),
+        ),
+      ),
+    ),
+  );
+}
 
 export const LeftOut = ({jobs, now}) =>
   h("section", {className: "within"},

@@ -17,7 +17,7 @@ function inOrder(runs) {
   return [...left.keys()].flatMap(take);
 }
 
-const ofRun = (run, now) => ({id: run.id, name: run.job_name, mark: run.unusual ? "unusual" : kind(run), words: [run.unusual || result(run, now), !run.hosts && place(run)].filter(Boolean).join(", ")});
+const ofRun = (run, now) => ({id: run.id, name: run.job_name, mark: run.unusual || run.warning ? "unusual" : kind(run), words: [run.unusual || result(run, now), !run.hosts && place(run)].filter(Boolean).join(", ")});
 const ofStep = (step, now) => ({id: step.execution_id, name: nameOf(step), mark: stepMark(step), words: outcome(step, now)});
 
 /** The runs of a round; after a resume, its steps as they are now. A run that causes nothing else has no such list. */

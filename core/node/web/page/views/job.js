@@ -20,7 +20,7 @@ import {DeleteJob} from "../parts/deletion.js";
 import {ManagedBy} from "../parts/drift.js";
 import {JobMutes, MuteDialog} from "../parts/mutes.js";
 import {NewestOutput} from "../parts/newest-output.js";
-import {EarlyWarnings} from "../parts/outlook.js";
+import {EarlyWarnings, RunWarnings} from "../parts/outlook.js";
 import {Pings} from "../parts/ping.js";
 import {CheckDialog} from "../parts/preflight.js";
 import {Join} from "../parts/round.js";
@@ -65,7 +65,7 @@ function RunRow({run, now}) {
     !run.hosts && place(run),
   ];
   return h("li", null,
-    h(Mark, {of: run.unusual ? "unusual" : kind(run)}),
+    h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}),
     h("span", {className: "at"}, (run.trigger === "schedule" ? exactly : when)(Date.parse(run.scheduled_time), now)),
     h("a", {href: `#/runs/${run.id}`}, notedResult(run, now)),
     h("span", {className: "quiet"}, facts.filter(Boolean).join(", ")),
@@ -386,6 +386,7 @@ export function Job({name: key, tab, query, now}) {
   const steps = useApi(`jobs/${key}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
   const list = useProblems(key);
   const warnings = useApi("attention", {topics: ["job"]}).data?.early_warnings?.filter((one) => one.job_id === job?.id) || [];
+  const runWarnings = useApi(`jobs/${key}/attention`, {topics: ["job", "run"]}).data?.run_warnings;
   useTitle(job?.name);
   if (!job || !runs || !list.data) return h(Waiting, {what: `job ${key}`, error: error || list.error});
   const {name} = job;
@@ -402,6 +403,7 @@ export function Job({name: key, tab, query, now}) {
     head,
     h(JobMutes, {name, now}),
     warnings.length > 0 && h(EarlyWarnings, {warnings, now}),
+    runWarnings && h(RunWarnings, {warnings: runWarnings, job, now}),
     job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
     h(Problems, {problems, main, hasRounds: isStep(job, steps), more: list.more, now}),
     job.handover && h(Handover, {job}),

@@ -23,13 +23,15 @@ const EVENTS = [
   ["deadline_missed", "misses its deadline", "missed deadlines"],
   ["approval", "waits for approval", "approvals"],
   ["early_warning", "will not be able to start", "early warnings"],
+  ["warning", "succeeds, but with a warning", "warnings"],
   ["blocked", "is skipped because of another job", "skipped steps"],
   ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
   ["success", "succeeds, with its output", "successes"],
 ];
-const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "unusual", "success"].includes(event)); // what the server chooses, too
-const NOTES = ["approval"]; // no incidents: nothing resolves them
-const recommended = (notifier) => [...USUAL, "early_warning"].filter((event) => !NOTES.includes(event) || notifierType(notifier) !== "pagerduty");
+const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "warning", "unusual", "success"].includes(event)); // what the server chooses, too
+const LEVEL_OF_WARNING = 8;
+const NOTES = ["approval", "warning"]; // no incidents: nothing resolves them
+const recommended = (notifier) => [...USUAL, "early_warning", "warning"].filter((event) => !NOTES.includes(event) || notifierType(notifier) !== "pagerduty");
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
@@ -70,13 +72,14 @@ function Timing({draft, set, errorOf}) {
 
 /** The word `recommended` of files and chronosctl. Without it, the default events remain. */
 function Recommended({draft, set}) {
-  const events = recommended(draft);
-  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => event !== "early_warning")});
-  return h(Check, {text: "Recommended events: the default ones and early warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
+  const level = useApi("cluster/status", {topics: ["cluster"]}).data?.feature_level ?? LEVEL_OF_WARNING;
+  const events = recommended(draft).filter((event) => event !== "warning" || level >= LEVEL_OF_WARNING);
+  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => event !== "early_warning" && event !== "warning")});
+  return h(Check, {text: "Recommended events: the default ones and warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
 }
 
 function eventWords({on}) {
-  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("early_warning") ? ", early warnings" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
+  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("early_warning") ? ", early warnings" : ""}${on.includes("warning") ? ", warnings" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
   return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
 }
 const TEST_POLL_MS = 500;

@@ -7,7 +7,7 @@ import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {EarlyWarnings, LateWork, LeftOut, Notices, Overlaps, Risks, Unusual} from "../parts/outlook.js";
+import {EarlyWarnings, LateWork, LeftOut, Notices, Overlaps, Risks, RunWarnings, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
 import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
@@ -35,18 +35,19 @@ function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
 }
 
 /** `total`: of problems. `counts`: from countsOf. `hasNotes`: something is no problem, and still not as planned. */
-function headline(total, counts, gone, strays, {approvals = []}, hasNotes) {
+function headline(total, counts, gone, strays, {approvals = [], run_warnings: warned = []}, hasNotes) {
   if (total > 0) return `${count(total, "problem needs", "problems need")} attention`;
   if (gone.length > 0) return down(gone);
   if (counts.cannotStart > 0) return `${count(counts.cannotStart, "job")} cannot start`;
   if (counts.behind > 0) return `${count(counts.behind, "job is", "jobs are")} late`;
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
+  if (warned.length > 0) return count(warned.length, "job has a warning", "jobs have warnings");
   if (counts.ok) return hasNotes ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(total, counts, gone, lost, {unusual = []}, isLate) {
+function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned = []}, isLate) {
   const unhealthy = [
     ...PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)),
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
@@ -59,7 +60,7 @@ function summary(total, counts, gone, lost, {unusual = []}, isLate) {
     total > 0 && gone.length > 0 && down(gone),
     lost > 0 && h("a", {href: "#/hosts?status=lost"}, `${count(lost, "host is", "hosts are")} lost`),
     unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
-    ok > 0 && `${count(ok, unhealthy ? "other job" : "job")} ${total > 0 || isLate ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
+    ok > 0 && warned.length === 0 && `${count(ok, unhealthy ? "other job" : "job")} ${total > 0 || isLate ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
   ];
   return sentences.some(Boolean) && h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
@@ -246,6 +247,7 @@ export function Overview({now}) {
     total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
     late.length > 0 && h(LateWork, {deadlines: late, now}),
     data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings, now}),
+    data.run_warnings && h(RunWarnings, {warnings: data.run_warnings, now}),
     h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
     data.left_out && h(LeftOut, {jobs: data.left_out, now}),
     data.notices && h(Notices, {notices: data.notices, now}),

@@ -18,7 +18,7 @@ const toRow = (now, hasJob) => (run) => ({
   cells: [
     ...(hasJob ? [h(JobLink, {name: run.job_name})] : []),
     when(Date.parse(run.scheduled_time), now),
-    h(Fragment, null, h(Mark, {of: run.unusual ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, notedResult(run, now))),
+    h(Fragment, null, h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, notedResult(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
     place(run),
   ],
