@@ -18,6 +18,7 @@ class Everyday(InstalledCase):
         run = asked.ended(job.name)
         output = asked.shell(f"chronosctl run output {run['id']} 2>/dev/null")
         self.assertTrue(run["status"] == "success" or job.may_fail, (run, output))
+        self.assertTrue("warning" not in run or job.may_fail, (run, output))
         self.assertIn(run["node_id"], workers)
         # exim and nginx finish their part after the command has ended.
         wait_for(lambda: job.is_done(workers[run["node_id"]], output), f"the effect of {job.name}, which printed: {output}")

@@ -53,6 +53,7 @@ VALUES = {
     "/each": [{"region": "no"}, {"region": "se"}],
     "/outputs": ["rows", "note?"],
     "/ignore_advice": ["pipe_hides_failure"],
+    "/accepted_warnings": ["traceback", "output-3f2a9c1b"],
     "/skip_exit_codes": [3],
     "/rollout/at_once": "10%",
     "/rollout/stop_after": 2,

@@ -215,6 +215,7 @@ TABLE = {
                    "autonomous": Told("refused", ENTRY, field="placement")},
     "previous_name": dict.fromkeys(PLACES, Elsewhere("world/test_plans.py", "def test_a_rename_keeps_the_history")),
     "preflight": row(Effect(False, lambda job: job.get().json.get("preflight"), False)),  # test_preflight.py has the checks
+    "accepted_warnings": row(Effect(["traceback"], lambda job: job.get().json.get("accepted_warnings"), ["traceback"])),  # test_warnings.py has the effect
     "ignore_advice": row(Effect(["every_minute"], lambda job: job.get().json.get("ignore_advice"), ["every_minute"])),
     "one_round_at_a_time": row(Elsewhere("world/test_blocking.py", "def test_rounds_never_overlap"), autonomous=Told("refused", True),
                                step=Told("refused", True)),

@@ -1,15 +1,18 @@
 """The notifier of the guide, in a seeded law and in a fixed story. The story has 200 jobs: one flaps, one breaks for good, the database is down for an hour, and a new leader takes over.
+Three further jobs of it begin to fail behind the exit code 0.
 The gate plays the day on which all that happens, and CHRONOS_TEST_SCALE=full the whole week."""
 import json
 import os
 import random
 import re
 import shlex
+import tempfile
 import unittest
 from pathlib import Path
 
 from world import START, Fleet
 
+import everyday_jobs
 import test_on_call
 from harness import Receiver, rfc3339
 from test_problems import DAY_S, HOUR_S, MINUTE_S
@@ -152,6 +155,13 @@ class Law(Case):
         self.assertLessEqual(len(noise), 10 if DAYS == 7 else 4, f"seed {seed}")
 
 
+HIDDEN = {  # name: the kind of its warning, the command; each works while the file `password` exists
+    "pipeline": ("output", "{ [ -e password ] && echo rows || { echo 'mysqldump: Got error: 1045: Access denied' >&2; exit 2; }; } | gzip > dump.gz"),
+    "no-set-e": ("missing_command", "echo building; [ -e password ] || npm-of-nvm run build; echo deployed"),
+    "traceback": ("traceback", "echo importing; [ -e password ] || python3 -S -c 'raise KeyError(7)'; echo done"),
+}
+
+
 class Week(Case):
     def test_each_lasting_failure_in_few_messages(self):
         daily = {f"daily-{i}": HOUR_S + i % 96 * STEP_S for i in range(194)}
@@ -160,9 +170,16 @@ class Week(Case):
         for name, schedule in schedules.items():
             self.job(name, f"[ -e {self.folder}/database ] && exit 1;", schedule=schedule, timezone="UTC")
 
+        work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (work / "password").touch()
+        for name, (_, command) in HIDDEN.items():
+            self.node.create(name=name, schedule="10 * * * *", command=f"cd {work}; {command}")
+
         midnight = START - START % DAY_S
         for second in range(int(START - midnight) + STEP_S, DAYS * DAY_S + 4 * HOUR_S, STEP_S):
             self.fails(*["database"] * (second in OUTAGE), *["flaps"] * (second // 1200 % 2), *["breaks"] * (second > 12 * HOUR_S))
+            if second == 14 * HOUR_S:
+                (work / "password").unlink()
             self.node.clock.set(midnight + second)
             self.node.clock.step(2)
             if second in (3 * HOUR_S, 4 * HOUR_S):
@@ -171,9 +188,30 @@ class Week(Case):
         lasting = {"breaks", "flaps", *(name for name, second in daily.items() if second in OUTAGE)}
         told = {kind: sorted(event["job"] for event in self.events("mail") if event["event"] == kind) for kind in ("failed", "recovered")}
         self.assertEqual(told, {"failed": sorted(lasting), "recovered": sorted(lasting - {"breaks"})})
+        warned = sorted((event["job"], event["warning_kind"]) for event in self.events("mail") if event["event"] == "warning")
+        self.assertEqual(warned, sorted((name, kind) for name, (kind, _) in HIDDEN.items()))
         subjects = [message["subject"] for message in self.messages("mail")]
         print(f"{len(subjects)} messages in {DAYS} days:", *subjects, sep="\n  ")
         self.assertLessEqual(len(subjects), 20)
+
+    def test_a_healthy_week_of_the_everyday_jobs_sends_no_alert(self):
+        """Each job prints what its namesake in everyday_jobs.py prints, with figures that change. The real programs need a guest."""
+        printed = {"etc": "tar: Removing leading / from member names", "homes": "tar: Removing leading / from member names\nbackup done",
+                   "journal": "Vacuuming done, freed ${n}M of archived journals from /var/log/journal.", "watchdog": "nginx runs",
+                   "quota": "$n\t/home/staff1/", "vacuum": "vacuumdb: vacuuming database postgres", "curl": "shop",
+                   "df": "Filesystem Size Used Avail Use% Mounted on\n/dev/root 20G ${n}M 9G 50% /", "sync": "synced server"}
+        for job in everyday_jobs.JOBS:
+            command = f'n=$(($$ % 900)); printf "%s\\n" "{printed[job.name]}"' if job.name in printed else "true"
+            self.node.create(name=job.name, schedule="0 3,15 * * *", timezone="UTC", command=command)
+
+        first = START - START % DAY_S + 3 * HOUR_S
+        for half_day in range(14):
+            self.node.clock.set(first + half_day * 12 * HOUR_S)
+            self.node.clock.step(2)
+        self.node.clock.step(20 * MINUTE_S)
+        self.assertEqual({len(self.node.executions(job.name)) for job in everyday_jobs.JOBS}, {14})
+        self.assertEqual([message["subject"] for message in self.messages("mail")], ["Weekly report: all is well"])
+        self.assertNotIn("run_warnings", self.api("GET", "/attention"))
 
 
 if __name__ == "__main__":

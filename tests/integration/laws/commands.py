@@ -22,6 +22,7 @@ case $- in *e*) say strict ;; esac
 [ -z "$CHRONOS_OUTPUTS" ] || echo "made=$CHRONOS_EXECUTION_ID" >>"$CHRONOS_OUTPUTS"
 say $result
 [ "$fault" != guard ] || { say guard; exit 1; }
+case $CHRONOS_EXECUTION_ID in *[0-7]) echo "Traceback (most recent call last):" ;; esac
 echo "$key says $result"
 [ "$fault" != nothing ] || exit 3
 [ $result = success ]

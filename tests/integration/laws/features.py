@@ -53,7 +53,7 @@ def draw_fields(random, keys):
 def draw_options(random):
     """Fields that fit nearly any job."""
     options = {name: FEATURES[name].draw(random, []) for name, chance in OPTIONS.items() if random.random() < chance}
-    return options | ({"preflight": False} if "ignore_advice" in options else {})
+    return options | ({"preflight": False, "accepted_warnings": ["traceback"]} if "ignore_advice" in options else {})
 
 
 def draw_node(random, fields):
@@ -117,6 +117,7 @@ def draw_parents(random, keys):
 @feature("hook", 0)
 @feature("failover_after", 0, "0s", "2h", "2h", "never", "never")
 @feature("preflight", 0, False)
+@feature("accepted_warnings", 0, ["traceback"])
 @feature("ignore_advice", 0, ["pipe_hides_failure"])
 def judged_by_other_laws(world, job, value):
     return ()

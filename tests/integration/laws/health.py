@@ -20,6 +20,7 @@ def check_health(world):
             yield f"{job.name} is {states[job.name]}, and should be {state}"
     yield from views_agree(world, states)
     yield from shown_states_are_true(world)
+    yield from warnings_are_true(world)
     for warning in early_warnings(world):
         yield f"each command can start, but Chronos warns: {warning['summary']}"
 
@@ -34,6 +35,24 @@ def shown_states_are_true(world):
             yield f"{job['name']} is green, although its work is not done"
         if shown.get("activity") == "running" and not world.get(f"/jobs/{job['name']}/executions?status=running")["executions"]:
             yield f"{job['name']} is shown as running, but none of its runs is"
+
+
+def warnings_are_true(world):
+    """A job has a warning only from a run that has it, and the warning of its newest success is shown unless it is accepted."""
+    listed = {one["job_name"]: one for one in world.get("/attention").get("run_warnings", [])}
+    for job in world.jobs.values():
+        is_silenced = job.is_disabled or "accepted_warnings" in job.fields
+        if job.name in listed and "accepted_warnings" in job.fields:
+            yield f"{job.name} has the warning {listed[job.name]['warning_id']}, whose kind it accepts"
+        run = world.runs.get(listed[job.name]["execution_id"]) if job.name in listed else None
+        if run and run["status"] == "success" and "hosts" not in run and "warning" not in run:
+            yield f"{job.name} has the warning of {run['id']}, which has none"
+
+        own = [run for run in world.runs.values() if run["key"] == job.key and run["status"] == "success"]
+        newest = [run for run in own if run["completed_at"] == max(one["completed_at"] for one in own)]
+        has_warning = newest and all("traceback" in run.get("warning", "") and run["job_version"] == job.shown["version"] for run in newest)
+        if has_warning and not is_silenced and job.name not in listed:
+            yield f"the newest success of {job.name} has a warning, but the job has none"
 
 
 def early_warnings(stage):
