@@ -70,6 +70,7 @@ class LeavingCron(InstalledCase):
 
         said = self.answer("Import the crontabs", IMPORT)
         self.assertIn("The test mail was sent.", said)
+        GUIDE["Repeat the import"].says("Repeat the command")
         self.assertIn("There is nothing to import.", self.answer("Import the crontabs", IMPORT))
         self.assertEqual(len(server.ask("job list")["jobs"]), len(JOBS) + len(OWNERS))
         self.assertEqual(server.shell(CRONTABS).count("\n@reboot"), len(OWNERS))

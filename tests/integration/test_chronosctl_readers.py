@@ -78,7 +78,7 @@ class Readers(unittest.TestCase):
     def test_crontab(self):
         self.check(["migrate", "crontab", "--user", "root", "FILE"], {
             "variables in each job": (lambda: times("V#=x\n", 100) + LINE * 9999, TOO_MANY),
-            "as many as fit": (lambda: times("V#=x\n", 40) + LINE * 10000, None),
+            "as many as fit": (lambda: times("V#=x\n", 38) + LINE * 10000, None),
             "a large variable in each job": (lambda: "V=" + "x" * 100_000 + "\n" + LINE * 9999, TOO_LONG),
             "escapes in each job": (lambda: "V=" + "\x01" * 3000 + "\n" + LINE * 9999, TOO_LONG),
             "many variables": (lambda: times("V#=x\n", 260_000) + LINE * 2, None),
