@@ -13,7 +13,9 @@ from installed import InstalledCase
 
 MESSAGES = "/var/lib/chronos-jobs/messages"
 TICKS = "/var/lib/chronos-jobs/ticks"
+HOSTNAMES = "/srv/hostnames"  # the imported watchdog and reboot note where they ran
 FAILOVER_AFTER_S = 300
+OFF_S = 8 * 60
 PREPARATION_S = 30  # to edit the schedules, to drain, and to shut down
 ADDRESS_UNIT = """[Unit]
 Before=network.target
@@ -48,11 +50,11 @@ class PatchDay(InstalledCase):
     def others(self, server):
         return [other for other in self.servers if other is not server]
 
-    def create_jobs(self, server):
+    def create_jobs(self, server, flags_of_users=""):
         """They have no placement. Returns them by name."""
         jobs = {f"{job.name}-{server.name}": job for job in JOBS}
         for name, job in jobs.items():
-            server.create(name, job.command, f"--user {job.user}" if job.user else "")
+            server.create(name, job.command, f"--user {job.user} {flags_of_users}" if job.user else "")
         return jobs
 
     def make_due(self, server, names):
@@ -130,14 +132,17 @@ class PatchDay(InstalledCase):
         leader = self.servers[0].ask("cluster status")["leader_id"]
         lost, = (server for server in self.servers if self.node_of[server] == leader)
         others = self.others(lost)
-        jobs = self.create_jobs(lost)
+        jobs = self.create_jobs(lost, "--failover-after 5m")
+        lost.create("stays", "df", "--user root")
         lost.shell("cp /opt/app/sync.sh /opt/app/only-here.sh")
         lost.create("only-here", "/opt/app/only-here.sh")
         lost.create("is-pinned", "df", f"--node {leader}")
         lost.shell(f"chronosctl job create --name tick --schedule '*/2 * * * * *' --command 'date +%s.%N >>{TICKS}'")
-        lost.wait_until(f"test -s {TICKS} && chronosctl cluster status | grep only-here")
-        names = {*jobs, "only-here", "is-pinned"}
-        named = names & set(re.findall(r"[\w-]+", lost.shell("chronosctl cluster status")))
+        lost.wait_until(f"test -s {TICKS} && chronosctl cluster status | grep 'only-here needs'")
+        names = {*jobs, "only-here", "is-pinned", "stays"}
+        moving, _, waiting = lost.shell("chronosctl cluster status").partition("These wait")
+        named = names & set(re.findall(r"job ([\w-]+)", waiting))
+        self.assertEqual(names & set(re.findall(r"job ([\w-]+)", moving)), set(jobs))
 
         due = self.make_due(lost, names)
         subprocess.run(["ip", "link", "set", f"vb-{lost.name}", "down"], check=True)  # it says no goodbye
@@ -158,6 +163,59 @@ class PatchDay(InstalledCase):
         for name in named:
             run = lost.ended(name)
             self.assertEqual((run["status"], run["node_id"]), ("success", leader))
+
+    def import_crontabs(self, server):
+        """The everyday jobs of users, a watchdog and a nightly reboot. Returns the everyday jobs by name, and the names of the other two."""
+        watchdog = f"systemctl is-active -q nginx || systemctl start nginx; hostname >>{HOSTNAMES}"
+        reboot = f"hostname >>{HOSTNAMES}; shutdown -r now"
+        for user in USERS:
+            lines = [f"0 3 1 1 * {job.command}" for job in JOBS if job.user == user]
+            lines += [f"* * * * * {watchdog}", f"30 6 1 1 * {reboot}"] if user == "root" else []
+            server.path("/root/lines").write_text("\n".join(lines) + "\n")
+            server.shell(f"crontab -u {user} lines")
+        server.shell("sudo chronos-setup import-cron --yes", timeout_s=600)
+
+        name_of = {one["config"]["command"]: one["name"] for one in server.ask("job list")["jobs"]}
+        return {name_of[job.command]: job for job in JOBS if job.user}, name_of[watchdog], name_of[reboot]
+
+    def test_imported_lines_stay_on_their_machine(self):
+        home, others = self.servers[0], self.servers[1:]
+        jobs, watchdog, reboot = self.import_crontabs(home)
+        lines = {*jobs, watchdog, reboot}
+        home.create("typed", "hostname", "--user root --failover-after 5m")
+        home.create("sandboxed", "hostname")
+        home.shell("chronosctl job create --name webhook --schedule @manually --webhook http://localhost/shop.html --method GET")
+        moving = ("typed", "sandboxed", "webhook")
+
+        # The nightly line reboots its machine, which is then away over a due time of the watchdog.
+        home.has_power.clear()
+        self.make_due(home, [reboot])
+        wait_for(lambda: home.downs, "the nightly reboot")
+        wait_until(home.downs[-1] + 65)
+        self.boot(home)
+        home.ended(watchdog)
+
+        due = self.make_due(home, [*jobs, reboot, *moving])
+        self.shut_down(home, due)
+        wait_until(home.downs[-1] + OFF_S)
+        for name in moving:
+            run = self.run_at(others[0], name, due)
+            self.assertEqual(run["status"], "success", run)
+            self.assertNotEqual(run["node_id"], self.node_of[home], run)
+        self.assertEqual({name for name in lines if others[0].runs(name)[0]["status"] == "pending"}, lines)
+
+        messages = self.lines(MESSAGES)
+        told, = (message for message in messages if " is held: " in message)
+        self.assertEqual(set(re.findall(r"(\S+) is held: it stays on", told)), lines)
+        self.assertEqual([message for message in messages if re.search("cannot start|keeps failing", message)], [])
+
+        others[0].shell(f"chronosctl run cancel {self.run_at(others[0], reboot, due)['id']}")  # it would interrupt the other jobs
+        self.boot(home)
+        for name, job in jobs.items():
+            self.check_work(name, job, due, [home])
+            self.assertEqual([other.name for other in others if job.is_done(other, "")], [], name)
+        self.assertEqual(set(self.lines(HOSTNAMES)), {home.name})
+        self.assertEqual([other.downs for other in others], [[], []])
 
 
 if __name__ == "__main__":

@@ -251,7 +251,7 @@ class NeverTest(Steps, TestCase):
             self.first.patch(f"/api/v1/jobs/{name}", {"schedule": "@daily"})
 
         def warned():
-            return {one["job_name"] for one in self.first.get("/api/v1/problems").json.get("early_warnings", [])}
+            return {one["job_name"] for one in self.first.get("/api/v1/attention").json.get("early_warnings", [])}
         wait_for(lambda: self.cluster.step(5) or warned(), "the checks")
         self.pass_time(200)  # the checks of the edits, and the first pass over all jobs
         self.assertEqual(warned(), {"broken"})
@@ -316,7 +316,8 @@ class DefaultTest(Steps, ServiceCase):
         self.second.stop()
         del self.second.environment["CHRONOS_TEST_FEATURE_LEVEL"]
         self.second.start()
-        self.assertLess(self.first.post("/api/v1/cluster/transfer-leadership").status, 300)
+        self.cluster.settle()
+        self.assertLess(self.first.post("/api/v1/cluster/transfer-leadership", {"node_id": self.second.name}).status, 300)
         wait_for(lambda: not self.first.status()["is_leader"], "the election")
         self.first.stop()
         del self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"]

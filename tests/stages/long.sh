@@ -176,7 +176,7 @@ part_everyday() { # 23 everyday cron jobs on one installed node and on three, an
     counted sh packaging/tests/run.sh everyday
 }
 
-part_patch_day() { # three installed nodes with the everyday jobs: each reboots over a due time, and then one stays off
+part_patch_day() { # three installed nodes with the everyday jobs: each reboots over a due time, and one stays off, with typed and with imported jobs
     counted sh packaging/tests/run.sh patch_day
 }
 

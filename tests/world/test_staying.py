@@ -23,7 +23,8 @@ class Staying(Case):
             self.create(name, **fields)
         self.node.clock.step(5)  # the node announces its list
         self.assertEqual({name for name in staying | moving if self.stays(name)}, set(staying))
-        self.assertEqual(self.api("GET", "/jobs?fields=name,stays_on&name_prefix=named")["jobs"], [{"name": "named", "stays_on": HERE}])
+        self.assertEqual({job["name"]: job["stays_on"] for job in self.api("GET", "/jobs?fields=name,stays_on")["jobs"] if job.get("stays_on")},
+                         dict.fromkeys(staying, HERE))
 
         self.list.write("db inherited")
         self.node.clock.step(5)
