@@ -420,7 +420,7 @@ const struct config_key config_keys[] = {
      .maximum = 7 * DAYS,
      .help =
          "How long a command [waits for its node](../guides/placement.md#when-a-machine-is-away), unless its job sets "
-         "`failover_after`. `auto` is five minutes, but `0s` for frequent jobs and manual runs."},
+         "`failover_after` or runs outside the sandbox. `auto` is five minutes, but `0s` for frequent jobs and manual runs."},
     {.path = "scheduler.clock_tolerance",
      .owner = OWNER_MACHINE,
      .type = &config_type_duration,
