@@ -167,7 +167,7 @@ class PatchDay(InstalledCase):
     def import_crontabs(self, server):
         """The everyday jobs of users, a watchdog and a nightly reboot. Returns the everyday jobs by name, and the names of the other two."""
         watchdog = f"systemctl is-active -q nginx || systemctl start nginx; hostname >>{HOSTNAMES}"
-        reboot = f"hostname >>{HOSTNAMES}; shutdown -r now"
+        reboot = f"hostname >>{HOSTNAMES}; /sbin/shutdown -r now"  # the PATH of cron lacks /sbin
         for user in USERS:
             lines = [f"0 3 1 1 * {job.command}" for job in JOBS if job.user == user]
             lines += [f"* * * * * {watchdog}", f"30 6 1 1 * {reboot}"] if user == "root" else []
