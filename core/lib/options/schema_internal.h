@@ -96,6 +96,14 @@ bool mask_show(const char *text, enum mask_rule rule, struct buffer *out);
 /* True for URLs that the job calls: "url", "proxy" or "..._url". */
 bool schema_option_is_url(const struct schema_option *option);
 
+/* schema_unknown.c: calls `visit` for each value of a job's config that the schema does not know. False: a call has
+ * returned false. */
+typedef bool (*schema_unknown_visit)(void *arg, cJSON *value);
+must_use bool schema_visit_unknown(const struct plugin_schema *schema, cJSON *config, schema_unknown_visit visit,
+                                   void *arg);
+/* False: the config has no such value. It is JSON without white space. */
+bool schema_text_has_unknown(const struct plugin_schema *schema, struct bytes config);
+
 /* schema_params.c: appends the secret, and checks that it is text. */
 must_use enum status schema_resolve(const struct plugin_secret_resolver *resolver, const struct secret_piece *piece,
                                     struct buffer *out, struct error *err);

@@ -205,6 +205,8 @@ bool plugin_schema_may_mask(const struct plugin_schema *schema, struct bytes con
 {
     const char *at = config.data, *end = at + config.size;
     struct bytes key;
+    if (schema_text_has_unknown(schema, config))
+        return true;
     while (next_key(&at, end, &key)) {
         if (is_chat_member(key, at, end))
             return true;
@@ -215,6 +217,20 @@ bool plugin_schema_may_mask(const struct plugin_schema *schema, struct bytes con
         }
     }
     return false;
+}
+
+struct unknown_masking {
+    enum plugin_reader reader;
+    struct buffer *scratch;
+};
+
+/* A text that is only a reference stays, as for a secret option. A list is masked as a whole, because a node that knows
+ * the option restores a list only from that form. */
+static bool mask_unknown(void *arg, cJSON *value)
+{
+    const struct unknown_masking *masking = arg;
+    const bool shows_reference = cJSON_IsString(value) && masking->reader != PLUGIN_READER_ANYBODY;
+    return mask_value(value, shows_reference ? MASK_SECRET : MASK_ALL, masking->scratch);
 }
 
 cJSON *plugin_schema_mask(const struct plugin_schema *schema, const cJSON *config, enum plugin_reader reader)
@@ -228,6 +244,12 @@ cJSON *plugin_schema_mask(const struct plugin_schema *schema, const cJSON *confi
             cJSON_Delete(masked); /* out of memory: return nothing rather than a secret */
             masked = NULL;
         }
+    }
+
+    struct unknown_masking masking = {reader, &scratch};
+    if (masked != NULL && !schema_visit_unknown(schema, masked, mask_unknown, &masking)) {
+        cJSON_Delete(masked);
+        masked = NULL;
     }
     buffer_deinit(&scratch);
     return masked;

@@ -663,6 +663,45 @@ static void test_mask(void **state)
     cJSON_Delete(masked);
 }
 
+/* The fast test of the text must agree with the mask. */
+static void test_mask_of_unknown_values(void **state)
+{
+    static const struct chronos_option options[] = {
+        {"topic", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, NULL, NULL, "Help."},
+        {"tls.name", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, NULL, NULL, "Help."},
+        {"args", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB | CHRONOS_OPTION_LIST, NULL, NULL, "Help."},
+        {"of_node", CHRONOS_OPTION_STRING, 0, NULL, NULL, "Help."}};
+    static const char *const rows[][2] = {
+        /* stored, and shown; NULL: the same */
+        {"{}", NULL},
+        {"{\"topic\":\"a\\\",\\\"b\\\":{\",\"tls\":{\"name\":\"n\"},\"args\":[\"x\",\"y\"]}", NULL},
+        {"{\"tls\":{},\"topic\":\"t\"}", NULL},
+        {"{\"args\":[\"x\"],\"gone\":\"s\"}", "{\"args\":[\"x\"],\"gone\":\"********\"}"},
+        {"{\"top\":\"s\",\"topics\":\"s\",\"\":\"s\"}",
+         "{\"top\":\"********\",\"topics\":\"********\",\"\":\"********\"}"},
+        {"{\"tls\":{\"name\":\"n\",\"topic\":\"s\"}}", "{\"tls\":{\"name\":\"n\",\"topic\":\"********\"}}"},
+        {"{\"tls\":{\"name\":\"n\"},\"name\":\"s\"}", "{\"tls\":{\"name\":\"n\"},\"name\":\"********\"}"},
+        {"{\"tls\":\"s\"}", "{\"tls\":\"********\"}"},
+        {"{\"tls.name\":\"s\"}", "{\"tls.name\":\"********\"}"},
+        {"{\"topic\":{\"key\":\"s\"}}", "{\"topic\":{\"key\":\"********\"}}"},
+        {"{\"of_node\":\"s\"}", "{\"of_node\":\"********\"}"},
+        {"{\"one\":\"${env:A}\",\"many\":[\"${env:A}\",1]}", "{\"one\":\"${env:A}\",\"many\":[\"********\",1]}"},
+    };
+    struct plugin_schema *schema = schema_of(options, sizeof options / sizeof *options);
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const char *stored = rows[i][0], *shown = rows[i][1];
+        cJSON *config = json_of(stored);
+        cJSON *masked = plugin_schema_mask(schema, config, PLUGIN_READER_KNOWN);
+        expect_json(masked, shown != NULL ? shown : stored);
+        assert_int_equal(plugin_schema_may_mask(schema, (struct bytes){stored, strlen(stored)}, PLUGIN_READER_KNOWN),
+                         shown != NULL);
+        cJSON_Delete(masked);
+        cJSON_Delete(config);
+    }
+    plugin_schema_free(schema);
+}
+
 static void test_mask_of_code(void **state)
 {
     static const struct chronos_option option = {
@@ -787,6 +826,7 @@ int main(void)
         cmocka_unit_test(test_system_resolver),
         CASE(test_mask),
         CASE(test_mask_of_code),
+        CASE(test_mask_of_unknown_values),
         CASE(test_unmask_refused),
         CASE(test_unmask_edited),
         cmocka_unit_test(test_describe),
