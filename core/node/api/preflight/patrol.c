@@ -17,6 +17,7 @@
 #include "node/api/preflight/fitness.h"
 #include "node/api/preflight/groups.h"
 #include "node/api/preflight/preflight.h"
+#include "node/api/preflight/stored_options.h"
 #include "state/copies/read.h"
 #include "state/homes/homes.h"
 #include "state/jobs/selection.h"
@@ -63,6 +64,7 @@ struct open_check {
     enum purpose purpose;
     struct group_members members;
     struct check_uses uses;
+    struct job *validated; /* a reference to the job if its options are checked too; otherwise NULL */
 };
 
 struct pass {
@@ -97,7 +99,8 @@ struct patrol {
     struct check_group group;
     struct appointment visit;
     struct job_place cursor;
-    bool has_nothing_local; /* a check on a node could find nothing */
+    bool has_nothing_local; /* a check on a node could find no missing file or variable */
+    bool validates;         /* this node's version of the plugin may refuse the job's options */
     bool is_exempt;         /* a watched line whose agents are told not to check it */
 
     struct open_check checks[OPEN_CHECKS_MAX];
@@ -445,7 +448,10 @@ static enum status load_job(struct patrol *patrol, struct state_view *view, stru
     TRY(checked_job_init(&patrol->group.first, spec.serial, buffer_bytes(&kept), row.document, err));
     patrol->has_nothing_local = strcmp(spec.executor, "shell") != 0 && !contains(row.document, "${");
     patrol->has_nothing_local &= !job_runs_on_hosts(&spec.rules);
-    if (patrol->visit.purpose == FOR_PASS && !patrol->has_nothing_local)
+    patrol->validates = stored_options_may_expire(spec.executor) && !job_runs_on_hosts(&spec.rules);
+
+    const bool may_join_group = !patrol->has_nothing_local && !patrol->validates;
+    if (patrol->visit.purpose == FOR_PASS && may_join_group)
         patrol->group.key = check_group_key(patrol->api, &patrol->group.first, row.document);
 
     const struct job *job = patrol->group.first.job;
@@ -509,9 +515,10 @@ static void end_check(struct open_check *check)
     check->patrol->checks_node &= check->finding.place.host != 0;
     check->patrol->open_count--;
     check->patrol = NULL;
+    job_unref(check->validated);
 }
 
-static void on_checked(void *arg, const struct check_result *result)
+static void on_result(void *arg, const struct check_result *result)
 {
     struct open_check *check = arg;
     struct error ignored; /* the next check comes to the same result */
@@ -521,6 +528,18 @@ static void on_checked(void *arg, const struct check_result *result)
     else if (is_wanted)
         (void)!take_result(check, result, &ignored);
     end_check(check);
+}
+
+static void on_checked(void *arg, const struct check_result *result)
+{
+    struct open_check *check = arg;
+    if (check->validated == NULL || check->patrol->api->draining) {
+        on_result(check, result);
+        return;
+    }
+
+    check->patrol->checks_node = true; /* one at a time, because requests need the same threads */
+    stored_options_check(check->patrol->api, check->validated, result, on_result, check);
 }
 
 static void start_check(struct patrol *patrol, const struct job_place *place)
@@ -539,6 +558,10 @@ static void start_check(struct patrol *patrol, const struct job_place *place)
                                              .place = *place,
                                              .is_second = purpose == FOR_CONFIRMATION}};
     patrol->open_count++;
+    if (patrol->validates) {
+        check->validated = patrol->group.first.job;
+        check->validated->references++;
+    }
     if (patrol->has_nothing_local) {
         on_checked(check, &no_fault);
         return;
@@ -571,7 +594,8 @@ static enum status visit_next_place(struct patrol *patrol, struct state_view *vi
     }
 
     const bool is_own = place->may_get_job && place_is_here(patrol->api, place);
-    if (patrol->group.uses.warns && patrol->group.uses.places && !patrol->has_nothing_local)
+    const bool may_find_fault = !patrol->has_nothing_local || patrol->validates;
+    if (patrol->group.uses.warns && patrol->group.uses.places && may_find_fault)
         TRY(fitness_find_other_node(patrol->api, view, &patrol->group.first, &patrol->group.uses.has_other_node, err));
     if (is_own && patrol->is_exempt)
         agent_server_exempt_line(patrol->api->config.agent_server, place->host, &patrol->group.first.spec.id);
@@ -669,7 +693,7 @@ static bool is_behind(const struct patrol *patrol)
 static enum status begin_next_visit(struct patrol *patrol, struct state_view *view, struct error *err)
 {
     patrol->cursor = (struct job_place){.host = 0};
-    patrol->has_nothing_local = patrol->is_exempt = false;
+    patrol->has_nothing_local = patrol->validates = patrol->is_exempt = false;
     patrol->group.uses = (struct check_uses){.warns = false};
     if (wants_pass(patrol) && !patrol->pass.is_under_way) {
         patrol->pass = (struct pass){.is_under_way = true,
