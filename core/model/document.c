@@ -10,6 +10,7 @@
 #include "lib/base/names.h"
 #include "lib/base/scalar.h"
 #include "lib/base/text/synonyms.h"
+#include "lib/plugin/absence.h"
 #include "model/advice.h"
 #include "model/autonomous.h"
 #include "model/bounds.h"
@@ -225,6 +226,23 @@ static cJSON *make_config(struct parsing *p)
     return p->own_config;
 }
 
+/* The list of known executors helps only if the name may be mistyped. */
+static void refuse_executor_of_node(struct parsing *p, const char *key, const char *name, const char *known)
+{
+    char advice[PLUGIN_ADVICE_SIZE];
+    const enum plugin_absence absence = plugin_explain_absence(p->defaults->registry, name, advice);
+    const bool may_be_mistyped = absence == PLUGIN_NOT_AN_ID || absence == PLUGIN_NOT_INSTALLED;
+    const char *other_way = "; or start a node that has it";
+    if (job_has_hosts(p->input))
+        other_way = "; a job on hosts needs it on a node too";
+    if (absence == PLUGIN_NOT_AN_ID)
+        other_way = "";
+
+    field_refuse(&p->fields, key, "this node does not have the executor \"%.*s\"%s%s; %s%s",
+                 (int)utf8_cut(name, strlen(name), QUOTED_MAX), name, may_be_mistyped ? "; known: " : "",
+                 may_be_mistyped ? known : "", advice, other_way);
+}
+
 static void refuse_absent_executor(struct parsing *p, const char *key, const char *name)
 {
     char known[LISTED_MAX];
@@ -234,11 +252,7 @@ static void refuse_absent_executor(struct parsing *p, const char *key, const cha
         field_refuse(&p->fields, key, "\"%.*s\" is no bundled executor; known: %s; name a plugin with --executor", size,
                      name, known);
     else
-        field_refuse(
-            &p->fields, key,
-            "this node does not have the executor \"%.*s\"; known: %s; if a node that has it is down, start that node; otherwise add it to executors in chronos.yaml%s",
-            size, name, known[0] != '\0' ? known : "none",
-            job_has_hosts(p->input) ? " (a node checks and masks the config, also for hosts)" : "");
+        refuse_executor_of_node(p, key, name, known[0] != '\0' ? known : "none");
     p->code = STATUS_EXECUTOR_UNKNOWN;
 }
 

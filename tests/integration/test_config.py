@@ -625,8 +625,8 @@ class StartTest(ConfigCase):
         self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "systemd"])
         answer = node.post("/api/v1/jobs", {"name": "x", "schedule": "@manually", "webhook": {"url": "http://127.0.0.1/"}})
         document = self.problem(answer, 422, "EXECUTOR_UNKNOWN")
-        message = 'this node does not have the executor "http"; known: shell, smtp, systemd; '
-        message += "if a node that has it is down, start that node; otherwise add it to executors in chronos.yaml"
+        message = 'this node does not have the executor "http"; its plugin is installed, but not enabled; '
+        message += 'set "http: {}" under executors in chronos.yaml, and restart; or start a node that has it'
         self.assertEqual(document["errors"], [{"field": "/webhook", "message": message, "cause": "invalid_value"}])
 
 

@@ -7,6 +7,7 @@
 
 #include "lib/base/array.h"
 #include "lib/options/schema.h"
+#include "lib/plugin/absence.h"
 #include "lib/plugin/plugin_internal.h"
 
 /* The components after a call of plugin_registry_show. Other threads may still read an earlier list. */
@@ -23,6 +24,7 @@ struct plugin_registry {
     size_t component_count;
     struct plugin_file *files; /* of accepted plugins, to detect a second load; their descriptors stay open */
     size_t file_count;
+    const char *directory; /* see absence.h */
 };
 
 enum status plugin_registry_new(struct plugin_registry **ret, struct error *err)
@@ -51,6 +53,16 @@ void plugin_registry_free(struct plugin_registry *registry)
     free(registry->components);
     free(registry->files);
     free(registry);
+}
+
+void plugin_registry_set_directory(struct plugin_registry *registry, const char *directory)
+{
+    registry->directory = directory;
+}
+
+const char *plugin_registry_directory(const struct plugin_registry *registry)
+{
+    return registry->directory;
 }
 
 const struct plugin_component *plugin_find(const struct plugin_registry *registry, int32_t kind, const char *id)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/logging.h"
+#include "lib/plugin/absence.h"
 #include "lib/plugin/descriptions.h"
 #include "node/api/cluster/consent.h"
 #include "node/api/request/answer.h"
@@ -248,9 +249,13 @@ static enum status read_trial(struct change *change, const struct http_request *
     struct api *api = change->api;
     (void)request;
     const struct plugin_component *executor = plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, name);
-    if (executor == NULL || plugin_is_only_described(executor))
-        return error_set(err, STATUS_NOT_FOUND, "no executor \"%.*s\" is loaded; GET /api/v1/executors lists them",
-                         EXECUTOR_TEXT_SIZE - 1, name);
+    if (executor == NULL || plugin_is_only_described(executor)) {
+        char advice[PLUGIN_ADVICE_SIZE];
+        (void)plugin_explain_absence(api->config.registry, name, advice); /* the advice says it */
+        return error_set(err, STATUS_NOT_FOUND,
+                         "no executor \"%.*s\" is enabled; %s; GET /api/v1/executors lists the others",
+                         EXECUTOR_TEXT_SIZE - 1, name, advice);
+    }
     enum status status = read_job(api, change->json, name, &trial->job, change->body.errors, err);
     if (status == STATUS_OK)
         status = team_check_node(api, teams_of_scope(&api->indexes.teams, &change->caller->scope), err);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "exec/attempt/unit.h"
+#include "lib/plugin/absence.h"
 #include "lib/plugin/descriptions.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/request/answer.h"
@@ -120,7 +121,7 @@ static void handle_executor_get(void *arg, const struct http_request *request, c
     static const char *const known[] = {"cluster", NULL};
     bool is_of_cluster = false;
     struct api *api = arg;
-    char name[EXECUTOR_TEXT_SIZE], detail[160];
+    char name[EXECUTOR_TEXT_SIZE], detail[ERROR_MESSAGE_SIZE];
     struct buffer body;
     struct error err;
     if (read_query(request, known, &is_of_cluster, &err) != STATUS_OK) {
@@ -133,7 +134,10 @@ static void handle_executor_get(void *arg, const struct http_request *request, c
     const struct plugin_component *component =
         wanted.size < sizeof name ? plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, name) : NULL;
     if (component == NULL || !is_used(api, component, is_of_cluster)) {
-        (void)snprintf(detail, sizeof detail, "no executor \"%s\" is loaded; GET /api/v1/executors lists them", name);
+        char advice[PLUGIN_ADVICE_SIZE];
+        (void)plugin_explain_absence(api->config.registry, name, advice); /* the advice says it */
+        (void)snprintf(detail, sizeof detail,
+                       "no executor \"%s\" is enabled; %s; GET /api/v1/executors lists the others", name, advice);
         answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND, detail, NULL);
         return;
     }
