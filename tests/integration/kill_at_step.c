@@ -1,5 +1,5 @@
 /* Preloaded into `chronos-agent run`: kills the keeper before a call that changes a file. In `chronos --config`, it
- * kills the node before a sync of its log.
+ * kills the node before a sync of its log, or with $KILL_AT_ANY_CALL before any of those calls.
  *
  * The file $KILL_AT holds the step: a number, which counts those calls since the file appeared, or the name of one.
  * The keeper renames it to $KILL_AT.done, with the name of the call appended. Its calls around the beginning of a
@@ -22,7 +22,7 @@
 #define EXPORTED __attribute__((visibility("default")))
 
 static pid_t keeper;
-static bool is_node;
+static bool is_node, counts_any_call;
 static char armed[512], done[520];
 static long (*real_syscall)(long number, ...);
 
@@ -34,6 +34,7 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
     if (argc < 2 || (!is_node && strcmp(argv[1], "run") != 0) || getenv("KILL_AT") == NULL)
         return;
     keeper = getpid();
+    counts_any_call = getenv("KILL_AT_ANY_CALL") != NULL;
     (void)snprintf(armed, sizeof armed, "%s", getenv("KILL_AT"));
     (void)snprintf(done, sizeof done, "%s.done", armed);
 }
@@ -43,7 +44,7 @@ static void step(const char *name)
     static long count;
     char wanted[32] = "";
     const int cause = errno, second = (int)(time(NULL) % 60);
-    const bool counts = is_node ? strcmp(name, "fdatasync") == 0 : second >= 5 && second < 50;
+    const bool counts = is_node ? counts_any_call || strcmp(name, "fdatasync") == 0 : second >= 5 && second < 50;
     const int fd = getpid() == keeper && counts ? open(armed, O_RDWR | O_CLOEXEC) : -1;
     if (fd >= 0 && read(fd, wanted, sizeof wanted - 1) > 0 &&
         (strcmp(wanted, name) == 0 || strtol(wanted, NULL, 10) == ++count)) {

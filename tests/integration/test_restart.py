@@ -477,14 +477,11 @@ class DirectoryTest(TestCase):
         first.create(name="a", schedule="@manually", command="true")
         self.assertEqual(second.get(JOBS).json["jobs"], [])
 
-    def test_another_backend(self):
+    def test_a_second_start_converts_nothing(self):
         node = node_of(self)
-        node.create(name="kept", schedule="@manually", command="true")
-        self.assertEqual(node.stop(), 0)
         other = "sqlite" if BACKEND == "lmdb" else "lmdb"
-        self.refused(self.other(node, CHRONOS_STORAGE_BACKEND=other), f"storage.backend: {BACKEND}", other, code=78)
-        node.start()
-        self.assertEqual(node.get(f"{JOBS}/kept").status, 200)
+        self.refused(self.other(node, CHRONOS_STORAGE_BACKEND=other), str(node.data_dir), f"in use by process {node.process.pid}")
+        self.assertEqual([*node.data_dir.glob(f"*.{other}"), *node.data_dir.glob("*.old")], [])
 
     def test_another_name(self):
         node = node_of(self, environment={"CHRONOS_CLUSTER_NODE_ID": "alpha"})

@@ -88,11 +88,8 @@ static enum status check_marker(const char *path, const char *text, const char *
     if (status != STATUS_OK)
         return status;
     if (strcmp(written_by, backend) != 0)
-        return error_set(
-            err, STATUS_INVALID,
-            "%s: the directory was written with storage.backend: %s, not %s; set it back, or move the data with "
-            "`chronos store convert --to %s`, followed by the data directory",
-            path, written_by, backend, backend);
+        return error_set(err, STATUS_INVALID, "%.*s was written with storage.backend: %s, not %s; set it back",
+                         (int)(strlen(path) - sizeof marker_name), path, written_by, backend);
     return STATUS_OK;
 }
 
@@ -293,7 +290,11 @@ static enum status open_dirs(const char *data_dir, const char *log_dir, const ch
         return error_wrap(err, "cluster.data_dir");
     if (log_dir == NULL)
         return data_dir_make(&dirs->data, "log", dirs->log_path, err);
-    status = data_dir_open(log_dir, backend, &dirs->log_dir, err);
+
+    /* The log is the same for each backend. After an interrupted conversion, its marker may name the other one. */
+    char marked[DATA_DIR_BACKEND_SIZE];
+    const bool is_marked = data_dir_read_backend(log_dir, marked, err) == STATUS_OK;
+    status = data_dir_open(log_dir, is_marked ? marked : backend, &dirs->log_dir, err);
     if (status != STATUS_OK)
         return error_wrap(err, "storage.log_dir");
     return data_dir_make(&dirs->log_dir, "log", dirs->log_path, err);

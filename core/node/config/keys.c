@@ -272,7 +272,8 @@ const struct config_key config_keys[] = {
      .type = &config_type_name,
      AT(storage.backend),
      .maximum = COMPONENT_ID_MAX,
-     .help = "Storage plugin for the state and the output of runs: lmdb or sqlite. chronos store convert changes it."},
+     .help = "Storage plugin for the state and the output of runs: lmdb or sqlite. If you set another one, the node "
+             "converts its data at the next start. Without this key, existing data keeps its backend."},
     {.path = "storage.log_dir",
      .owner = OWNER_MACHINE,
      .type = &config_type_path,

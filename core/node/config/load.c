@@ -6,9 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/data_dir.h"
 #include "lib/base/file.h"
 #include "lib/base/limits.h"
 #include "lib/yaml/read.h"
+#include "node/config/backends.h"
 #include "node/config/defaults.h"
 #include "node/config/loader.h"
 #include "node/config/warnings.h"
@@ -18,6 +20,7 @@ struct loaded {
     struct config config; /* must be first: both structs have the same address */
     struct tree *file;    /* NULL: no file */
     char *file_name;
+    cJSON *backends;               /* the options of each backend that is not in use */
     struct buffer warnings;        /* as in struct loader */
     bool is_text[CONFIG_KEYS_MAX]; /* by index in config_keys: the environment or command line set the final value */
     enum config_source sources[CONFIG_KEYS_MAX];
@@ -39,6 +42,7 @@ void config_free(struct config *config)
     struct loaded *loaded = (struct loaded *)(void *)config;
     tree_free(loaded->file);
     free(loaded->file_name);
+    cJSON_Delete(loaded->backends);
     buffer_deinit(&loaded->warnings);
     free(loaded);
 }
@@ -272,7 +276,21 @@ static void compute_defaults(struct loader *loader, const char *program_director
         (void)set_formatted(loader, &config->storage.log_dir, config->cluster.data_dir, "log");
 }
 
-/* Keeps the options of the chosen backend and drops the others. */
+/* Without storage.backend, existing data keeps its backend, so that a default never causes a conversion. */
+static void apply_kept_backend(struct loader *loader)
+{
+    const struct config *config = loader->config;
+    if (config->cluster.data_dir == NULL || !config_is_default(config, "storage.backend"))
+        return;
+
+    char backend[DATA_DIR_BACKEND_SIZE];
+    struct error ignored; /* there is no data yet, or the start reports the marker */
+    loader->label = "cluster.data_dir";
+    if (data_dir_read_backend(config->cluster.data_dir, backend, &ignored) == STATUS_OK)
+        apply_text(loader, config_key_of_path("storage.backend"), backend);
+}
+
+/* Moves the options of the chosen backend into the configuration. */
 static void choose_backend(struct loader *loader)
 {
     struct config *config = loader->config;
@@ -316,7 +334,7 @@ static enum status loader_finish(struct loader *loader, struct config **ret)
     }
     for (uint32_t i = 0; i < config_key_count; i++)
         loaded->is_text[i] = loader->origins[i].is_text;
-    cJSON_Delete(loader->backends);
+    loaded->backends = loader->backends;
     free(loader->installation);
     if (loader->problems.count > 0) {
         config_free(loader->config);
@@ -355,8 +373,10 @@ static enum status load(const struct config_sources *sources, bool has_text, con
     apply_overrides(&loader, sources->overrides, sources->override_count);
     note_sources(&loader);
     const bool needs_tokens = !has_text && apply_member_file(&loader);
-    if (!has_text)
+    if (!has_text) {
         apply_kept_name(&loader);
+        apply_kept_backend(&loader);
+    }
     if (sources->jobs != NULL)
         apply_jobs_option(&loader);
     compute_defaults(&loader, sources->program_directory);
@@ -382,6 +402,13 @@ enum status config_load_text(const struct config_sources *sources, const char *t
 bool config_is_default(const struct config *config, const char *key)
 {
     return config_source_of(config, config_key_of_path(key)) == SOURCE_DEFAULT;
+}
+
+cJSON *config_backend_options(const struct config *config, const char *backend)
+{
+    if (strcmp(backend, config->storage.backend) == 0)
+        return config->storage.options;
+    return cJSON_GetObjectItemCaseSensitive(loaded_of(config)->backends, backend);
 }
 
 bool config_has_first_sign_in(const struct config *config)

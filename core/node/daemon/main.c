@@ -16,6 +16,7 @@
 #include "lib/base/process/start.h"
 #include "node/config/config.h"
 #include "node/config/warnings.h"
+#include "node/daemon/backend_change.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/drill.h"
 #include "node/daemon/jobs_file/init.h"
@@ -144,6 +145,10 @@ static int validate(const struct options *options, const struct config *config)
     if (checks_all(config, print_problem, &count, &err) != STATUS_OK) {
         if (count == 0)
             print_problem(&count, err.message);
+        return EXIT_CONFIG;
+    }
+    if (backend_change_check(config, print_warning, NULL, &err) != STATUS_OK) {
+        print_problem(&count, err.message);
         return EXIT_CONFIG;
     }
     checks_warn(config, print_warning, NULL);

@@ -10,6 +10,7 @@
 #include "lib/base/logging.h"
 #include "lib/base/zoneinfo.h"
 #include "node/config/defaults.h"
+#include "node/daemon/backend_change.h"
 #include "node/daemon/jobs_file/process.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
@@ -127,11 +128,13 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
         .tls = node->raft_tls.cert_file != NULL ? &node->raft_tls : NULL,
     };
     node->starting.config = config;
+    TRY(backend_change_run(config, &node->plugins, &node->starting, err));
     TRY(open_trust(node, endings, err));
     node->cluster_config.raft_advertise = trust_first_address(node->trust);
     enum status status = cluster_open(&node->cluster_config, &node->cluster, err);
     starting_rebuilt(&node->starting);
     TRY(status);
+    backend_change_log_old(config);
 
     const bool only_waits = cluster_awaits_admission(node->cluster) && !node->cluster_config.bootstrap &&
                             config->cluster_raft.peer_count == 0;

@@ -10,7 +10,9 @@
 #include "lib/base/json.h"
 #include "lib/base/names.h"
 #include "lib/options/schema.h"
+#include "lib/plugin/absence.h"
 #include "lib/plugin/instance.h"
+#include "node/config/backends.h"
 #include "node/daemon/bus_error.h"
 
 enum { FILE_NAME_SIZE = 128, KEY_SIZE = 160, PLUGIN_ID_MAX = 63, KNOWN_SIZE = 128 };
@@ -49,12 +51,6 @@ static const struct {
     {CHRONOS_KIND_EXECUTOR, "sql"},       {CHRONOS_KIND_EXECUTOR, "mqtt"}, {CHRONOS_KIND_EXECUTOR, "backup"},
     {CHRONOS_KIND_EXECUTOR, "container"}, {CHRONOS_KIND_STORAGE, "lmdb"},  {CHRONOS_KIND_STORAGE, "sqlite"},
 };
-
-static bool has_package(int32_t kind, const char *id)
-{
-    return kind == CHRONOS_KIND_EXECUTOR &&
-           (strcmp(id, "sql") == 0 || strcmp(id, "mqtt") == 0 || strcmp(id, "container") == 0);
-}
 
 static bool is_reserved(int32_t kind, const char *id)
 {
@@ -201,7 +197,7 @@ static enum status no_such_plugin(const struct loading *loading, int32_t kind, c
         return err->code;
     if (kind == CHRONOS_KIND_EXECUTOR && strcmp(id, UNIT_EXECUTOR) == 0)
         return error_set(err, STATUS_NOT_FOUND, "needs no entry, because only agents run it; remove this one");
-    if (has_package(kind, id))
+    if (kind == CHRONOS_KIND_EXECUTOR && plugin_has_package(id))
         return error_set(err, STATUS_NOT_FOUND, "%s/%s is missing; install the package chronos-executor-%s",
                          loading->config->plugins.directory, file, id);
     if (ids.count == 0)
@@ -272,17 +268,20 @@ static void check_options(struct loading *loading, const struct plugin_component
         refuse_option(&checking, "", err.message);
 }
 
-static void load_backend(struct loading *loading)
+/* Returns NULL if the plugin cannot be loaded. */
+static const struct plugin_component *load_backend(struct loading *loading, const char *id)
 {
-    char key[KEY_SIZE];
+    const struct plugin_component *backend = NULL;
     struct error err;
-    const char *backend = loading->config->storage.backend;
-    if (find_or_load(loading, CHRONOS_KIND_STORAGE, "storage", backend, &loading->plugins.backend, &err) != STATUS_OK) {
+    if (find_or_load(loading, CHRONOS_KIND_STORAGE, "storage", id, &backend, &err) != STATUS_OK) {
         report_key(loading, "storage.backend", &err);
-        return;
+        return NULL;
     }
-    (void)snprintf(key, sizeof key, "storage.%s", backend);
-    check_options(loading, loading->plugins.backend, key, loading->config->storage.options);
+
+    char key[KEY_SIZE];
+    (void)snprintf(key, sizeof key, "storage.%s", id);
+    check_options(loading, backend, key, config_backend_options(loading->config, id));
+    return backend;
 }
 
 static void load_executor(struct loading *loading, cJSON *options)
@@ -346,10 +345,11 @@ enum status plugins_load(const struct config *config, config_report report, void
     enum status status = plugin_registry_new(&loading.plugins.registry, err);
     if (status != STATUS_OK)
         return status;
+    plugin_registry_set_directory(loading.plugins.registry, config->plugins.directory);
     load_listed(&loading);
     if (!loading.refused) { /* otherwise a plugin that failed to load may provide them */
         cJSON *member;
-        load_backend(&loading);
+        loading.plugins.backend = load_backend(&loading, config->storage.backend);
         cJSON_ArrayForEach(member, config->executors.options)
             load_executor(&loading, member);
         sort_executors(&loading.plugins);
@@ -361,6 +361,21 @@ enum status plugins_load(const struct config *config, config_report report, void
     }
     *ret = loading.plugins;
     return STATUS_OK;
+}
+
+static void ignore_report(void *arg, const char *message)
+{
+    (void)arg;
+    (void)message;
+}
+
+enum status plugins_add_backend(const struct config *config, struct plugins *plugins, const char *id,
+                                const struct plugin_component **ret, struct error *err)
+{
+    struct loading loading = {.config = config, .plugins = *plugins, .report = ignore_report, .first = err};
+    *ret = load_backend(&loading, id);
+    *plugins = loading.plugins;
+    return loading.refused ? err->code : STATUS_OK;
 }
 
 bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret)

@@ -28,6 +28,9 @@ must_use enum status plugins_load(const struct config *config, config_report rep
                                   struct error *err);
 /* The same for a command on the data of a stopped node. False: `report` has got the reason, with a counter as `arg`. */
 must_use bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret);
+/* Loads a second storage backend for a conversion, and checks its options. */
+must_use enum status plugins_add_backend(const struct config *config, struct plugins *plugins, const char *id,
+                                         const struct plugin_component **ret, struct error *err);
 void plugins_unload(struct plugins *plugins);
 
 #endif

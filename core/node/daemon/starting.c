@@ -18,7 +18,12 @@ enum { REQUEST_MAX = 2048, ANSWER_MAX = 512, DETAIL_MAX = 80, BACKLOG = 16 };
 static void describe(const struct starting *starting, char out[DETAIL_MAX])
 {
     const unsigned percent = atomic_load(&starting->percent);
-    if (percent < 100)
+    const bool converts = atomic_load(&starting->converts);
+    if (converts && percent < 100)
+        (void)snprintf(out, DETAIL_MAX, "this node converts its data to another backend: %u %%", percent);
+    else if (converts)
+        (void)snprintf(out, DETAIL_MAX, "this node has converted its data, and loads its jobs");
+    else if (percent < 100)
         (void)snprintf(out, DETAIL_MAX, "this node rebuilds its state: %u %%", percent);
     else
         (void)snprintf(out, DETAIL_MAX, "this node has rebuilt its state, and loads its jobs");
@@ -114,13 +119,25 @@ static void begin(struct starting *starting)
     (void)close(starting->stop[1]);
 }
 
-void starting_tell(struct starting *starting, uint64_t done, uint64_t total)
+static void set_progress(struct starting *starting, bool converts, uint64_t done, uint64_t total)
 {
     const bool is_first = !starting->has_begun;
+    atomic_store(&starting->converts, converts);
     atomic_store(&starting->percent, done < total ? (unsigned)(done * 100 / total) : total > 0 ? 99 : 0);
     starting->has_begun = true;
     if (is_first)
         begin(starting);
+}
+
+void starting_tell(struct starting *starting, uint64_t done, uint64_t total)
+{
+    set_progress(starting, false, done, total);
+}
+
+unsigned starting_tell_conversion(struct starting *starting, uint64_t done, uint64_t total)
+{
+    set_progress(starting, true, done, total);
+    return atomic_load(&starting->percent);
 }
 
 void starting_rebuilt(struct starting *starting)

@@ -2,59 +2,65 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/shell/command_uses.h"
+#include "node/config/backends.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/plugins.h"
 #include "node/runner/local_store.h"
-#include "replication/cluster/store_convert.h"
 
-enum status store_owner_check(const char *data_dir, const char *command, struct error *err)
+enum status store_owner_check(const struct config *config, const char *command, const char *to, struct error *err)
 {
+    const char *data_dir = config->cluster.data_dir;
     struct stat about;
     if (stat(data_dir, &about) != 0)
         return error_set_errno(err, STATUS_IO, errno, "open %s", data_dir);
     if (about.st_uid == geteuid())
         return STATUS_OK;
-    return error_set(err, STATUS_INVALID,
-                     "%s belongs to another user; %s as that user: runuser -u chronos -- chronos store %s", data_dir,
-                     command, command);
+
+    const struct passwd *owner = getpwuid(about.st_uid);
+    auto_buffer struct buffer line = {.limit = ERROR_MESSAGE_SIZE};
+    buffer_appendf(&line, "runuser -u %s -- chronos store %s --to ", owner != NULL ? owner->pw_name : "USER", command);
+    command_append_quoted(&line, to);
+    buffer_append_char(&line, ' ');
+    command_append_quoted(&line, data_dir);
+    if (config_file_of(config) != NULL) {
+        buffer_append_string(&line, " --config ");
+        command_append_quoted(&line, config_file_of(config));
+    }
+    return error_set(err, STATUS_INVALID, "%s belongs to another user; run the command as that user: %s", data_dir,
+                     line.failed ? "runuser -u USER -- chronos store ..." : line.data);
 }
 
-static enum status find_backend(const struct config *config, const struct plugins *plugins, const char *id,
-                                const struct plugin_component **ret, struct error *err)
+struct store_convert_config store_convert_describe(const struct config *config, const struct plugin_component *from,
+                                                   const struct plugin_component *to)
 {
-    char file[64];
-    enum status status = STATUS_OK;
-    (void)snprintf(file, sizeof file, "storage_%s.so", id); /* "lmdb" or "sqlite" */
-    *ret = plugin_find(plugins->registry, CHRONOS_KIND_STORAGE, id);
-    if (*ret == NULL)
-        status = plugin_load(plugins->registry, config->plugins.directory, file, NULL, err);
-    if (status == STATUS_OK && *ret == NULL)
-        *ret = plugin_find(plugins->registry, CHRONOS_KIND_STORAGE, id);
-    return status == STATUS_OK && *ret == NULL ? error_set(err, STATUS_INVALID, "%s has no storage \"%s\"", file, id)
-                                               : status;
+    return (struct store_convert_config){.data_dir = config->cluster.data_dir,
+                                         .log_dir = daemon_log_dir(config),
+                                         .from = from,
+                                         .from_options = config_backend_options(config, from->id),
+                                         .to = to,
+                                         .to_options = config_backend_options(config, to->id),
+                                         .clock = &clock_system,
+                                         .local_tables = local_open_tables};
 }
 
-static enum status convert(const struct config *config, const struct plugins *plugins, const char *to,
+static enum status convert(const struct config *config, struct plugins *plugins, const char *to,
                            struct store_converted *ret, struct error *err)
 {
-    struct store_convert_config converting = {
-        .data_dir = config->cluster.data_dir,
-        .log_dir = daemon_log_dir(config),
-        .from = plugins->backend,
-        .from_options = config->storage.options,
-        .clock = &clock_system,
-        .local_tables = local_open_tables,
-    };
-    enum status status = store_owner_check(config->cluster.data_dir, "convert", err);
-    if (status == STATUS_OK)
-        status = find_backend(config, plugins, to, &converting.to, err);
-    return status == STATUS_OK ? store_convert(&converting, ret, err) : status;
+    const struct plugin_component *backend = NULL;
+    TRY(store_owner_check(config, "convert", to, err));
+    TRY(plugins_add_backend(config, plugins, to, &backend, err));
+
+    const struct store_convert_config converting = store_convert_describe(config, plugins->backend, backend);
+    return store_convert(&converting, ret, err);
 }
 
 bool store_convert_directory(const struct config *config, const char *to, config_report report)

@@ -97,7 +97,7 @@ static enum status repair(const struct config *config, const struct plugins *plu
                                                   .to = to,
                                                   .as_restore = as_restore,
                                                   .node_id = config->cluster.node_id};
-    enum status status = store_owner_check(config->cluster.data_dir, "repair", err);
+    enum status status = store_owner_check(config, as_restore ? "repair --as-restore" : "repair", to, err);
     return status == STATUS_OK ? store_repair(&repairing, print_damage, NULL, ret, err) : status;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
 #include "replication/applier/state_mark.h"
@@ -22,7 +23,13 @@
 #define renameat2(...) syscall(SYS_renameat2, __VA_ARGS__)
 #endif
 
-enum { NAME_SIZE = 128, LOCAL_READERS = 4, COMMIT_BYTES = 8 << 20, SHRINK_BYTES_MIN = 1 << 20 };
+enum {
+    NAME_SIZE = 128,
+    LOCAL_READERS = 4,
+    COMMIT_BYTES = 8 << 20,
+    PROGRESS_BYTES = 1 << 20,
+    SHRINK_BYTES_MIN = 1 << 20
+};
 
 /* One store and its copy. */
 struct converting {
@@ -48,6 +55,14 @@ static enum status path_with(const char *data_dir, const char *name, const char 
     char full[NAME_SIZE + DATA_DIR_BACKEND_SIZE + 1];
     (void)snprintf(full, sizeof full, "%s.%s", name, ending); /* always fits */
     return path_join(ret, DATA_DIR_PATH_SIZE, data_dir, full, err);
+}
+
+static void count_progress(struct converting *c, struct bytes key, struct bytes row)
+{
+    const uint64_t before = c->done.progress_bytes;
+    c->done.progress_bytes += key.size + row.size;
+    if (c->config->progress != NULL && c->done.progress_bytes / PROGRESS_BYTES != before / PROGRESS_BYTES)
+        c->config->progress(c->config->progress_arg, c->done.progress_bytes);
 }
 
 /* --- opening --- */
@@ -104,6 +119,7 @@ static enum status put_row(struct converting *c, uint32_t table, struct bytes ke
     c->done.rows++;
     c->done.bytes += key.size + row.size;
     c->unwritten += key.size + row.size;
+    count_progress(c, key, row);
     return status == STATUS_OK && c->unwritten >= COMMIT_BYTES ? commit(c, err) : status;
 }
 
@@ -165,7 +181,7 @@ static bool is_same(struct bytes a, struct bytes b)
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
-static enum status compare_rows(const struct converting *c, uint32_t table, struct store_cursor *cursor,
+static enum status compare_rows(struct converting *c, uint32_t table, struct store_cursor *cursor,
                                 struct store_cursor *copied, uint64_t *rows, struct error *err)
 {
     const struct bytes none = {NULL, 0};
@@ -182,6 +198,7 @@ static enum status compare_rows(const struct converting *c, uint32_t table, stru
         if (status == STATUS_NOT_FOUND)
             return STATUS_OK;
         (*rows)++;
+        count_progress(c, key, row);
     }
 }
 
@@ -272,6 +289,17 @@ static enum status change_over(const char *data_dir, const char *name, const cha
     return status;
 }
 
+/* True for "local" and "state-<n>". */
+static bool is_store(const char *name)
+{
+    static const char prefix[] = "state-";
+    if (strncmp(name, prefix, strlen(prefix)) != 0)
+        return strcmp(name, "local") == 0;
+
+    const char *number = name + strlen(prefix);
+    return number[strspn(number, "0123456789")] == '\0';
+}
+
 /* "local" for "local.sqlite". False: not a copy for this backend. */
 static bool name_of_copy(const char *file, const char *backend, char ret[NAME_SIZE])
 {
@@ -279,7 +307,7 @@ static bool name_of_copy(const char *file, const char *backend, char ret[NAME_SI
     if (dot == NULL || strcmp(dot + 1, backend) != 0 || (size_t)(dot - file) >= NAME_SIZE)
         return false;
     (void)snprintf(ret, NAME_SIZE, "%.*s", (int)(dot - file), file);
-    return strcmp(ret, "local") == 0 || strncmp(ret, "state-", strlen("state-")) == 0;
+    return is_store(ret);
 }
 
 enum status store_convert_end(const char *data_dir, const char *backend, struct error *err)
@@ -300,57 +328,136 @@ enum status store_convert_end(const char *data_dir, const char *backend, struct 
     return status == STATUS_OK && changed ? directory_sync(data_dir, err) : status;
 }
 
-static enum status remove_old(const char *data_dir, const char *name, struct error *err)
+/* --- listing --- */
+
+/* Calls `found` for "local" and each "state-<n>" with this ending, such as "old". NULL: those without an ending. */
+static void list_stores(const char *data_dir, const char *ending, void (*found)(void *arg, const char *path), void *arg)
 {
-    char old[DATA_DIR_PATH_SIZE];
-    enum status status = path_with(data_dir, name, "old", old, err);
-    return status == STATUS_OK ? directory_remove(old, err) : status;
+    DIR *directory = opendir(data_dir);
+    if (directory == NULL)
+        return;
+
+    for (const struct dirent *entry = readdir(directory); entry != NULL; entry = readdir(directory)) {
+        char name[NAME_SIZE], path[DATA_DIR_PATH_SIZE];
+        struct error ignored; /* no store has such a long path */
+        const bool is_wanted = ending != NULL ? name_of_copy(entry->d_name, ending, name) : is_store(entry->d_name);
+        if (!is_wanted)
+            continue;
+        if (path_join(path, sizeof path, data_dir, entry->d_name, &ignored) == STATUS_OK)
+            found(arg, path);
+    }
+    (void)closedir(directory); /* only read, so nothing can be lost */
+}
+
+static void add_size(void *arg, const char *path)
+{
+    *(uint64_t *)arg += directory_bytes(path);
+}
+
+struct store_sizes store_convert_measure(const char *data_dir, const char *to)
+{
+    struct store_sizes sizes = {.stores = 0};
+    list_stores(data_dir, NULL, add_size, &sizes.stores);
+    list_stores(data_dir, to, add_size, &sizes.copies);
+    return sizes;
+}
+
+void store_convert_list_old(const char *data_dir, void (*found)(void *arg, const char *path), void *arg)
+{
+    list_stores(data_dir, "old", found, arg);
 }
 
 /* --- the node --- */
 
-/* The name of the state that the log uses. */
-static enum status find_state(const struct store_convert_config *config, char ret[NAME_SIZE], struct error *err)
+/* Finds the name of the state that the log uses. *ret_is_lost: its files cannot be trusted, as after a power cut. */
+static enum status find_state(const struct store_convert_config *config, char ret[NAME_SIZE], bool *ret_is_lost,
+                              struct error *err)
 {
     char path[DATA_DIR_PATH_SIZE];
+    TRY(path_join(path, sizeof path, config->log_dir != NULL ? config->log_dir : config->data_dir, "log", err));
+
     struct log *log = NULL;
-    const char *lost = NULL;
-    enum status status =
-        path_join(path, sizeof path, config->log_dir != NULL ? config->log_dir : config->data_dir, "log", err);
     const struct log_config inspected = {.clock = config->clock, .directory = path};
-    if (status == STATUS_OK)
-        status = log_inspect(&inspected, &log, err);
-    if (status != STATUS_OK)
+    if (log_inspect(&inspected, &log, err) != STATUS_OK)
         return error_wrap(err, "the log (if storage.log_dir is set, give --config)");
+
+    const char *lost = NULL;
     (void)snprintf(ret, NAME_SIZE, "state-%" PRIu64, log_hard(log)->live); /* always fits */
-    status = state_mark_look(config->data_dir, log_hard(log)->node, &lost, err);
+    const enum status status = state_mark_look(config->data_dir, log_hard(log)->node, &lost, err);
     log_close(log);
-    if (status == STATUS_OK && lost != NULL)
-        return error_set(err, STATUS_INVALID,
-                         "the state must be rebuilt first (%s): start the node, stop it, and convert then", lost);
+    *ret_is_lost = lost != NULL;
     return status;
+}
+
+/* An empty directory stands for the copy of a lost state, so that the old files are kept like all others. */
+static enum status copy_state(const struct store_convert_config *config, struct store_converted *done,
+                              struct error *err)
+{
+    char name[NAME_SIZE];
+    bool is_lost = false;
+    TRY(find_state(config, name, &is_lost, err));
+    if (!is_lost)
+        return convert_one(config, name, config->to->id, done, err);
+
+    char copy[DATA_DIR_PATH_SIZE];
+    TRY(path_with(config->data_dir, name, config->to->id, copy, err));
+    return directory_make(copy, 0700, err);
+}
+
+/* Makes the copies beside the stores, and changes nothing else. */
+static enum status copy_stores(const struct store_convert_config *config, struct store_converted *done,
+                               struct error *err)
+{
+    if (state_store_newest(config->data_dir) > 0)
+        TRY(copy_state(config, done, err));
+    TRY(convert_one(config, "local", config->to->id, done, err));
+
+    const int64_t free_bytes = disk_free_bytes(config->data_dir);
+    if (free_bytes >= 0 && free_bytes < config->min_free_bytes)
+        return error_set(err, STATUS_IO, "the copies leave less free space than storage.min_free; free more space");
+    return STATUS_OK;
+}
+
+static void remove_store(void *arg, const char *path)
+{
+    struct error *first = arg;
+    struct error err;
+    if (directory_remove(path, &err) != STATUS_OK && first->code == STATUS_OK)
+        *first = err;
+}
+
+/* Removes each store whose name has this ending. */
+static enum status remove_stores(const char *data_dir, const char *ending, struct error *err)
+{
+    struct error first = {.code = STATUS_OK};
+    list_stores(data_dir, ending, remove_store, &first);
+    if (first.code != STATUS_OK)
+        *err = first;
+    return first.code;
 }
 
 static enum status convert_all(const struct store_convert_config *config, struct data_dir *data,
                                struct data_dir *log_dir, struct store_converted *done, struct error *err)
 {
-    char state[NAME_SIZE];
-    enum status status = find_state(config, state, err);
-    if (status == STATUS_OK)
-        status = convert_one(config, state, config->to->id, done, err);
-    if (status == STATUS_OK)
-        status = convert_one(config, "local", config->to->id, done, err);
-    if (status == STATUS_OK)
-        status = remove_old(config->data_dir, state, err);
-    if (status == STATUS_OK)
-        status = remove_old(config->data_dir, "local", err);
-    if (status == STATUS_OK)
-        status = directory_sync(config->data_dir, err);
-    if (status == STATUS_OK && config->log_dir != NULL)
-        status = data_dir_set_backend(log_dir, config->to->id, err);
-    if (status == STATUS_OK)
-        status = data_dir_set_backend(data, config->to->id, err);
-    return status == STATUS_OK ? store_convert_end(config->data_dir, config->to->id, err) : status;
+    /* If the conversion to `from` was interrupted, the stores are still those of the backend before it. */
+    TRY(store_convert_end(config->data_dir, config->from->id, err));
+    TRY(remove_stores(config->data_dir, config->to->id, err));
+    if (config->progress != NULL)
+        config->progress(config->progress_arg, 0);
+
+    const enum status status = copy_stores(config, done, err);
+    if (status != STATUS_OK) {
+        struct error ignored; /* the next conversion removes them */
+        (void)!remove_stores(config->data_dir, config->to->id, &ignored);
+        return status;
+    }
+
+    TRY(remove_stores(config->data_dir, "old", err));
+    TRY(directory_sync(config->data_dir, err));
+    if (config->log_dir != NULL && data_dir_has_marker(config->log_dir))
+        TRY(data_dir_set_backend(log_dir, config->to->id, err));
+    TRY(data_dir_set_backend(data, config->to->id, err));
+    return store_convert_end(config->data_dir, config->to->id, err);
 }
 
 enum status store_convert(const struct store_convert_config *config, struct store_converted *ret, struct error *err)
@@ -362,9 +469,9 @@ enum status store_convert(const struct store_convert_config *config, struct stor
         status = data_dir_lock(config->log_dir, &log_dir, err);
     if (status == STATUS_OK && data_dir_format(config->data_dir) != DATA_DIR_FORMAT)
         status = error_set(err, STATUS_INVALID,
-                           "%s is of version 0.1.0: start the node once with this version, stop it, "
+                           "%s is of version 0.1.0: start the node once with storage.backend: %s, stop it, "
                            "and convert then",
-                           config->data_dir);
+                           config->data_dir, config->from->id);
     if (status == STATUS_OK)
         status = convert_all(config, &data, &log_dir, ret, err);
     data_dir_close(&log_dir);

@@ -25,18 +25,36 @@ struct store_convert_config {
     /* Whether the copy gets a row; `table` counts from 0. NULL: it gets all. */
     bool (*keeps)(void *arg, uint32_t table, struct bytes key);
     void *keeps_arg;
+    int64_t min_free_bytes; /* store_convert fails if the copies leave less */
+    /* Called before the first copy, and then for each MiB of rows. `bytes` counts each row twice, because it is copied
+     * and compared. May be NULL. */
+    void (*progress)(void *arg, uint64_t bytes);
+    void *progress_arg;
 };
 
 struct store_converted {
     uint64_t rows, bytes;
+    uint64_t progress_bytes; /* see `progress` */
 };
 
-/* CONFLICT: a process uses the data. On failure the node can start with the old backend. Blocks. */
+/* CONFLICT: a process uses the data. A failure before the marker changes removes the copies, and the node can start
+ * with the old backend. A state that must be rebuilt is not copied: the next start rebuilds it in the new backend.
+ * Blocks. */
 must_use enum status store_convert(const struct store_convert_config *config, struct store_converted *ret,
                                    struct error *err);
 /* Completes an interrupted conversion whose marker already names `backend`. Without such a conversion it does nothing.
  */
 must_use enum status store_convert_end(const char *data_dir, const char *backend, struct error *err);
+
+/* Sizes of files in a data directory. */
+struct store_sizes {
+    uint64_t stores; /* those that a conversion copies */
+    uint64_t copies; /* of an interrupted conversion to the backend; the next conversion deletes them first */
+};
+struct store_sizes store_convert_measure(const char *data_dir, const char *to);
+
+/* Calls `found` with the path of each store that the last conversion has kept. */
+void store_convert_list_old(const char *data_dir, void (*found)(void *arg, const char *path), void *arg);
 
 /* --- at a start: `name` is a closed store, "local" or "state-<n>". Both block --- */
 
