@@ -16,7 +16,7 @@ function(abi_plugin name)
 endfunction()
 
 foreach(name executor_noop executor_careless executor_crash executor_detached executor_slow_check executor_threadless storage_memory good_executor good_revision
-    bad_byte_order bad_component_size bad_create bad_descriptor bad_duplicate bad_empty bad_entry bad_feature
+    executor_queue_1 executor_queue_2 bad_byte_order bad_component_size bad_create bad_descriptor bad_duplicate bad_empty bad_entry bad_feature
     bad_host_minor bad_id bad_id_reserved bad_id_taken bad_kind bad_kind_reserved bad_magic bad_major bad_name bad_ops bad_ops_reserved
     bad_ops_size bad_option bad_option_stride bad_plugin_size bad_reserved bad_revision bad_shorthand
     bad_shorthand_taken bad_slot bad_storage_slot bad_undefined)
