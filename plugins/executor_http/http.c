@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <chronos/ext/check.h>
 #include <chronos/plugin.h>
 #include <chronos/plugin_error.h>
 
@@ -130,8 +131,8 @@ static const void *http_get_extension(void *self, const char *id)
     static const struct chronos_quick_validate quick = {.struct_size = sizeof(quick)};
     static const struct chronos_review review = {.struct_size = sizeof(review), .review = http_review};
 
-    (void)self;                                       /* all instances have the same ones */
-    if (strcmp(id, "chronos.bundled.check/1") == 0) { /* core/exec/attempt/check/check.h; it needs no functions */
+    (void)self;                           /* all instances have the same ones */
+    if (strcmp(id, CHRONOS_CHECK) == 0) { /* it needs no table */
         return &quick;
     }
     return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick

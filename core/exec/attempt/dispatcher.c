@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/check.h>
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin_error.h>
 
@@ -172,9 +173,9 @@ static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *
 static bool executor_checks(const struct dispatcher *dispatcher)
 {
     const struct plugin_component *component = dispatcher->config.component;
-    if (component->isolated != NULL || component->get_extension == NULL)
+    if (component->get_extension == NULL)
         return false;
-    return component->get_extension(dispatcher->instance->self, CHECK_EXTENSION) != NULL;
+    return component->get_extension(dispatcher->instance->self, CHRONOS_CHECK) != NULL;
 }
 
 /* A retryable error makes the result "unknown". */
@@ -182,7 +183,7 @@ static int32_t start_check(const struct dispatcher *dispatcher, struct attempt *
                            struct chronos_run *run, struct chronos_error *err)
 {
     const struct plugin_component *component = dispatcher->config.component;
-    run->trigger = "check";
+    run->trigger = CHRONOS_CHECK_TRIGGER;
     if (component->isolated != NULL || strcmp(component->id, "shell") != 0) {
         if ((attempt->check & CHECK_EXPLICIT) == 0 || !executor_checks(dispatcher))
             return plugin_error_retryable(err, CHRONOS_INVALID, 0, "the executor %s does not check its target",

@@ -11,6 +11,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <chronos/ext/check.h>
+
 #include "exec/isolation/process_calls.h"
 #include "exec/isolation/process_messages.h"
 #include "lib/base/clock.h"
@@ -174,6 +176,24 @@ static bool take_instance(const struct reader *body, struct wire_instance *ret, 
     return true;
 }
 
+/* Looks up the extensions of the new instance, and returns them as flags for the node. */
+static uint32_t find_extensions(const struct plugin_component *component)
+{
+    if (component->get_extension == NULL)
+        return 0;
+    host.review = component->get_extension(host.instance->self, CHRONOS_REVIEW);
+    host.detach = plugin_instance_detach(host.instance);
+
+    uint32_t flags = 0;
+    if (host.review != NULL)
+        flags |= WIRE_HAS_REVIEW;
+    if (host.detach != NULL)
+        flags |= WIRE_HAS_DETACH;
+    if (component->get_extension(host.instance->self, CHRONOS_CHECK) != NULL)
+        flags |= WIRE_CHECKS_TARGET;
+    return flags;
+}
+
 static void create(const struct reader *body)
 {
     static const struct plugin_sink sink = {.complete = process_messages_complete,
@@ -195,12 +215,7 @@ static void create(const struct reader *body)
     if (status == STATUS_OK)
         status = plugin_instance_new_resolved(component, instance.label, &params, &clock_system, &sink, &host.instance,
                                               &err);
-    if (status == STATUS_OK && component->get_extension != NULL)
-        host.review = component->get_extension(host.instance->self, CHRONOS_REVIEW);
-    if (status == STATUS_OK)
-        host.detach = plugin_instance_detach(host.instance);
-    answer_status(WIRE_CREATE, status,
-                  (host.review != NULL ? WIRE_HAS_REVIEW : 0) | (host.detach != NULL ? WIRE_HAS_DETACH : 0), &err);
+    answer_status(WIRE_CREATE, status, status == STATUS_OK ? find_extensions(component) : 0, &err);
 }
 
 static void send_refusal(void *arg, const char *option, const char *sentence)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/check.h>
+
 #include "exec/isolation/isolated.h"
 #include "exec/isolation/plugin_process.h"
 #include "exec/isolation/process_note.h"
@@ -53,7 +55,7 @@ struct remote {
 
     struct wake wake; /* for all fields below */
     enum remote_state state;
-    bool has_tried, is_stopping, has_review, has_detach;
+    bool has_tried, is_stopping, has_review, has_detach, checks_target;
     struct call *calls[QUEUE_COUNT]; /* NULL: none is made */
     uint64_t runs_queue_returned_ns;
     /* Facts about the end of the process that arrive before it ends. */
@@ -294,7 +296,10 @@ const void *remote_get_extension(void *self, const char *id)
     struct remote *remote = self;
     wake_lock(&remote->wake);
     bool has_review = remote->has_review && remote->state == REMOTE_WORKS, has_detach = remote->has_detach;
+    const bool checks_target = remote->checks_target;
     wake_unlock(&remote->wake);
+    if (strcmp(id, CHRONOS_CHECK) == 0)
+        return checks_target ? remote : NULL;
     if (strcmp(id, CHRONOS_DETACH) == 0)
         return has_detach ? &detach : NULL;
     return has_review && strcmp(id, CHRONOS_REVIEW) == 0 ? &review : NULL;
@@ -627,6 +632,7 @@ static bool create(struct remote *remote, const struct process_watcher *watcher,
         return false;
     wake_lock(&remote->wake);
     remote->has_review = (call->flags & WIRE_HAS_REVIEW) != 0;
+    remote->checks_target = (call->flags & WIRE_CHECKS_TARGET) != 0;
     remote->has_detach |= (call->flags & WIRE_HAS_DETACH) != 0; /* the node may still have calls for it */
     if (call->code != STATUS_OK) { /* it counts as in progress, so that the report names it */
         remote->calls[QUEUE_RUNS] = call;

@@ -48,8 +48,9 @@ enum wire_kind {
     WIRE_WAITS,         /* u64 token, text */
     WIRE_EVENTS_END,
 };
-enum { WIRE_HAS_REVIEW = 1, WIRE_HAS_DETACH = 2 }; /* flags of the return of WIRE_CREATE */
-const char *wire_function(enum wire_kind kind);    /* "start"; NULL: the request calls no function of the plugin */
+/* Flags of the return of WIRE_CREATE. A node ignores those that it does not know, so a new one keeps WIRE_VERSION. */
+enum { WIRE_HAS_REVIEW = 1, WIRE_HAS_DETACH = 2, WIRE_CHECKS_TARGET = 4 };
+const char *wire_function(enum wire_kind kind); /* "start"; NULL: the request calls no function of the plugin */
 
 /* --- frames --- */
 

@@ -17,7 +17,8 @@ RULES = '''
   old one works for the whole major version.
 - A new extension begins as a draft in `chronos/ext/draft/`, which `plugin.h` does not include and which can change. It keeps its id
   when it becomes stable.
-- An addition raises `CHRONOS_ABI_MINOR`. `renew.py` then writes the baseline of the new version, the assertions and this page, and
+- An extension without types, such as `chronos/ext/check.h`, needs no new minor version. Plugins include its header by name.
+- Any other addition raises `CHRONOS_ABI_MINOR`. `renew.py` then writes the baseline of the new version, the assertions and this page, and
   refuses every other change.
 - The host loads plugins of the previous major version for two years. One file can export the entry functions of both.
 - The headers of each release are in `tests/abi/vX.Y.Z/`. The tests build plugins with them and run these.

@@ -65,7 +65,7 @@ void check_judge(struct attempt *attempt)
         report->retry = CHRONOS_RETRY_NO;
     if (strcmp(attempt->cause, CAUSE_OTHER_VERSION) == 0) /* a run would wait for the restart */
         report->retry = CHRONOS_RETRY_YES;
-    if (attempt->capture == NULL)
+    if (attempt->capture == NULL || !attempt->is_of_shell) /* only a probe gives its reason as output */
         return;
 
     auto_buffer struct buffer output = {.limit = ERROR_TEXT_SIZE};

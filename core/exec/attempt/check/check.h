@@ -1,5 +1,5 @@
 /* A check is an attempt that takes the way of a run up to its executor: user, sandbox, agent.yaml, variables and
- * files. There, a probe (lib/sandbox/probe.h) replaces a command, and a webhook only connects. */
+ * files. There, a probe (lib/sandbox/probe.h) replaces a command, and other executors need chronos/ext/check.h. */
 #ifndef CHRONOS_EXEC_ATTEMPT_CHECK_CHECK_H
 #define CHRONOS_EXEC_ATTEMPT_CHECK_CHECK_H
 
@@ -28,9 +28,6 @@ enum check_verdict {
 };
 
 enum { CHECK_TIMEOUT_MS = 10 * 1000 };
-
-/* An executor with this extension does no work in a run whose trigger is "check". Only for bundled executors. */
-#define CHECK_EXTENSION "chronos.bundled.check/1"
 
 struct check_result {
     uint32_t verdict;           /* enum check_verdict */
