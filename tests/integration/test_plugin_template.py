@@ -2,14 +2,18 @@
 a job."""
 # ctest: once timeout=300
 import ipaddress
+import json
 import os
 import re
 import shutil
+import socketserver
 import subprocess
 import tempfile
+import threading
 import unittest
 from pathlib import Path
 
+from documents import ctl
 from harness import BUILD, ROOT, Node, TestCase, wait_for
 from manual import Page
 
@@ -22,6 +26,18 @@ def call(*command, cwd=None, **environment):
                           text=True)
     assert done.returncode == 0, f"{command}: {done.stdout[-3000:]}\n{done.stderr[-3000:]}"
     return done.stdout
+
+
+class Cache(socketserver.StreamRequestHandler):
+    """The server of the manual's example. With the password "silence", it never responds."""
+
+    def handle(self):
+        password, request = self.rfile.readline().decode().split()
+        self.server.requests.append(request)
+        if password == "silence":
+            self.rfile.read()
+        else:
+            self.wfile.write(b"+done" if password == "open-sesame" else b"-wrong password")
 
 
 class TemplateTest(TestCase):
@@ -54,6 +70,7 @@ class TemplateTest(TestCase):
     def test_what_is_installed(self):
         for path in ("bin/chronos", "bin/chronosctl", "bin/chronos-plugin-check", "include/chronos/plugin.h",
                      "include/chronos/executor.h", "include/chronos/storage.h", "include/chronos/host.h",
+                     "include/chronos/simple_executor.h", "include/chronos/simple/entry.h", "include/chronos/ext/check.h",
                      "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/chronos-agent", "lib/chronos/setup",
                      "lib/chronos/plugins/chronos-shell-guardian", "libexec/chronos/chronos-agent", "lib/chronos/plugins/storage_lmdb.so",
                      "lib/chronos/plugins/storage_sqlite.so", "lib/chronos/plugins/executor_shell.so",
@@ -85,11 +102,11 @@ class TemplateTest(TestCase):
         self.assertEqual({str(path) for path in self.prefix.rglob("*") if path.is_file()} - listed, set())
 
     def test_the_template_is_short(self):
-        lines = [line for line in (self.templates / "executor" / "executor_hello.c").read_text().splitlines() if line.strip()]
-        self.assertLess(len(lines), 250)
+        for path in ("executor/executor_hello.c", "executor_cpp/executor_hello.cpp"):
+            self.assertLessEqual(len((self.templates / path).read_text().splitlines()), 50, path)
 
     def test_names_of_your_own(self):
-        for template in ("executor", "executor_cpp", "storage"):
+        for template in ("executor", "executor_cpp", "executor_async", "storage"):
             with self.subTest(template=template):
                 folder = self.copy("mine", template)
                 commands = next(block for block in re.findall(r"```sh\n(.*?)```", (folder / "README.md").read_text(), re.S) if "mv " in block)
@@ -108,6 +125,28 @@ class TemplateTest(TestCase):
                 steps = page["Get the SDK"]["cmake --install"] + section["cp -r"] + section["try.yaml"] + section["job trigger"]
                 section.shows("job trigger", self.run_steps(steps))
 
+    def test_the_example_of_one_blocking_function(self):
+        section = Page("reference/plugins.md")["One blocking function"]
+        (self.work / "executor_cache.c").write_text(section["static void ask"])
+        call("sh", "-ec", section["cc -O2"], cwd=self.work, PKG_CONFIG_PATH=str(self.prefix / "share" / "pkgconfig"))
+        server = self.enterContext(socketserver.ThreadingUnixStreamServer(str(self.work / "cache.sock"), Cache))
+        server.requests = []
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+
+        job = {"name": "a", "schedule": "@manually", "executor": "cache", "socket": server.server_address, "password": "open-sesame", "outputs": ["response"]}
+        with self.installed_node(f"plugins: {{load: [{{path: {self.work}/executor_cache.so}}]}}\nexecutors: {{cache: {{}}}}\nscheduler: {{grace: 1h}}\n") as node:
+            for password, words in (("open-sesame", "can start"), ("another-one", "did not accept PING: -wrong password")):
+                self.assertIn(words, ctl("job", "check", "-f", "-", "--server", node.address(), stdin=json.dumps({**job, "password": password})).stdout)
+            self.assertEqual(server.requests, ["PING", "PING"])
+
+            node.create(**job)
+            self.assertEqual(node.ended(node.trigger("a")["id"])["outputs"], {"response": "done"})
+            run = node.trigger("a", config={"password": "silence"})["id"]
+            wait_for(lambda: len(server.requests) == 4, "the request")
+            node.post(f"/api/v1/executions/{run}/cancel")
+            self.assertEqual(node.ended(run)["status"], "cancelled")
+
     def run_steps(self, steps):
         """Uses a loopback address of this process, because the page's port may be taken."""
         address = ipaddress.ip_address("127.64.0.0") + os.getpid()
@@ -124,6 +163,9 @@ class TemplateTest(TestCase):
     def test_cpp(self):
         self.follow(self.build_with_make("executor_cpp"))
         self.build_with_cmake("executor_cpp")
+
+    def test_the_asynchronous_example(self):
+        self.follow(self.build_with_make("executor_async"))
 
     def test_check_rules(self):
         """`make check` and `ctest` give the configs for every case of executors."""

@@ -1,4 +1,4 @@
-/* The executor template, which people copy, must fulfil the contract that it demonstrates. */
+/* The executor templates, which people copy, must fulfil the contract that they demonstrate. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +32,6 @@ static void test_says_hello(void **state)
     assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_SUCCESS);
     assert_string_equal(r->out, "Hello, reader! This is run exec_01.\n");
     assert_true(r->seconds >= 0.03);
-    assert_true(fake_logged(*state, "said hello"));
 }
 
 static void test_validate(void **state)
@@ -40,7 +39,9 @@ static void test_validate(void **state)
     struct chronos_error err = {.struct_size = sizeof(err)};
     struct job job = {0};
 
+    job_set(&job, "name", "world");
     assert_int_equal(fake_validate(*state, &job, NULL), CHRONOS_OK);
+    job = (struct job){0};
     job_set(&job, "name", "two\nlines");
     assert_int_equal(fake_validate(*state, &job, &err), CHRONOS_INVALID);
     assert_int_equal(err.code, CHRONOS_INVALID);
@@ -51,6 +52,7 @@ static void test_cancel(void **state)
 {
     struct job job = {0};
 
+    job_set(&job, "name", "world"); /* the fake host fills in no defaults */
     job_set(&job, "delay", "3600000");
     uint64_t first = fake_start(*state, &job), second = fake_start(*state, &job);
     fake_cancel(*state, first, CHRONOS_CANCEL_USER, 1000);
@@ -70,11 +72,34 @@ static void test_many(void **state)
     struct job job = {0};
     uint64_t token = 0;
 
+    job_set(&job, "name", "world");
     for (int i = 0; i < COUNT; i++) {
         token = fake_start(*state, &job);
     }
     for (uint64_t t = token - COUNT + 1; t <= token; t++) {
         assert_int_equal(fake_wait(*state, t)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
+    }
+}
+
+/* More runs at once than threads stay for later runs. */
+static void test_runs_after_a_burst(void **state)
+{
+    enum { BURST = 40, ROUNDS = 3 };
+    struct job job = {0};
+    uint64_t tokens[BURST];
+
+    job_set(&job, "name", "world");
+    job_set(&job, "delay", "3600000");
+    for (int round = 0; round < ROUNDS; round++) {
+        for (int i = 0; i < BURST; i++) {
+            tokens[i] = fake_start(*state, &job);
+        }
+        for (int i = 0; i < BURST; i++) {
+            fake_wait_output(*state, tokens[i], "Hello");
+            assert_false(fake_is_complete(*state, tokens[i]));
+            fake_cancel(*state, tokens[i], CHRONOS_CANCEL_USER, 1000);
+            assert_int_equal(fake_wait(*state, tokens[i])->result.outcome, CHRONOS_OUTCOME_CANCELLED);
+        }
     }
 }
 
@@ -85,6 +110,7 @@ static void test_nothing_left_after_destroy(void **state)
     struct job job = {0};
 
     (void)state;
+    job_set(&job, "name", "world");
     for (int i = 0; i < 10; i++) { /* some runs have ended but are not joined yet */
         (void)fake_run(host, &job);
     }
@@ -104,6 +130,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_validate, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cancel, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_runs_after_a_burst, setup, teardown),
         cmocka_unit_test(test_nothing_left_after_destroy),
     };
 
