@@ -249,8 +249,10 @@ static void refuse_absent_executor(struct parsing *p, const char *key, const cha
     const int size = (int)utf8_cut(name, strlen(name), QUOTED_MAX);
     list_executors(p->defaults, known);
     if (p->defaults->files != NULL)
-        field_refuse(&p->fields, key, "\"%.*s\" is no bundled executor; known: %s; name a plugin with --executor", size,
-                     name, known);
+        field_refuse(
+            &p->fields, key,
+            "\"%.*s\" is no bundled executor; known: %s; name a plugin with --executor, or its file with --plugin",
+            size, name, known);
     else
         refuse_executor_of_node(p, key, name, known[0] != '\0' ? known : "none");
     p->code = STATUS_EXECUTOR_UNKNOWN;

@@ -22,6 +22,20 @@ extern const size_t files_schema_size;
         "executor", 0, FLAG_LIST, "NAME", "accept this plugin of the nodes, with any options; repeatable"              \
     }
 
+#define PLUGIN_FLAG                                                                                                    \
+    {                                                                                                                  \
+        "plugin", 0, FLAG_LIST, "FILE", "load this plugin in a separate process, to know its options; repeatable"      \
+    }
+
+static enum status add_plugin_files(const struct arguments *arguments, struct plugin_files *plugins,
+                                    struct plugin_registry *registry, struct error *err)
+{
+    size_t cursor = 0;
+    for (const char *path; (path = arguments_next(arguments, "plugin", &cursor)) != NULL;)
+        TRY(plugin_files_add(plugins, path, registry, err));
+    return STATUS_OK;
+}
+
 /* --- validate --- */
 
 static void report_file(void *arg, const char *file, const struct error *err)
@@ -83,10 +97,13 @@ static int check_files(struct invocation *invocation, struct findings *findings)
     struct manifest manifest = {.files = NULL};
     struct jobs_settings jobs = {.path_count = 0};
     struct plugin_registry *registry = NULL;
+    struct plugin_files plugins = {.files = NULL};
     struct error err;
     size_t cursor = 0;
     const char *name;
     enum status status = bundled_registry_new(&registry, &err);
+    if (status == STATUS_OK)
+        status = add_plugin_files(&invocation->arguments, &plugins, registry, &err);
     while (status == STATUS_OK && (name = arguments_next(&invocation->arguments, "executor", &cursor)) != NULL)
         status = bundled_registry_add_other(registry, name, &err);
     if (status == STATUS_OK)
@@ -94,12 +111,14 @@ static int check_files(struct invocation *invocation, struct findings *findings)
     if (status == STATUS_OK)
         status = read_files(&invocation->arguments, findings, &jobs, &manifest, &err);
     if (status == STATUS_OK)
-        status = documents_check(&manifest, registry, jobs.path_count > 0 ? &jobs : NULL, invocation->now_ms, findings,
-                                 &err);
+        status = documents_check(&manifest, registry, &plugins, jobs.path_count > 0 ? &jobs : NULL, invocation->now_ms,
+                                 findings, &err);
     const int code =
         status == STATUS_OK ? findings_show(findings, manifest.count, invocation) : complain_error(NULL, &err);
     manifest_deinit(&manifest);
+    plugin_files_stop(&plugins);
     plugin_registry_free(registry);
+    plugin_files_deinit(&plugins);
     return code;
 }
 
@@ -129,6 +148,7 @@ static int run_validate(struct invocation *invocation)
 static const struct flag validate_flags[] = {
     JOB_FILES_FLAG,
     {"fail-on", 0, FLAG_TEXT, "LEVEL", "error (default), warning, or advice, which also counts classic mistakes"},
+    PLUGIN_FLAG,
     EXECUTOR_FLAG,
     {"jobs", 0, FLAG_SWITCH, NULL, "check by the rules of chronos --jobs; the default for a crontab"},
     {"dialect", 0, FLAG_TEXT, "NAME", "cron or supercronic, as for chronos --jobs"},
@@ -148,6 +168,7 @@ const struct command command_validate = {
     .summary = "Check job files, or directories of them, without a server",
     .examples = "chronosctl validate jobs/\n"
                 "chronosctl validate --dialect cron crontab\n"
+                "chronosctl validate --plugin ./executor_mine.so jobs/\n"
                 "chronosctl validate --fail-on warning jobs.yaml calendars.yaml\n",
     .details =
         "Checks each document as a node does, also the options of the bundled executors, and prints each error with its\n"
@@ -171,20 +192,26 @@ static bool add_other_executor(cJSON *schema, const char *name)
            cJSON_AddItemToObject(by_key, "required", cJSON_CreateStringArray(&name, 1));
 }
 
-static enum status add_plugins(cJSON *schema, const cJSON *executors, struct error *err)
+static enum status add_plugins(cJSON *schema, const struct arguments *arguments, const cJSON *executors,
+                               struct error *err)
 {
     struct plugin_registry *registry = NULL;
     TRY(bundled_registry_new(&registry, err));
 
-    enum status status = learn_executors(registry, executors, err);
+    struct plugin_files plugins = {.files = NULL};
+    enum status status = add_plugin_files(arguments, &plugins, registry, err);
+    if (status == STATUS_OK)
+        status = learn_executors(registry, executors, err);
     for (size_t i = 0; status == STATUS_OK && i < plugin_component_count(registry); i++) {
         const struct plugin_component *executor = plugin_component_at(registry, i);
-        if (!plugin_is_only_described(executor))
+        const bool is_bundled = executor->isolated == NULL && !plugin_is_only_described(executor);
+        if (is_bundled)
             continue;
         if (!schema_add_plugin(schema, executor))
             status = error_no_memory(err);
     }
     plugin_registry_free(registry);
+    plugin_files_deinit(&plugins);
     return status;
 }
 
@@ -197,7 +224,7 @@ static int run_schema(struct invocation *invocation)
 
     auto_json cJSON *schema = cJSON_ParseWithLength(files_schema, files_schema_size);
     struct error err;
-    if (add_plugins(schema, executors, &err) != STATUS_OK)
+    if (add_plugins(schema, &invocation->arguments, executors, &err) != STATUS_OK)
         return complain_error(NULL, &err);
 
     bool done = schema != NULL;
@@ -210,6 +237,7 @@ static int run_schema(struct invocation *invocation)
 }
 
 static const struct flag schema_flags[] = {
+    PLUGIN_FLAG,
     EXECUTOR_FLAG,
     {"online", 0, FLAG_SWITCH, NULL, "ask a node for the options of all executors, to include those of plugins"},
     END_OF_FLAGS,

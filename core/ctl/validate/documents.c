@@ -22,6 +22,7 @@ struct checking {
     struct job_defaults defaults;
     struct graph graph;
     struct findings *findings;
+    struct plugin_files *plugins;
     const struct jobs_settings *jobs;
     /* Of the current item: */
     const struct manifest_item *item;
@@ -143,6 +144,18 @@ static cJSON *copy_item(const struct checking *c)
     return json;
 }
 
+static void ask_plugin(const struct checking *c, const struct plugin_component *executor, const struct chronos_run *run)
+{
+    struct error err;
+    const enum status status = plugin_files_validate(c->plugins, executor, run, &err);
+    if (status == STATUS_INVALID) {
+        report_refusal(c, err.message);
+    } else if (status != STATUS_OK) {
+        (void)error_wrap(&err, "only a node can apply the plugin's own rules");
+        report(c, FINDING_WARNING, "plugin_not_asked", "/config", err.message);
+    }
+}
+
 static void ask_executor(const struct checking *c, const struct job_document *job)
 {
     const struct chronos_run run = {.struct_size = sizeof run,
@@ -163,8 +176,12 @@ static void ask_executor(const struct checking *c, const struct job_document *jo
             warn_of_mask(c, "/config");
             return;
         }
-    if (job->executor != NULL && job->executor->ops.executor.validate != NULL &&
-        plugin_status(job->executor->ops.executor.validate(NULL, &run, &refusal), &refusal, &err) != STATUS_OK)
+    if (job->executor == NULL || job->executor->ops.executor.validate == NULL)
+        return;
+
+    if (job->executor->isolated != NULL)
+        ask_plugin(c, job->executor, &run);
+    else if (plugin_status(job->executor->ops.executor.validate(NULL, &run, &refusal), &refusal, &err) != STATUS_OK)
         report_refusal(c, err.message);
 }
 
@@ -318,12 +335,13 @@ static enum status open_defaults(struct job_defaults *defaults, struct error *er
 }
 
 enum status documents_check(const struct manifest *manifest, const struct plugin_registry *registry,
-                            const struct jobs_settings *jobs, int64_t now_ms, struct findings *findings,
-                            struct error *err)
+                            struct plugin_files *plugins, const struct jobs_settings *jobs, int64_t now_ms,
+                            struct findings *findings, struct error *err)
 {
     struct checking c = {
         .defaults = {.registry = registry, .feature_level = FEATURE_LEVEL, .now_ms = now_ms, .files = &c.graph.files},
         .findings = findings,
+        .plugins = plugins,
         .jobs = jobs};
     const enum status status = graph_init(&c.graph, manifest) ? open_defaults(&c.defaults, err) : error_no_memory(err);
     for (size_t i = 0; status == STATUS_OK && i < manifest->count; i++)

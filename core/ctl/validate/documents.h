@@ -3,13 +3,14 @@
 #define CHRONOS_CTL_VALIDATE_DOCUMENTS_H
 
 #include "ctl/validate/findings.h"
+#include "ctl/validate/plugin_files.h"
 #include "lib/plugin/registry.h"
 #include "model/jobs_file/content.h"
 
 /* Wrong documents are findings. An error means that the check could not be made. `jobs` NULL: the files are not those
  * of chronos --jobs. */
 must_use enum status documents_check(const struct manifest *manifest, const struct plugin_registry *registry,
-                                     const struct jobs_settings *jobs, int64_t now_ms, struct findings *findings,
-                                     struct error *err);
+                                     struct plugin_files *plugins, const struct jobs_settings *jobs, int64_t now_ms,
+                                     struct findings *findings, struct error *err);
 
 #endif

@@ -22,6 +22,8 @@ enum { SOCKET_IN_HOST = 3, NS_PER_MS = 1000000, PRINTED_AT_ONCE = 4096 };
 
 extern char **environ;
 
+static const char host_program[] = "chronos-plugin-host";
+
 /* --- start --- */
 
 static bool cut_suffix(char *path, const char *suffix)
@@ -132,13 +134,22 @@ enum status helper_process_start(const char *program, const char *argument, int 
     return STATUS_OK;
 }
 
+bool plugin_process_is_installed(void)
+{
+    char path[PATH_MAX];
+    struct error ignored;
+    if (find_program(host_program, path, &ignored) != STATUS_OK)
+        return false;
+    return access(path, X_OK) == 0;
+}
+
 enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err)
 {
     int printed[2], socket = -1;
     pid_t pid = 0;
     if (pipe2(printed, O_CLOEXEC) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a pipe for a plugin's process");
-    const enum status status = helper_process_start("chronos-plugin-host", name, printed[1], &pid, &socket, err);
+    const enum status status = helper_process_start(host_program, name, printed[1], &pid, &socket, err);
     (void)close(printed[1]);
     if (status != STATUS_OK) {
         (void)close(printed[0]);

@@ -23,6 +23,8 @@ struct plugin_process {
  * node or have a secret, and no descriptor but its own ones. */
 must_use enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err);
 
+bool plugin_process_is_installed(void); /* the package of chronosctl alone lacks the program */
+
 /* Starts any program of PREFIX/lib/chronos in that way, with `printed` as its standard output and error. `argument` may
  * be NULL. */
 must_use enum status helper_process_start(const char *program, const char *argument, int printed, pid_t *ret_pid,
