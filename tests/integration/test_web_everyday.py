@@ -252,12 +252,23 @@ class Everyday(PageCase):
         node.config = f"plugins: {{load: [{{path: {plugin}}}]}}\nexecutors: {{noop: {{}}}}\n"
         with node:
             page = self.show(node, "new?name=a&schedule=@manually")
-            page.press("noop")
+            page.press("Runs nothing (noop)")
             page.write("Exit code", "3")
             page.press("Fail")
             page.press_moving("Save")
             page.sees("a is saved")
             self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"exit_code": 3, "fail": True})
+
+            page.keys("g", "s")
+            page.press("Notifiers")
+            page.press("New notifier")
+            page.write("Name", "ops")
+            page.press("Runs nothing (noop)")
+            page.write("Exit code", "4")
+            page.press_moving("Save")
+            page.sees("ops is saved")
+            stored = node.get("/api/v1/notifiers/ops").json
+            self.assertEqual((stored["executor"], stored["config"]), ("noop", {"exit_code": 4}))
 
     def test_a_drain_and_a_join_command_from_a_phone(self):
         with Node() as node:

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
 import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
-import {filled, notifierType, receiver, TYPES} from "../../core/node/web/page/notifier-types.js";
+import {filled, notifierType, receiver, TYPES, typesWith} from "../../core/node/web/page/notifier-types.js";
 import {chooseZone, editable, stamp} from "../../core/node/web/page/words.js";
 import {fromLines, lastDate, toLines} from "../../core/node/web/page/calendar.js";
 
@@ -59,6 +59,14 @@ test("where a job runs, and after which", () => {
   assert.equal(writePlacement(readPlacement()), "any");
   assert.deepEqual(parentLines(["a", {job: "b", on: "failed"}, {job: "c", on: "success"}]), ["a", "b failed", "c"]);
   assert.deepEqual(readParents(["a", "", " b  failed"]), ["a", {job: "b", on: "failed"}]);
+});
+
+test("plugins are types of notifiers, even with the name of a form", () => {
+  const types = typesWith([{name: "shell"}, {name: "systemd"}, {name: "slack", summary: "Posts a card."}, {name: "own"}]);
+  const added = Object.keys(types).filter((type) => !TYPES[type]);
+  assert.deepEqual(added.map((type) => types[type].text), ["Posts a card (slack)", "own"]);
+  for (const [type, notifier] of Object.entries(types)) assert.equal(notifierType(notifier), type);
+  assert.equal(types.slack.executor, "http");
 });
 
 test("types of notifiers", () => {

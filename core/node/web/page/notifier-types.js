@@ -1,5 +1,6 @@
 // Types of notifiers, as people call them and as the API stores them.
 import {FORMS} from "./fields.js";
+import {executorLabel} from "./words.js";
 
 export const TYPES = {
   ...Object.fromEntries(FORMS.map(({name, label, url, member}) => [name, {text: label, executor: "http", config: {form: name, url, [member]: ""}}])),
@@ -8,8 +9,24 @@ export const TYPES = {
   shell: {text: "A command", executor: "shell", config: {command: ""}},
 };
 
-/** @param {any} notifier */
-export const notifierType = ({executor, config = {}}) => (executor === "http" && TYPES[config.form] ? config.form : executor);
+const BUILT_IN = ["smtp", "http", "shell"];
+const ONLY_ON_HOSTS = ["systemd"];
+
+/**
+ * A key of TYPES, or that of another executor, which has a prefix because a plugin may be named like a form.
+ * @param {any} notifier
+ */
+export function notifierType({executor, config = {}}) {
+  if (!BUILT_IN.includes(executor)) return `executor:${executor}`;
+  return executor === "http" && TYPES[config.form] ? config.form : executor;
+}
+
+/** TYPES, and a type for each other executor of this list from the API. */
+export function typesWith(executors) {
+  const others = executors.filter(({name}) => !BUILT_IN.includes(name) && !ONLY_ON_HOSTS.includes(name));
+  const entries = others.map((one) => [notifierType({executor: one.name}), {text: executorLabel(one), executor: one.name, config: {}}]);
+  return {...TYPES, ...Object.fromEntries(entries)};
+}
 
 /** Who gets the messages: "E-mail to ops@example.com", "Slack" */
 export function receiver(notifier) {
@@ -18,7 +35,7 @@ export function receiver(notifier) {
   const host = /^\w+:\/\/(?:[^/@]*@)?([^/?#]+)/.exec(config.url || "")?.[1];
   if (type === "smtp") return `E-mail to ${[].concat(config.to || []).join(", ")}`;
   if (type === "http") return `Web request${host ? ` to ${host}` : ""}`;
-  return TYPES[type]?.text || type;
+  return TYPES[type]?.text || notifier.executor;
 }
 
 /** Without what was left empty: the API would take it for a value. */

@@ -274,6 +274,9 @@ export function told(sentence, around = null) {
 
 const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
+/** An executor of the API's list, as a choice in a form: "Says hello (hello)" */
+export const executorLabel = ({name, summary = ""}) => (summary && summary !== name ? `${summary.replace(/\.$/, "")} (${name})` : name);
+
 /** The command or the request of a job, as a person would type it; undefined for other executors. */
 export const workOf = ({executor, config = /** @type {any} */ ({})}) => ({shell: config.command || config.argv?.map(quoted).join(" "), http: `${config.method || "POST"} ${config.url}`})[executor];
 

@@ -1,7 +1,7 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, manages, useAccess, useApi, useServer} from "../api.js";
-import {after, capital, exactly, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
+import {after, capital, exactly, executorLabel, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
@@ -97,7 +97,7 @@ function withWork({executor, config, ping, ...job}, next, canBeStrict, oldShelf 
 function WorkChoice({job, isNew, onChange}) {
   const executors = useApi("executors?cluster=true", {topics: []}).data?.executors || [];
   if (job.ping && !isNew) return h("p", {className: "field quiet"}, "Its work runs elsewhere and reports with pings.");
-  const known = [...new Set(["shell", "http", ...executors.map((one) => one.name), job.executor].filter(Boolean))].map((one) => [one, WORK[one] || one]);
+  const known = [...new Set(["shell", "http", ...executors.map((one) => one.name), job.executor].filter(Boolean))].map((name) => [name, WORK[name] || executorLabel(executors.find((one) => one.name === name) ?? {name})]);
   const options = isNew ? [...known, [PING, "It runs elsewhere and sends pings"]] : known;
   return h(Choice, {legend: "Type", name: "executor", options, chosen: job.executor || PING, onChange});
 }

@@ -4,7 +4,7 @@ import {call, manages, ownTags, useApi} from "../api.js";
 import {kind, result, when, zone} from "../words.js";
 import {labelLines, readLabels, refusal} from "../document.js";
 import {FORMS} from "../fields.js";
-import {filled, notifierType, receiver, TYPES} from "../notifier-types.js";
+import {filled, notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
 import {Choice, DocumentForm, Field, Lines} from "../parts/form.js";
 import {Control} from "../parts/controls.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
@@ -127,10 +127,12 @@ function Type({draft, set, errorOf}) {
   const type = notifierType(draft);
   const [isWhole, setWhole] = useState(!FIELDS[type] || Boolean(draft.config.argv));
   const {config} = draft;
-  const types = Object.entries(TYPES).map(([one, {text}]) => [one, text]);
+  const executors = useApi("executors?cluster=true", {topics: []}).data?.executors || [];
+  const isListed = executors.some(({name}) => name === draft.executor);
+  const types = typesWith(isListed ? executors : [...executors, {name: draft.executor}]);
   const choose = (next) => {
     setWhole(!FIELDS[next]);
-    set({executor: TYPES[next]?.executor || next, config: TYPES[next]?.config || {}, on: draft.on.filter((event) => !NOTES.includes(event) || next !== "pagerduty")});
+    set({executor: types[next].executor, config: types[next].config, on: draft.on.filter((event) => !NOTES.includes(event) || next !== "pagerduty")});
   };
   const change = (name) => (value) => set({config: {...config, [name]: value}});
   const fieldOf = ([name, label, help, isOptional = false]) => {
@@ -139,7 +141,7 @@ function Type({draft, set, errorOf}) {
     return Array.isArray(config[name]) ? h(Lines, {...common, onChange: change(name)}) : h(Field, {...common, onChange: (event) => change(name)(event.target.value)});
   };
   return h(Fragment, null,
-    h(Choice, {legend: "Type", name: "type", options: TYPES[type] ? types : [...types, [type, type]], chosen: type, onChange: choose}),
+    h(Choice, {legend: "Type", name: "type", options: Object.entries(types).map(([one, {text}]) => [one, text]), chosen: type, onChange: choose}),
     isWhole ? h(ExecutorOptions, {key: type, executor: draft.executor, config, errorOf, onChange: (next) => set({config: next})}) : FIELDS[type].map(fieldOf),
     !isWhole && h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWhole(true)}, "Show all options")),
   );
