@@ -18,7 +18,7 @@ add_subdirectory(sdk)
 add_subdirectory(plugins/as_cron)
 add_subdirectory(plugins/run_cgroups)
 set(module_folders
-  lib/base lib/shell lib/sandbox lib/tls lib/yaml lib/auth lib/oidc lib/secrets lib/schedule lib/crontab lib/options lib/plugin lib/transport lib/http
+  lib/base lib/shell lib/sandbox lib/tls lib/yaml lib/auth lib/oidc lib/secrets lib/schedule lib/crontab lib/options lib/plugin lib/program lib/transport lib/http
   state state/values state/scheduler
   replication/raft replication/log replication/applier replication/snapshot replication/consensus replication/forward replication/membership
   replication/lease replication/cluster

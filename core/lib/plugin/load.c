@@ -340,9 +340,19 @@ static enum status check_complete(int fd, struct error *err)
     return STATUS_OK;
 }
 
+static bool is_script(int fd)
+{
+    char head[2];
+    return pread(fd, head, sizeof head, 0) == (ssize_t)sizeof head && memcmp(head, "#!", sizeof head) == 0;
+}
+
 enum status plugin_file_map(struct plugin_file *file, const struct chronos_plugin **ret, struct error *err)
 {
     char name[64];
+    if (is_script(file->fd))
+        return error_set(err, STATUS_INVALID,
+                         "it is a script; describe it in a file that ends in .yaml, with the keys id, summary and "
+                         "program, and name that file here; see docs/reference/program-executors.md");
     if (check_complete(file->fd, err) != STATUS_OK)
         return err->code;
     name_of_fd(file->fd, name);

@@ -16,6 +16,10 @@ plugin_unit_test(released)
 string(REPLACE ";" " " releases "${ABI_RELEASES}")
 target_compile_definitions(test_plugin_released PRIVATE ABI_RELEASES="${releases}")
 
+if(TARGET chronos_program)
+  chronos_unit_test(plugin_program SOURCES test_program.c USES chronos_program)
+endif()
+
 if(TARGET storage_lmdb AND TARGET storage_sqlite)
   chronos_unit_test(plugin_checksum SOURCES test_checksum.c fixture.c USES chronos_plugin)
   target_compile_definitions(test_plugin_checksum PRIVATE ABI_FIXTURE_DIR="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")

@@ -1,0 +1,1 @@
+chronos_module(program USES chronos_base chronos_options chronos_plugin chronos_yaml)
