@@ -71,6 +71,9 @@ struct kit_case {
     void (*run)(struct kit *kit);
 };
 
+/* The `kind` of the cases for the description of a program. No other case applies to it. */
+enum { KIT_KIND_PROGRAM = -1 };
+
 /* If this case fails, no other case of executors can pass. */
 #define KIT_FIRST_RUN "executor.run"
 
@@ -82,6 +85,7 @@ extern const struct kit_case CASES_EXECUTOR_CANCEL[];
 extern const struct kit_case CASES_EXECUTOR_OUTPUT[];
 extern const struct kit_case CASES_EXECUTOR_END[];
 extern const struct kit_case CASES_EXECUTOR_DETACH[];
+extern const struct kit_case CASES_PROGRAM[];
 extern const struct kit_case CASES_STORAGE[];
 extern const struct kit_case CASES_STORAGE_RANDOM[];
 extern const struct kit_case CASES_STORAGE_FAULTS[];

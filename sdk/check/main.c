@@ -18,6 +18,7 @@
 #include "call_note.h"
 #include "kit.h"
 #include "lib/base/process/start.h"
+#include "lib/program/description.h"
 
 enum { MAX_OVERRIDES = 32, TIMEOUT_FACTOR_MAX = 100 };
 
@@ -58,7 +59,7 @@ struct totals {
 static const struct kit_case *const SUITES[] = {
     CASES_COMMON,         CASES_EXECUTOR,           CASES_LIFE,    CASES_EXECUTOR_CANCEL, CASES_EXECUTOR_OUTPUT,
     CASES_EXECUTOR_END,   CASES_EXECUTOR_DETACH,    CASES_STORAGE, CASES_STORAGE_RANDOM,  CASES_STORAGE_FAULTS,
-    CASES_STORAGE_DAMAGE, CASES_STORAGE_CHECKPOINT,
+    CASES_STORAGE_DAMAGE, CASES_STORAGE_CHECKPOINT, CASES_PROGRAM,
 };
 
 _Noreturn void kit_fail(struct kit *kit, const char *format, ...)
@@ -116,8 +117,10 @@ static void run_case(const struct options *options, const struct kit_case *test,
     kit->random = options->seed;
     (void)snprintf(kit->scratch, sizeof(kit->scratch), "%s", scratch); /* make_scratch has limited the length */
     if (setjmp(kit->out) == 0) {
-        kit_load(kit);
-        if (test->kind != 0 && kit->component->kind != test->kind) {
+        if (test->kind != KIT_KIND_PROGRAM) {
+            kit_load(kit);
+        }
+        if (test->kind > 0 && kit->component->kind != test->kind) {
             kit_omit(kit);
         }
         test->run(kit);
@@ -349,6 +352,10 @@ static void run_one(const struct options *options, const struct kit_case *test, 
     int64_t start = monotonic_ms();
     bool first = totals->passed + totals->failed + totals->skipped == 0;
 
+    if (program_is_description(options->so_path) != (test->kind == KIT_KIND_PROGRAM)) {
+        totals->omitted++;
+        return;
+    }
     if (!make_scratch(options, scratch, sizeof(scratch))) {
         (void)snprintf(report.text, sizeof(report.text), "cannot make a directory in %s: %s", options->directory,
                        strerror(errno)); /* a longer message is cut */
@@ -470,7 +477,7 @@ static void print_templates(FILE *to)
 static void usage(FILE *to)
 {
     (void)fprintf(to,
-                  "Usage: chronos-plugin-check [options] PLUGIN.so\n"
+                  "Usage: chronos-plugin-check [options] PLUGIN.so|DESCRIPTION.yaml\n"
                   "Checks that a plugin keeps the contract of the Chronos plugin ABI. Each case runs in its own\n"
                   "process.\n"
                   "\n"

@@ -170,6 +170,7 @@ part_upgrade() { # from the packages of the newest release: one node with an ado
 
 part_survival() { # a command lives through a crash, a restart, needrestart and upgrades, on Debian 12 and 13
     counted sh packaging/tests/run.sh survival
+    check "a run of an executor in Python survives" full python3 -B tests/integration/program_guests.py
 }
 
 part_everyday() { # 23 everyday cron jobs on one installed node and on three, and the service that runs them as root, on Debian 12 and 13

@@ -17,6 +17,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/process/start.h"
 #include "lib/base/secret_reference.h"
+#include "lib/program/description.h"
 
 static enum status read_config(const struct run_assignment *assignment, cJSON **ret, struct error *err)
 {
@@ -190,6 +191,45 @@ static const struct supervisor_executor *find_executor(const struct supervisor_h
     return NULL;
 }
 
+/* --- programs --- */
+
+/* Prepares the shell executor as for a command without options, even if the host does not allow commands. */
+static enum status prepare_shell(const struct supervisor_host *host, const struct run_assignment *assignment,
+                                 struct setup *shell, struct error *err)
+{
+    const struct supervisor_executor *allowed = find_executor(host, "shell");
+    const bool has_options = allowed != NULL && cJSON_IsObject(allowed->options);
+    shell->options = has_options ? cJSON_Duplicate(allowed->options, true) : cJSON_CreateObject();
+    shell->config = cJSON_CreateObject();
+    if (shell->options == NULL || shell->config == NULL)
+        return error_no_memory(err);
+
+    TRY(prepare_command(host, assignment, shell, err));
+    return load(host, &(struct supervisor_executor){.name = "shell"}, shell, err);
+}
+
+static enum status prepare_program(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                                   const struct run_assignment *assignment, struct setup *setup, struct error *err)
+{
+    struct program *program = NULL;
+    TRY(program_load(host->plugin_directory, executor->file, executor->sha256, &program, err));
+    setup->program = program;
+    if (strcmp(program->id, executor->name) != 0)
+        return error_set(err, STATUS_INVALID, "%.200s has the id \"%s\", but %.200s names it \"%s\"; use one name",
+                         program->description_path, program->id, host->config_path, executor->name);
+    setup->program_options = setup->options;
+    if (!plugin_schema_adapt(program->component.schema, PLUGIN_SCOPE_NODE, setup->program_options))
+        return error_no_memory(err);
+
+    struct setup shell = {.component = NULL};
+    const enum status status = prepare_shell(host, assignment, &shell, err);
+    setup->component = shell.component;
+    setup->options = shell.options;
+    cJSON_Delete(shell.config);
+    cJSON_Delete(shell.session_variables);
+    return status;
+}
+
 enum status setup_make(const struct supervisor_host *host, const struct run_assignment *assignment, struct setup *ret,
                        struct error *err)
 {
@@ -213,6 +253,8 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
         return err->code;
     if (is_unit)
         return prepare_unit(host, ret, err);
+    if (executor->file != NULL && program_is_description(executor->file))
+        return prepare_program(host, executor, assignment, ret, err);
     if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)
         return prepare_other(host, executor, assignment->team_user, ret, err);
     enum status status = prepare_command(host, assignment, ret, err);

@@ -3,7 +3,7 @@
 #define CHRONOS_AGENT_SUPERVISOR_SETUP_H
 
 #include "agent/supervisor/supervisor.h"
-#include "lib/plugin/registry.h"
+#include "lib/plugin/program.h"
 
 /* Lives as long as the process. */
 struct setup {
@@ -11,6 +11,9 @@ struct setup {
     cJSON *options;           /* of the executor */
     cJSON *config;            /* of the job, with its overrides */
     cJSON *session_variables; /* see struct job */
+    /* The job's executor, if it is a program; otherwise NULL. `component` and `options` are then the shell's. */
+    const struct program *program;
+    cJSON *program_options;
 };
 
 /* Call it once, before threads start. FORBIDDEN and INVALID: another attempt would fail as well. */

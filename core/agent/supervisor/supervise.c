@@ -260,7 +260,12 @@ static enum status prepare(struct supervisor *s, struct error *err)
                                              .output_limit = s->given.assignment->captured_output_bytes,
                                              .trace_sample_rate = s->given.assignment->trace_sample_rate,
                                              .attempts = &s->attempts};
-    return dispatcher_new(&config, &s->dispatcher, err);
+    TRY(dispatcher_new(&config, &s->dispatcher, err));
+    if (setup.program == NULL)
+        return STATUS_OK;
+
+    memcpy(s->job.executor, setup.program->id, sizeof setup.program->id);
+    return dispatcher_add_program(s->dispatcher, setup.program, setup.program_options, err);
 }
 
 static void start(struct supervisor *s)

@@ -10,6 +10,7 @@
 
 #include "exec/attempt/check/check.h"
 #include "lib/base/array.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
@@ -20,6 +21,7 @@
 #include "exec/attempt/crash_notes.h"
 #include "exec/attempt/guard_notice.h"
 #include "exec/attempt/params.h"
+#include "exec/attempt/program_command.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
 #include "exec/attempt/run_variables.h"
@@ -56,6 +58,8 @@ struct dispatcher {
     int loop_fd; /* see plugin_instance_loop_fd */
     const struct chronos_executor_ops *ops;
     const struct chronos_detach *detach; /* of a plugin in this process; NULL: none */
+    struct offered_program *programs;
+    uint32_t program_count;
     pthread_t thread;
     struct wake wake;
     /* Protected by the mutex. */
@@ -240,6 +244,53 @@ static int32_t start_with_values(const struct dispatcher *dispatcher, struct att
     return code;
 }
 
+static struct offered_program *find_offered(const struct dispatcher *dispatcher, const char *executor)
+{
+    for (uint32_t i = 0; i < dispatcher->program_count; i++)
+        if (strcmp(dispatcher->programs[i].program->id, executor) == 0)
+            return &dispatcher->programs[i];
+    return NULL;
+}
+
+/* Asks the shell executor whether its sandbox has this user. Its own refusal would advise `allow-user`, which only
+ * helps commands that leave the sandbox. */
+static bool takes_user(const struct dispatcher *dispatcher, const char *user, const struct chronos_run *run)
+{
+    const struct chronos_param params[] = {
+        {.name = "command", .type = CHRONOS_OPTION_STRING, .value = {":", 1}},
+        {.name = "user", .type = CHRONOS_OPTION_STRING, .value = {user, strlen(user)}}};
+    struct chronos_run question = *run;
+    question.params = params;
+    question.n_params = sizeof params / sizeof *params;
+
+    struct chronos_error ignored = {.struct_size = sizeof ignored};
+    return dispatcher->ops->validate(dispatcher->instance->self, &question, &ignored) == CHRONOS_OK;
+}
+
+static int32_t start_as_command(const struct dispatcher *dispatcher, struct offered_program *offered,
+                                struct attempt *attempt, struct run_variables *variables, struct chronos_run *run,
+                                struct chronos_error *err)
+{
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    auto_free struct chronos_kv *pairs = NULL;
+    if (attempt->check == 0 && !run_values_give(&values, run, &pairs))
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+
+    __attribute__((cleanup(program_command_deinit))) struct program_command command = {.count = 0};
+    const int32_t code = program_command_give(&command, offered, attempt, run, err);
+    if (code != CHRONOS_OK)
+        return code;
+    if (command.user[0] != '\0' && !takes_user(dispatcher, command.user, run))
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "the program of %s runs in the sandbox, which lacks the team's user \"%s\"; add it to "
+                            "executors.shell.allowed_users (docs/operation/security.md#run-jobs-as-other-users)",
+                            offered->program->id, command.user);
+
+    if (!run_variables_give(variables, attempt, run))
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+    return start_or_order(dispatcher, attempt, run, err);
+}
+
 static void discard(const struct dispatcher *dispatcher, uint32_t version, struct bytes data)
 {
     const struct chronos_bytes bytes = {data.data, data.size};
@@ -307,11 +358,16 @@ static bool call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     while (base.size > 0 && url[base.size - 1] == '/')
         base.size--;
 
+    /* The config of a program has the program's schema, and needs no instance. */
+    struct offered_program *offered = find_offered(dispatcher, attempt->job->executor);
+    const struct plugin_instance of_program = {.component = offered != NULL ? &offered->program->component : NULL};
+    const struct plugin_instance *executor = offered != NULL ? &of_program : dispatcher->instance;
+
     enum status status = run_message_init(&message, attempt, base, &err);
     if (status == STATUS_OK)
         status = run_progress_add(&message, attempt, &err);
     if (status == STATUS_OK)
-        status = run_params(dispatcher->instance, attempt, dispatcher->config.keys, &params, &variables.file, &err);
+        status = run_params(executor, attempt, dispatcher->config.keys, &params, &variables.file, &err);
     if (attempt->files.awaited != NULL) {
         run_message_deinit(&message);
         return false;
@@ -338,7 +394,11 @@ static bool call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     env.run.places = attempt->places;
     struct chronos_error from = {.struct_size = sizeof from};
     attempts_call_begins(attempts, attempt);
-    int32_t code = start_with_values(dispatcher, attempt, &variables, &env.run, &from);
+    int32_t code;
+    if (offered != NULL)
+        code = start_as_command(dispatcher, offered, attempt, &variables, &env.run, &from);
+    else
+        code = start_with_values(dispatcher, attempt, &variables, &env.run, &from);
     if (code == CHRONOS_OK) {
         attempts_call_ended(attempts, attempt); /* the attempt may be freed from here on */
     } else if (attempt->is_found || (code == CHRONOS_SHUTDOWN && dispatcher->config.component->isolated != NULL)) {
@@ -777,8 +837,34 @@ bool dispatcher_free(struct dispatcher *dispatcher)
     for (uint32_t i = 0; i < dispatcher->cancel_count; i++)
         free(dispatcher->cancels[dispatcher->cancel_first + i].found);
     free(dispatcher->cancels);
+    for (uint32_t i = 0; i < dispatcher->program_count; i++)
+        plugin_params_deinit(&dispatcher->programs[i].options);
+    free(dispatcher->programs);
     free(dispatcher);
     return true;
+}
+
+enum status dispatcher_add_program(struct dispatcher *dispatcher, const struct program *program, const cJSON *options,
+                                   struct error *err)
+{
+    if (!ARRAY_RESIZE(&dispatcher->programs, dispatcher->program_count + 1))
+        return error_no_memory(err);
+
+    struct offered_program offered = {.program = program};
+    TRY(program_node_params(program, options, &offered.options, err));
+    dispatcher->programs[dispatcher->program_count++] = offered;
+    return STATUS_OK;
+}
+
+const struct program *dispatcher_program_at(const struct dispatcher *dispatcher, uint32_t index)
+{
+    return index < dispatcher->program_count ? dispatcher->programs[index].program : NULL;
+}
+
+const struct program *dispatcher_find_program(const struct dispatcher *dispatcher, const char *executor)
+{
+    const struct offered_program *offered = find_offered(dispatcher, executor);
+    return offered != NULL ? offered->program : NULL;
 }
 
 const struct plugin_component *dispatcher_component(const struct dispatcher *dispatcher)

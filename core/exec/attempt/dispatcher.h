@@ -9,6 +9,7 @@
 enum { SLOW_CALL_MS = 50 }; /* slower calls into a plugin are logged */
 
 struct dispatcher;
+struct program;
 
 /* See attempt.prepared. */
 struct prepared_run {
@@ -40,6 +41,13 @@ must_use enum status dispatcher_new(const struct dispatcher_config *config, stru
 /* Ends the thread and the instance. False: a call into the plugin does not return, and the log names it; then
  * everything that it can reach must stay, including the table of attempts. Accepts NULL. */
 bool dispatcher_free(struct dispatcher *dispatcher);
+
+/* Lets a dispatcher of the shell executor also start the attempts of a program (lib/plugin/program.h), which it knows
+ * by job.executor. `options` are those of the node. Call it before the first start; the program is borrowed. */
+must_use enum status dispatcher_add_program(struct dispatcher *dispatcher, const struct program *program,
+                                            const cJSON *options, struct error *err);
+const struct program *dispatcher_program_at(const struct dispatcher *dispatcher, uint32_t index); /* NULL: no more */
+const struct program *dispatcher_find_program(const struct dispatcher *dispatcher, const char *executor); /* or NULL */
 
 const struct plugin_component *dispatcher_component(const struct dispatcher *dispatcher);
 const struct dispatcher_config *dispatcher_config(const struct dispatcher *dispatcher);

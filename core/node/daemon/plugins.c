@@ -7,11 +7,12 @@
 
 #include "exec/attempt/unit.h"
 #include "lib/base/file.h"
-#include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/names.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/absence.h"
 #include "lib/plugin/instance.h"
+#include "lib/program/description.h"
 #include "node/config/backends.h"
 #include "node/daemon/bus_error.h"
 
@@ -137,6 +138,39 @@ static enum status load_foreign(struct loading *loading, const char *path, const
     return status == STATUS_OK ? plugin_load(loading->plugins.registry, directory, path, sha256, err) : status;
 }
 
+static enum status find_hidden_shell(struct loading *loading, const struct plugin_component **ret, struct error *err)
+{
+    struct plugins *plugins = &loading->plugins;
+    if (plugins->hidden == NULL) {
+        TRY(plugin_registry_new(&plugins->hidden, err));
+        TRY(plugin_load(plugins->hidden, loading->config->plugins.directory, "executor_shell.so", NULL, err));
+    }
+
+    *ret = plugin_find(plugins->hidden, CHRONOS_KIND_EXECUTOR, "shell");
+    if (*ret == NULL)
+        return error_set(err, STATUS_NOT_FOUND, "a program needs executor_shell.so in plugins.directory");
+    return STATUS_OK;
+}
+
+static enum status load_program(struct loading *loading, const struct config_plugin *wanted, struct error *err)
+{
+    const struct config *config = loading->config;
+    if (wanted->isolation == CONFIG_ISOLATION_IN_PROCESS)
+        return error_set(err, STATUS_INVALID, "a program always runs in a process of its own; remove `isolation`");
+
+    struct program *program = NULL;
+    TRY(program_load(config->plugins.directory, wanted->path, wanted->sha256, &program, err));
+
+    enum status status = STATUS_OK;
+    if (json_get(config->executors.options, "shell") == NULL)
+        status = find_hidden_shell(loading, &program->hidden_shell, err);
+    if (status == STATUS_OK)
+        status = plugin_registry_add(loading->plugins.registry, &program->component, err);
+    if (status != STATUS_OK)
+        program_free(program);
+    return status;
+}
+
 static void load_listed(struct loading *loading)
 {
     const struct config *config = loading->config;
@@ -145,7 +179,12 @@ static void load_listed(struct loading *loading)
         char key[KEY_SIZE];
         struct error err;
         (void)snprintf(key, sizeof key, "plugins.load.%u", i);
-        if (load_foreign(loading, wanted->path, wanted->sha256, wanted->isolation, &err) != STATUS_OK)
+        enum status status;
+        if (program_is_description(wanted->path))
+            status = load_program(loading, wanted, &err);
+        else
+            status = load_foreign(loading, wanted->path, wanted->sha256, wanted->isolation, &err);
+        if (status != STATUS_OK)
             report_key(loading, key, &err);
     }
 }
@@ -263,8 +302,15 @@ static void check_options(struct loading *loading, const struct plugin_component
     if (plugin_schema_check(component->schema, PLUGIN_SCOPE_NODE, options, refuse_option, &checking) > 0)
         return; /* all of them were reported */
     struct error err;
-    if (plugin_instance_check(component, component->id, options, &clock_system, refuse_option, &checking, &err) !=
-        STATUS_OK)
+    struct plugin_params params = {.count = 0};
+    enum status status;
+    if (program_of(component) != NULL)
+        status = program_node_params(program_of(component), options, &params, &err);
+    else
+        status =
+            plugin_instance_check(component, component->id, options, &clock_system, refuse_option, &checking, &err);
+    plugin_params_deinit(&params);
+    if (status != STATUS_OK)
         refuse_option(&checking, "", err.message);
 }
 
@@ -305,15 +351,26 @@ static void load_executor(struct loading *loading, cJSON *options)
     plugins->executor_options[plugins->executor_count++] = options;
 }
 
-/* Isolated executors start last: the shell executor wants to be alone in the node's cgroup when it divides it. */
+/* Isolated executors start last: the shell executor wants to be alone in the node's cgroup when it divides it.
+ * Programs come between, because they need the shell executor, or start a hidden one. */
+enum start_rank { RANK_IN_PROCESS, RANK_PROGRAM, RANK_ISOLATED, RANK_COUNT };
+
+static enum start_rank rank_of(const struct plugin_component *executor)
+{
+    if (program_of(executor) != NULL)
+        return RANK_PROGRAM;
+    const bool is_shell = strcmp(executor->id, "shell") == 0;
+    return executor->isolated == NULL || is_shell ? RANK_IN_PROCESS : RANK_ISOLATED;
+}
+
 static void sort_executors(struct plugins *plugins)
 {
     const struct plugin_component *executors[EXECUTORS_MAX];
     const cJSON *options[EXECUTORS_MAX];
     uint32_t count = 0;
-    for (int is_isolated = 0; is_isolated < 2; is_isolated++)
+    for (enum start_rank rank = RANK_IN_PROCESS; rank < RANK_COUNT; rank++)
         for (uint32_t i = 0; i < plugins->executor_count; i++)
-            if ((plugins->executors[i]->isolated != NULL) == is_isolated) {
+            if (rank_of(plugins->executors[i]) == rank) {
                 executors[count] = plugins->executors[i];
                 options[count++] = plugins->executor_options[i];
             }
@@ -393,7 +450,8 @@ void plugins_unload(struct plugins *plugins)
 {
     if (plugins->registry != NULL)
         plugin_registry_free(plugins->registry);
-    plugins->registry = NULL;
+    plugin_registry_free(plugins->hidden);
+    plugins->registry = plugins->hidden = NULL;
     while (plugins->isolated_count > 0)
         isolated_file_free(plugins->isolated[--plugins->isolated_count]);
 }

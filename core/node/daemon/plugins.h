@@ -17,6 +17,7 @@ struct plugins {
     uint32_t executor_count;
     struct isolated_file *isolated[ISOLATED_MAX]; /* own the components of isolated plugins */
     uint32_t isolated_count;
+    struct plugin_registry *hidden; /* has the shell executor if only programs need it; otherwise NULL */
 };
 
 /* Loads plugins.load, then storage_<backend>.so, then executor_<id>.so for each member of `executors` that no loaded

@@ -36,11 +36,17 @@ static cJSON *command_of_attempt(const struct attempt *attempt)
     return config != NULL ? node_sandbox_command(config) : NULL;
 }
 
+/* The options of a program are its own, even if they have names such as `command` and `user`. Needs attempt->job. */
+static bool is_of_program(const struct attempt *attempt)
+{
+    return attempt->dispatcher != NULL && dispatcher_find_program(attempt->dispatcher, attempt->job->executor) != NULL;
+}
+
 /* The dispatcher has finished with the attempt. */
 static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
 {
     attempt->in_dispatcher = false;
-    if (runner->sandbox != NULL && attempt->job != NULL)
+    if (runner->sandbox != NULL && attempt->job != NULL && !is_of_program(attempt))
         attempt->command = command_of_attempt(attempt);
     job_unref(attempt->job);
     attempt->job = NULL;

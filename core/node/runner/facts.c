@@ -8,6 +8,8 @@
 #include "exec/attempt/run_variables.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/plugin/descriptions.h"
+#include "lib/plugin/program.h"
 #include "node/runner/runner_internal.h"
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
@@ -215,10 +217,22 @@ static enum status read_facts(struct collector *c, const struct runner *runner, 
     return find_failed_step(c);
 }
 
+/* The description of another node's executor does not say whether it is a program, and a host may need the facts. */
+static bool may_take_facts(const struct runner *runner, const char *executor)
+{
+    if (executor_takes_run_variables(executor))
+        return true;
+    if (runner->config.registry == NULL)
+        return false;
+
+    const struct plugin_component *component = plugin_find(runner->config.registry, CHRONOS_KIND_EXECUTOR, executor);
+    return component != NULL && (program_of(component) != NULL || plugin_is_only_described(component));
+}
+
 enum status facts_collect(struct runner *runner, const struct job *job, const struct open_run *run,
                           struct run_facts *facts, struct error *err)
 {
-    if (!executor_takes_run_variables(job->executor) || run->trigger == TRIGGER_NOTIFICATION)
+    if (!may_take_facts(runner, job->executor) || run->trigger == TRIGGER_NOTIFICATION)
         return STATUS_OK;
     memcpy(facts->timezone, job->timezone, sizeof facts->timezone);
 

@@ -7,6 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "lib/plugin/program.h"
 #include "lib/secrets/keyring.h"
 #include "node/runner/consent/consent.h"
 #include "node/runner/runner_internal.h"
@@ -14,10 +15,28 @@
 
 struct instance *instance_find(const struct runner *runner, const char *executor)
 {
-    for (uint32_t i = 0; i < runner->instance_count; i++)
-        if (strcmp(dispatcher_component(runner->instances[i].dispatcher)->id, executor) == 0)
-            return &runner->instances[i];
+    for (uint32_t i = 0; i < runner->instance_count; i++) {
+        struct instance *instance = &runner->instances[i];
+        if (!instance->is_for_programs && strcmp(dispatcher_component(instance->dispatcher)->id, executor) == 0)
+            return instance;
+        if (dispatcher_find_program(instance->dispatcher, executor) != NULL)
+            return instance;
+    }
     return NULL;
+}
+
+const struct plugin_component *instance_component(const struct instance *instance, const char *executor)
+{
+    const struct program *program = dispatcher_find_program(instance->dispatcher, executor);
+    return program != NULL ? &program->component : dispatcher_component(instance->dispatcher);
+}
+
+struct instance *instance_of_shell(const struct runner *runner)
+{
+    for (uint32_t i = 0; i < runner->instance_count; i++)
+        if (runner->instances[i].is_for_programs)
+            return &runner->instances[i];
+    return instance_find(runner, "shell");
 }
 
 /* --- this node's capabilities --- */
@@ -61,6 +80,18 @@ static uint32_t detaching_of(const struct runner *runner, const struct node_row 
     return bits;
 }
 
+/* runner_new has checked the number and the lengths. */
+static void name_executors(const struct instance *instance, struct node_row *node)
+{
+    const char *id = dispatcher_component(instance->dispatcher)->id;
+    if (!instance->is_for_programs)
+        memcpy(node->executors[node->executor_count++], id, strlen(id) + 1);
+
+    const struct program *program;
+    for (uint32_t i = 0; (program = dispatcher_program_at(instance->dispatcher, i)) != NULL; i++)
+        memcpy(node->executors[node->executor_count++], program->id, strlen(program->id) + 1);
+}
+
 void runner_node(const struct runner *runner, struct node_row *ret)
 {
     struct node_row node = {.session = runner->session};
@@ -69,11 +100,9 @@ void runner_node(const struct runner *runner, struct node_row *ret)
     node.since_ms = clock_read_wall_ms(runner->config.clock);
     node.lease_ms = runner->config.lease_ms;
     memcpy(node.version, CHRONOS_VERSION, sizeof CHRONOS_VERSION);
-    for (uint32_t i = 0; i < runner->instance_count; i++) {
-        const char *id = dispatcher_component(runner->instances[i].dispatcher)->id;
+    for (uint32_t i = 0; i < runner->instance_count; i++)
         if (is_offered(&runner->instances[i]))
-            memcpy(node.executors[node.executor_count++], id, strlen(id) + 1); /* runner_new has checked the lengths */
-    }
+            name_executors(&runner->instances[i], &node);
     for (uint32_t i = 0; i < runner->config.tag_count; i++)
         (void)snprintf(node.tags[node.tag_count++], sizeof node.tags[0], "%s", runner->config.tags[i]);
     *ret = node;

@@ -12,6 +12,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/plugin/call.h"
+#include "lib/plugin/program.h"
 #include "lib/plugin/thread.h"
 #include "exec/attempt/params.h"
 #include "exec/supervisor/protocol.h"
@@ -214,6 +215,36 @@ static bool promises(const struct dispatcher *dispatcher, const char *extension)
            component->get_extension(dispatcher_instance(dispatcher)->self, extension) != NULL;
 }
 
+static enum status add_instance(struct runner *runner, const struct runner_config *config,
+                                const struct plugin_component *component, const cJSON *options, struct error *err)
+{
+    const struct dispatcher_config made = {.component = component,
+                                           .options = options,
+                                           .clock = config->clock,
+                                           .node_id = runner->node_id,
+                                           .public_url = config->public_url,
+                                           .output_limit = (uint64_t)config->captured_output_bytes,
+                                           .trace_sample_rate = config->trace_sample_rate,
+                                           .keys = config->keys,
+                                           .attempts = &runner->attempts,
+                                           .keep = reattach_keep,
+                                           .keep_arg = runner->writer,
+                                           .write_order = start_order_write};
+    if (strlen(component->id) >= EXECUTOR_TEXT_SIZE || instance_find(runner, component->id) != NULL)
+        return error_set(err, STATUS_INVALID, "executor \"%.64s\" has too long a name or is given twice",
+                         component->id);
+
+    struct instance *instance = &runner->instances[runner->instance_count];
+    TRY(dispatcher_new(&made, &instance->dispatcher, err));
+    instance->validates_quickly = promises(instance->dispatcher, CHRONOS_QUICK_VALIDATE);
+    /* Its process may begin to work before the loop looks at it: that must be a change. */
+    instance->is_down = dispatcher_is_down(instance->dispatcher);
+    runner->instance_count++;
+    return STATUS_OK;
+}
+
+static_assert((int)PROGRAM_WORD_SIZE <= (int)EXECUTOR_TEXT_SIZE, "the id of a program fits into a node's row");
+
 static enum status make_instances(struct runner *runner, const struct runner_config *config, struct error *err)
 {
     if (config->executor_count > NODE_EXECUTORS_MAX)
@@ -222,31 +253,20 @@ static enum status make_instances(struct runner *runner, const struct runner_con
     runner->instances = calloc(config->executor_count + 1, sizeof *runner->instances);
     if (runner->instances == NULL)
         return error_no_memory(err);
+
     for (uint32_t i = 0; i < config->executor_count; i++) {
-        struct dispatcher_config made = {
-            .component = config->executors[i],
-            .options = config->executor_options != NULL ? config->executor_options[i] : NULL,
-            .clock = config->clock,
-            .node_id = runner->node_id,
-            .public_url = config->public_url,
-            .output_limit = (uint64_t)config->captured_output_bytes,
-            .trace_sample_rate = config->trace_sample_rate,
-            .keys = config->keys,
-            .attempts = &runner->attempts,
-            .keep = reattach_keep,
-            .keep_arg = runner->writer,
-            .write_order = start_order_write};
-        if (strlen(made.component->id) >= EXECUTOR_TEXT_SIZE || instance_find(runner, made.component->id) != NULL)
-            return error_set(err, STATUS_INVALID, "executor \"%.64s\" has too long a name or is given twice",
-                             made.component->id);
-        enum status status = dispatcher_new(&made, &runner->instances[i].dispatcher, err);
-        if (status != STATUS_OK)
-            return status;
-        /* Its process may begin to work before the loop looks at it: that must be a change. */
-        runner->instances[i].is_down = dispatcher_is_down(runner->instances[i].dispatcher);
-        runner->instances[i].validates_quickly = promises(runner->instances[i].dispatcher, CHRONOS_QUICK_VALIDATE);
-        runner->instances[i].is_down = dispatcher_is_down(runner->instances[i].dispatcher);
-        runner->instance_count++;
+        const cJSON *options = config->executor_options != NULL ? config->executor_options[i] : NULL;
+        const struct program *program = program_of(config->executors[i]);
+        if (program == NULL) {
+            TRY(add_instance(runner, config, config->executors[i], options, err));
+            continue;
+        }
+
+        if (instance_of_shell(runner) == NULL) {
+            TRY(add_instance(runner, config, program->hidden_shell, NULL, err));
+            runner->instances[runner->instance_count - 1].is_for_programs = true;
+        }
+        TRY(dispatcher_add_program(instance_of_shell(runner)->dispatcher, program, options, err));
     }
     return STATUS_OK;
 }
@@ -423,7 +443,7 @@ enum status runner_validate(const struct runner *runner, const char *executor, c
     const struct instance *instance = instance_find(runner, executor);
     if (instance == NULL)
         return error_set(err, STATUS_EXECUTOR_UNKNOWN, "this node has no executor \"%.64s\"", executor);
-    const struct plugin_component *component = dispatcher_component(instance->dispatcher);
+    const struct plugin_component *component = instance_component(instance, executor);
     if (component->ops.executor.validate == NULL)
         return STATUS_OK;
     const struct chronos_run run = run_to_check(runner, params, count, job_name);
@@ -466,7 +486,7 @@ enum status runner_review(const struct runner *runner, const char *executor, con
     const struct instance *instance = instance_find(runner, executor);
     if (instance == NULL)
         return STATUS_OK; /* other nodes may have it */
-    const struct plugin_component *component = dispatcher_component(instance->dispatcher);
+    const struct plugin_component *component = instance_component(instance, executor);
     void *self = dispatcher_instance(instance->dispatcher)->self;
     const struct chronos_review *extension =
         component->get_extension != NULL ? component->get_extension(self, CHRONOS_REVIEW) : NULL;

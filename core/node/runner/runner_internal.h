@@ -52,6 +52,7 @@ struct instance {
     bool quarantined;       /* the cluster has quarantined this version of the plugin */
     bool is_down;           /* its process has ended, and is to start again */
     bool validates_quickly; /* the plugin promises it */
+    bool is_for_programs;   /* a shell executor that the node does not offer to jobs */
 };
 
 /* Reports that were proposed together. They refer to attempts by token, because the runner may have freed these
@@ -249,7 +250,10 @@ void deadline_clear(struct runner *runner, struct attempt *attempt);
 void on_deadlines(uv_timer_t *timer);
 
 /* instances.c: the state of each executor. */
+/* For an executor that is a program, this is the instance of the shell executor. NULL: the node lacks the executor. */
 struct instance *instance_find(const struct runner *runner, const char *executor);
+const struct plugin_component *instance_component(const struct instance *instance, const char *executor);
+struct instance *instance_of_shell(const struct runner *runner); /* also one that is only for programs; or NULL */
 void instances_watch(struct runner *runner); /* checks running calls into plugins from time to time */
 void instances_check(struct runner *runner); /* looks for failed ones, and for processes that have ended */
 /* False: it would give back each run. */

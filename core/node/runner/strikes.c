@@ -206,7 +206,7 @@ static struct instance *find_version(struct runner *runner, const char *executor
 {
     char own[STRIKE_VERSION_SIZE];
     struct instance *instance = instance_find(runner, executor);
-    if (instance == NULL)
+    if (instance == NULL || dispatcher_find_program(instance->dispatcher, executor) != NULL)
         return NULL;
     cut_text(own, sizeof own, dispatcher_component(instance->dispatcher)->plugin_version);
     return strcmp(own, version) == 0 ? instance : NULL;

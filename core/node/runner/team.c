@@ -113,6 +113,8 @@ enum status attempt_join_team(struct runner *runner, struct attempt *attempt, co
     if (team->user[0] == '\0')
         return STATUS_OK;
     TRY(list_team_users(runner, team->user, &attempt->team_users, err));
+    if (dispatcher_find_program(attempt->dispatcher, attempt->job->executor) != NULL)
+        return STATUS_OK; /* Its config has no system user, so the dispatcher takes it from team_users. */
     return give_user(attempt, dispatcher_component(attempt->dispatcher)->schema, team->user, err);
 }
 

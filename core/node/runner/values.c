@@ -309,7 +309,7 @@ static bool is_protected(const struct runner *runner, const struct job *job)
 {
     const struct instance *instance = instance_find(runner, job->executor);
     return instance == NULL ||
-           plugin_schema_find_restricted(dispatcher_component(instance->dispatcher)->schema, job->config) != NULL;
+           plugin_schema_find_restricted(instance_component(instance, job->executor)->schema, job->config) != NULL;
 }
 
 /* `run` may come from a change, which has no shared parameters. *ret may borrow from `kept`. */

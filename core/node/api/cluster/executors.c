@@ -5,6 +5,7 @@
 #include "exec/attempt/unit.h"
 #include "lib/plugin/absence.h"
 #include "lib/plugin/descriptions.h"
+#include "lib/plugin/program.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/pagination.h"
@@ -28,7 +29,8 @@ static void write_health(struct json_writer *w, const struct api *api, const str
         reason[0] = '\0';
     }
     json_member_string(w, "abi", abi);
-    json_member_string(w, "isolation", component->isolated != NULL ? "process" : "in_process");
+    const bool has_process = component->isolated != NULL || program_of(component) != NULL;
+    json_member_string(w, "isolation", has_process ? "process" : "in_process");
     json_member_string(w, "health", is_unit_component(component) ? "ok" : health);
     json_member_string(w, "error", reason[0] != '\0' ? reason : NULL);
 }

@@ -269,7 +269,7 @@ static enum status open_folder(struct supervisors *all, const char *data_dir, st
 
 static struct dispatcher *find_shell(const struct runner *runner)
 {
-    const struct instance *instance = instance_find(runner, "shell");
+    const struct instance *instance = instance_of_shell(runner);
     if (instance == NULL || dispatcher_component(instance->dispatcher)->isolated != NULL)
         return NULL;
     return dispatcher_detaches(instance->dispatcher) ? NULL : instance->dispatcher;

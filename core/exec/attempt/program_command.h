@@ -1,0 +1,33 @@
+/* Turns the run of an executor that is a program (lib/plugin/program.h) into a run of the shell executor.
+ * No value of the job reaches the arguments or the environment: all of them are in the standard input. */
+#ifndef CHRONOS_EXEC_ATTEMPT_PROGRAM_COMMAND_H
+#define CHRONOS_EXEC_ATTEMPT_PROGRAM_COMMAND_H
+
+#include "exec/attempt/attempts.h"
+#include "lib/plugin/program.h"
+
+enum { PROGRAM_PARAMS_MAX = 12 };
+
+/* A program that a dispatcher offers. */
+struct offered_program {
+    const struct program *program;
+    struct plugin_params options; /* of the node */
+    struct stat hashed;           /* see program_verify; only for the dispatcher's thread */
+};
+
+/* Start with zeros. */
+struct program_command {
+    struct chronos_param params[PROGRAM_PARAMS_MAX];
+    uint32_t count;
+    struct buffer input;
+    char user[JOB_USER_SIZE]; /* of the job's team; "": none */
+    char unsure_code[DECIMAL_TEXT_SIZE];
+};
+
+/* Replaces the options of the run, which then borrows from `command`. Returns an ABI status code. */
+must_use int32_t program_command_give(struct program_command *command, struct offered_program *offered,
+                                      const struct attempt *attempt, struct chronos_run *run,
+                                      struct chronos_error *err);
+void program_command_deinit(struct program_command *command);
+
+#endif
