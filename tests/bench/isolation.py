@@ -39,11 +39,15 @@ def cpu_s(node):
 
 
 def measure(executor, isolation, runs):
-    """Microseconds of processor time for each run, and runs in a second."""
-    config = (f"plugins: {{load: [{{path: {PLUGINS[executor]}, isolation: {isolation}}}]}}\n"
+    return measure_job(f"{{path: {PLUGINS[executor]}, isolation: {isolation}}}", executor, CONFIGS[executor], runs)
+
+
+def measure_job(plugin, executor, job_config, runs):
+    """Microseconds of processor time for each run, and runs in a second. `plugin` is an entry of plugins.load."""
+    config = (f"plugins: {{load: [{plugin}]}}\n"
               f"executors: {{{executor}: {{}}, max_concurrent: 1000}}\nstorage: {{executions_per_job: 100}}\n")
     with Node(config) as node:
-        node.create(name="work", schedule="* * * * *", executor=executor, config=CONFIGS[executor], concurrency="allow", max_concurrent=100)
+        node.create(name="work", schedule="* * * * *", executor=executor, config=job_config, concurrency="allow", max_concurrent=100)
         end = datetime.now(timezone.utc).replace(second=0, microsecond=0) - timedelta(days=1)
         used, begun = cpu_s(node), time.monotonic()
         answer = node.post("/api/v1/jobs/work/backfill", {"from": (end - timedelta(minutes=runs - 1)).isoformat(), "to": end.isoformat(),
