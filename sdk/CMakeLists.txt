@@ -19,5 +19,6 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ChronosPluginConfig.cmake
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/chronos-plugin.pc DESTINATION share/pkgconfig COMPONENT sdk)
 install(FILES abi-symbols.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/sdk COMPONENT sdk)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/templates)
-  install(DIRECTORY templates DESTINATION share/chronos COMPONENT sdk)
+  install(DIRECTORY templates DESTINATION share/chronos COMPONENT sdk PATTERN hello.py EXCLUDE)
+  install(PROGRAMS templates/executor_python/hello.py DESTINATION share/chronos/templates/executor_python COMPONENT sdk)
 endif()

@@ -297,7 +297,7 @@ fi
 
 %files devel
 %license LICENSE
-%doc sdk/abi-symbols.md docs/reference/plugins.md
+%doc sdk/abi-symbols.md docs/reference/plugins.md docs/reference/program-executors.md
 %{_bindir}/chronos-plugin-check
 %{_includedir}/chronos
 /usr/lib/cmake/ChronosPlugin

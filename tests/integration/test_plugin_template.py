@@ -147,6 +147,13 @@ class TemplateTest(TestCase):
             node.post(f"/api/v1/executions/{run}/cancel")
             self.assertEqual(node.ended(run)["status"], "cancelled")
 
+    def test_the_page_about_programs(self):
+        section = Page("reference/program-executors.md")["Your first executor"]
+        self.assertEqual(section["id: hello-python"], (self.templates / "executor_python/hello.yaml").read_text())
+        self.assertEqual(section["import json"], (self.templates / "executor_python/hello.py").read_text())
+        steps = Page("reference/plugins.md")["Get the SDK"]["cmake --install"] + section["cp -r"] + section["try.yaml"] + section["job trigger"]
+        section.shows("job trigger", self.run_steps(steps))
+
     def run_steps(self, steps):
         """Uses a loopback address of this process, because the page's port may be taken."""
         address = ipaddress.ip_address("127.64.0.0") + os.getpid()
