@@ -264,6 +264,15 @@ class Rules(ProgramCase):
                 self.write("node.yaml", f"plugins: {{load: [{{path: {self.folder}/{entry}}}]}}\nexecutors: {{show: {{{options}}}}}\n")
                 self.assertIn(words, self.call("chronos", "config", "validate", "--config", "node.yaml", code=78))
 
+    def test_validate_without_a_node(self):
+        (self.folder / "pop.py").unlink()
+        job = "name: j\nschedule: '@manually'\nexecutor: redis-pop\nconfig: {list: a, password: '${var:REDIS}', port: %s}\n"
+        self.write("good.yaml", job % 1)
+        self.write("bad.yaml", job % "banana")
+        self.assertIn("0 errors", self.call("chronosctl", "validate", "--plugin", "pop.yaml", "good.yaml"))
+        self.assertIn("port", self.call("chronosctl", "validate", "--plugin", "pop.yaml", "bad.yaml", code=1))
+        self.assertIn("The key of the list.", self.call("chronosctl", "schema", "--plugin", "pop.yaml"))
+
     def test_the_plugin_check_finds_faults(self):
         job = ["--job", '{"key": "a secret key"}']
         for script, case, words in ((SHOW, "run", 'wrote the secret option "key" to its output'),

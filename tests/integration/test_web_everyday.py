@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from harness import BUILD, Node, Receiver, TestCase, instant, wait_for
+from harness import BUILD, ROOT, Node, Receiver, TestCase, instant, wait_for
 from members import free_port
 from web_page import Guarded, PageCase
 
@@ -269,6 +269,21 @@ class Everyday(PageCase):
             page.sees("ops is saved")
             stored = node.get("/api/v1/notifiers/ops").json
             self.assertEqual((stored["executor"], stored["config"]), ("noop", {"exit_code": 4}))
+
+    def test_the_form_of_a_program(self):
+        node = Node()
+        for name in ("pop.py", "pop.yaml"):
+            shutil.copy(ROOT / "tests/integration/redis_executor" / name, node.work)
+            (node.work / name).chmod(0o755)
+        node.config = f"plugins: {{load: [{{path: {node.work}/pop.yaml}}]}}\nexecutors: {{redis-pop: {{}}}}\n"
+        with node:
+            page = self.show(node, "new?name=a&schedule=@manually")
+            page.press("Waits for an element of a Redis list, and removes it (redis-pop)")
+            page.write("List", "work")
+            page.write("Password", "open-sesame")
+            page.press_moving("Save")
+            page.sees("a is saved")
+            self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"list": "work", "password": "********"})
 
     def test_a_drain_and_a_join_command_from_a_phone(self):
         with Node() as node:

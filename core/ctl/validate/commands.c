@@ -13,6 +13,7 @@
 #include "lib/base/json_get.h"
 #include "ctl/manifest/file_warnings.h"
 #include "lib/plugin/descriptions.h"
+#include "lib/plugin/program.h"
 
 extern const char files_schema[]; /* files.schema.json */
 extern const size_t files_schema_size;
@@ -204,7 +205,8 @@ static enum status add_plugins(cJSON *schema, const struct arguments *arguments,
         status = learn_executors(registry, executors, err);
     for (size_t i = 0; status == STATUS_OK && i < plugin_component_count(registry); i++) {
         const struct plugin_component *executor = plugin_component_at(registry, i);
-        const bool is_bundled = executor->isolated == NULL && !plugin_is_only_described(executor);
+        const bool is_of_file = executor->isolated != NULL || program_of(executor) != NULL;
+        const bool is_bundled = !is_of_file && !plugin_is_only_described(executor);
         if (is_bundled)
             continue;
         if (!schema_add_plugin(schema, executor))

@@ -10,6 +10,7 @@
 #include "lib/base/logging.h"
 #include "lib/base/system_clock.h"
 #include "lib/plugin/instance.h"
+#include "lib/program/description.h"
 
 struct named_file {
     struct named_file *next;
@@ -71,12 +72,29 @@ static enum status add_executors(struct isolated_file *file, struct plugin_regis
     return has_executor ? STATUS_OK : error_set(err, STATUS_INVALID, "the plugin has no executor");
 }
 
+/* No code of a program runs here, so its file may be missing, and anybody may own the description. */
+static enum status add_description(const char *path, struct plugin_registry *registry, struct error *err)
+{
+    auto_buffer struct buffer text = {.limit = PROGRAM_DESCRIPTION_MAX};
+    TRY(file_read(path, &text, err));
+
+    struct program *program = NULL;
+    TRY(program_parse(path, buffer_bytes(&text), &program, err));
+
+    const enum status status = plugin_registry_add(registry, &program->component, err);
+    if (status != STATUS_OK)
+        program_free(program);
+    return status;
+}
+
 enum status plugin_files_add(struct plugin_files *files, const char *path, struct plugin_registry *registry,
                              struct error *err)
 {
     char absolute[PATH_MAX];
     if (realpath(path, absolute) == NULL)
         return error_set_errno(err, STATUS_INVALID, errno, "--plugin %s", path);
+    if (program_is_description(path))
+        return add_description(absolute, registry, err);
     if (!plugin_process_is_installed())
         return error_set(err, STATUS_INVALID,
                          "--plugin needs chronos-plugin-host; install the package chronos-common, or use --executor");

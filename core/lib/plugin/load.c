@@ -350,9 +350,10 @@ enum status plugin_file_map(struct plugin_file *file, const struct chronos_plugi
 {
     char name[64];
     if (is_script(file->fd))
-        return error_set(err, STATUS_INVALID,
-                         "it is a script; describe it in a file that ends in .yaml, with the keys id, summary and "
-                         "program, and name that file here; see docs/reference/program-executors.md");
+        return error_set(
+            err, STATUS_INVALID,
+            "cannot be loaded: it is a script; describe it in a file that ends in .yaml, with the keys id, "
+            "summary and program, and name that file here; see docs/reference/program-executors.md");
     if (check_complete(file->fd, err) != STATUS_OK)
         return err->code;
     name_of_fd(file->fd, name);
