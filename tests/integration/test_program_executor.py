@@ -12,7 +12,7 @@ from pathlib import Path
 
 from agents import LISTENS, USER, Agent, token
 from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
-from members import free_port
+from members import QuickCluster, free_port, write
 
 SOURCE = Path(__file__).resolve().parent / "redis_executor"
 PASSWORD = "the-password-of-redis"
@@ -158,6 +158,25 @@ class Redis(ProgramCase):
         agent = self.start_agent()
         self.use(restart, placement={"hosts": ["web-1"]})
         self.assertNotIn(PASSWORD, agent.log())
+
+    def test_in_a_cluster_where_two_nodes_have_it(self):
+        cluster = QuickCluster()
+        for node in cluster.nodes[1:]:
+            node.config += f"\nplugins: {{load: [{{path: {self.folder}/pop.yaml}}]}}\nexecutors: {{redis-pop: {{}}}}\n"
+        self.enterContext(cluster)
+        wait_for(lambda: all(node.status()["feature_level"] >= 8 for node in cluster.nodes), "the feature level")
+        self.node = cluster.nodes[1]
+        write(self.node, name="pop", schedule="@manually", executor="redis-pop", config=self.config)
+        run = self.begin()
+        name = wait_for(lambda: self.node.execution(run)["node_id"], "the node of the run")
+        owner, = (node for node in cluster.nodes[1:] if node.name == name)
+        owner.kill9()
+        owner.start()
+
+        self.redis("RPUSH", "work", "apple")
+        done = self.node.ended(run)
+        self.assertEqual((done["status"], len(done["attempts"])), ("success", 1), done)
+        self.assertEqual(cluster.nodes[0].get("/api/v1/jobs/pop").json["config"]["password"], "********")
 
     def test_it_is_short_and_passes_the_plugin_check(self):
         self.assertLessEqual(sum(len((SOURCE / name).read_text().splitlines()) for name in ("pop.py", "pop.yaml")), 60)
