@@ -201,6 +201,12 @@ class Messages(Case):
         self.assertEqual([(event["job"], len(event["output"].split())) for event in self.events("mailto")], [("tagged", 12), ("named", 12)])
         self.assertEqual(self.told(), [])
 
+    def test_a_test_message_is_no_success_of_a_job(self):
+        self.notifier("mailto", on=["success"])
+        self.out("notifier", "test", "mailto", "--all-nodes")
+        self.minutes()
+        self.assertEqual([event["job"] for event in self.events("mailto")], ["sample"])
+
     def test_reports(self):
         self.out("notifier", "set", "daily", "--webhook", self.hook.url + "/daily", "--on", "report", "--report-at", "10:00", "--timezone", "Asia/Tokyo")
         self.notifier("team", on=["report"], report="weekly", report_at="01:00", tags={"team": "a"})

@@ -80,6 +80,14 @@ static bool follows_trouble(struct scheduler *s, const struct rules *notifier, c
     return alert != NULL;
 }
 
+static bool is_notifier(const struct scheduler *s, uint64_t serial)
+{
+    for (const struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier)
+        if (notifier->job->serial == serial)
+            return true;
+    return false;
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
@@ -90,6 +98,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     const bool is_warning = event->kind == EVENT_EARLY_WARNING || event->kind == EVENT_WARNING;
     if (event->kind == EVENT_REPORT || (is_warning && event->notifier != 0))
         return event->notifier == notifier->job->serial;
+    if (event->kind == EVENT_SUCCESS && is_notifier(s, event->serial)) /* a test message from all nodes */
+        return false;
     if (event->printed == PRINTED_NOTHING && notifier->given.skips_empty)
         return false;
     if (event->muting == MUTING_ALL && job_event_is_note(event->kind, event->names_problem))
