@@ -201,7 +201,7 @@ class Silence(Case):
     def test_it_can_be_turned_off(self):
         self.silent()
         self.prints(DENIED)
-        self.out("job", "update", "backup", "--add-accepted-warning", "output")
+        self.out(*shlex.split(re.search(r"any output of this job: chronosctl (.*)", self.messages()[0]["text"])[1]))
         self.assertEqual(self.warnings("job_name"), [])
         self.assertNotIn("warning", self.api("GET", "/executions/" + self.prints("anything\n")))
         self.prints(NOT_FOUND)
@@ -230,6 +230,12 @@ class Filters(Case):
         (self.folder / "idle").unlink()
         self.assertEqual(self.ends(0, times=7), [])
         self.assertEqual(self.ends(0, DENIED), ["output"])
+
+    def test_another_exit_code_is_not_accepted(self):
+        self.line()
+        self.ends(3, "3 files skipped\n")
+        self.follow(self.out("status"))
+        self.assertEqual((self.ends(3, "12 files skipped\n"), self.ends(137, "3 files skipped\n")), ([], ["failed_in_pipe"]))
 
     def test_changed_files_stay_accepted(self):
         self.line("tar")

@@ -590,6 +590,10 @@ static void append_warning(struct buffer *out, const cJSON *event, const char *i
     buffer_appendf(out, "%sKind of warning: %s\n", indent, json_get_text(event, "warning_kind"));
     buffer_appendf(out, "%sIf it is harmless: chronosctl job update %s --add-accepted-warning %s\n", indent,
                    json_get_text(event, "job"), id);
+    if (strcmp(json_get_text(event, "warning_kind"), "output") == 0)
+        buffer_appendf(out,
+                       "%sTo accept any output of this job: chronosctl job update %s --add-accepted-warning output\n",
+                       indent, json_get_text(event, "job"));
 }
 
 static void write_single(struct run_message *message, const cJSON *event)

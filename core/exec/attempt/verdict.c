@@ -260,11 +260,11 @@ static void warn_of_script(struct attempt *attempt)
     attempt->report.warning.lines_hash = script_hash_complaints(attempt->capture);
 }
 
-static uint32_t hash_output(struct capture *capture)
+static uint32_t hash_output(struct capture *capture, uint32_t seed)
 {
     enum { PIECE_SIZE = 64 * 1024 };
     auto_buffer struct buffer piece = {.limit = PIECE_SIZE};
-    uint32_t hash = 0;
+    uint32_t hash = seed;
     for (uint64_t offset = 0, size = 1; offset < size; offset += PIECE_SIZE) {
         buffer_clear(&piece);
         size = capture_read(capture, offset, PIECE_SIZE, &piece);
@@ -282,8 +282,10 @@ static void identify_warning(struct attempt *attempt)
 
     if (warning->kind == WARNING_NONE && strcmp(attempt->cause, CHRONOS_CAUSE_WARNING) == 0)
         warning->kind = WARNING_EXECUTOR;
+
+    /* The hash ignores digits, but another exit code before a filter is another failure. */
     if (attempt->is_of_shell && attempt->capture != NULL)
-        warning->output_hash = hash_output(attempt->capture);
+        warning->output_hash = hash_output(attempt->capture, (uint32_t)attempt->guards.failed_code);
 }
 
 static struct run_usage usage_of(const struct chronos_result *result)
