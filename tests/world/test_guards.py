@@ -35,6 +35,7 @@ GUARDS = {
     "flock -n free ./work 1 | grep -v noise": FAILED,
     "./work 0 && flock -n taken ./work 0 | grep -v noise": FAILED,
     "{ flock -n taken ./work 2 || [ $? = 2 ]; } | grep -v noise": NOTHING,
+    "( flock -n taken ./work 2 || exit $(($?==2?0:$?)) ) | grep -v noise": NOTHING,
     "( [ -f . ] && ./work 1 ) | grep -v noise": NOTHING,
     "( [ -d . ] && ./work 0 ) | grep -v noise": NOTHING,
     "( [ -d . ] && ./work 1 error ) 2>&1 | grep -v noise": WARNING,
@@ -104,6 +105,28 @@ class Guards(CtlCase):
                 advice, = re.findall("`(.*?)`", said)
                 results = [self.result(advice.replace("COMMAND", f"{start} {code} {message} 2>&1") + " | grep -v noise") for code in (3, 0, 4)]
                 self.assertEqual(results, [accepted, accepted, FAILED if key == "error" else WARNING], advice)
+
+    def test_the_advice_can_be_followed_twice(self):
+        command = "./work $CODE 2>&1"
+        for code in 3, 4:
+            said = self.run_command(f"{command} | grep -v noise", env={"CODE": str(code)})["error"]
+            self.assertIn(f"exited with code {code}", said)
+            command = said.split("`")[1].replace("COMMAND", command)
+        self.assertEqual([self.result(f"{command} | grep -v noise", env={"CODE": code}) for code in "03415"], [NOTHING] * 3 + [FAILED] * 2)
+
+    def test_the_correction_for_an_earlier_command_keeps_the_observation(self):
+        lines = {"./work $A; ./work $B 2>&1 | grep -v noise": {("0", "0"): NOTHING, ("0", "2 error"): WARNING, ("1", "0"): FAILED},
+                 "[ -e $B ] && ./work $A; flock -n taken ./work 0": {("0", "absent"): NOTHING, ("1", "."): FAILED},
+                 "flock -n free -c './work $A; ./work $B 2>&1 | grep -v noise'": {("0", "0"): NOTHING, ("0", "2 error"): WARNING, ("1", "0"): FAILED}}
+        for line, expected in lines.items():
+            def advice(command):
+                job = {"name": "a", "schedule": "@yearly", "command": command, "observe_guards": True}
+                return [one["fix"] for one in self.node.post("/api/v1/jobs?dry_run=true", job).json.get("warning_details", []) if one.get("advice")]
+
+            fix, = advice(line)
+            fixed = line.replace("./work $A", fix.replace("COMMAND", "./work $A")) if "COMMAND" in fix else fix
+            self.assertEqual(advice(fixed), [], fixed)
+            self.assertEqual({(a, b): self.result(fixed, env={"A": a, "B": b}) for a, b in expected}, expected, fixed)
 
 
 if __name__ == "__main__":

@@ -129,7 +129,8 @@ SOUND = [
     {"command": "php artisan schedule:run", "schedule": "* * * * *", "concurrency": "allow"}, {"command": "php artisan schedule:run", "schedule": "@daily"},
     *({"command": command, "schedule": "* * * * *"} for command in (
         "flock -n lock php artisan schedule:run", "php artisan schedule:run-reports", "php artisan queue:work --once", "echo schedule:run")),
-    *map(observed, ("backup 2>&1 | sort | grep -v noise", "flock -n lock -c 'backup | grep -v noise'", "{ backup || [ $? = 2 ]; } | grep -v noise")),
+    *map(observed, ("backup 2>&1 | sort | grep -v noise", "flock -n lock -c 'backup | grep -v noise'", "{ backup || [ $? = 2 ]; } | grep -v noise",
+                    "( backup || exit $(($?==2?0:$?)) ) | grep -v noise")),
     "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
     "run $CHRONOS_PARAM_DAY $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",

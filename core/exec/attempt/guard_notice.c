@@ -139,10 +139,11 @@ bool guard_notices_excuse_output(const struct guard_notices *notices)
 
 bool guard_notices_describe(const struct guard_notices *notices, char *ret, size_t size)
 {
+    /* The advice keeps each other code. `|| [ $? = 3 ]` would turn them all into 1, which a user might accept next. */
     if (notices->has_pipe_failure)
         (void)snprintf(ret, size,
                        "a command before grep exited with code %d; if that code is harmless, write the command as "
-                       "`{ COMMAND || [ $? = %d ]; }`",
+                       "`( COMMAND || exit $(($?==%d?0:$?)) )`",
                        notices->failed_code, notices->failed_code);
     else if (notices->doubtful_code == GUARD_RSYNC_VANISHED)
         (void)snprintf(ret, size, "rsync exited with code 24: files vanished before it could copy them");

@@ -536,15 +536,22 @@ static bool notice_lock(struct writer *w, const struct script_token *first, bool
     return true;
 }
 
+/* Whether the pipeline that begins with `first` is a test, or an exit with a code that it computes from "$?". */
+static bool examines_code(const struct script_token *first)
+{
+    const enum role role = role_of(first);
+    return role == ROLE_TEST || (role == ROLE_FAILURE && script_token_has(first + 1, "$(($?"));
+}
+
 /* Whether nothing of the list runs after a lock that was taken, and so the notice may end the list. Before a filter,
- * `{ flock ... || [ $? = 2 ]; }` is how a user accepts an exit code. */
+ * a user accepts an exit code with `|| [ $? = 2 ]` or `|| exit $(($?==2?0:$?))`. */
 static bool lock_ends_list(const struct writer *w, const struct script_token *sign, const struct script_token *end)
 {
     if (!w->is_in_filtered)
         return declines(ROLE_LOCK, false, sign, end);
 
     const bool accepts_code =
-        script_token_is(sign, " || ") && role_of(sign + 1) == ROLE_TEST && pipeline_end(sign + 1) + 1 >= end;
+        script_token_is(sign, " || ") && examines_code(sign + 1) && pipeline_end(sign + 1) + 1 >= end;
     return accepts_code || (declines(ROLE_LOCK, false, sign, end) && !has_role(sign + 1, end, ROLE_MESSAGE));
 }
 

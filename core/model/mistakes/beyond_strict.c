@@ -73,6 +73,8 @@ static bool advise_inner_shell(const struct review *inner, const struct script_c
     if (call->text->text[0] == '"') /* the outer shell would expand $? */
         mistake_only_explain(
             "move the script after -c into a file, save each exit code there, and exit with it at the end", out);
+    else if (!out->has_no_fix && observed != NULL)
+        mistake_advise_trap(script, out);
     else if (!out->has_no_fix)
         out->remedy =
             "end the script after -c with `exit ${failed:-$?}`, and write each of its commands that must succeed as";

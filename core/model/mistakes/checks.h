@@ -55,6 +55,8 @@ void mistake_only_explain(const char *remedy, struct mistake *out);
 void mistake_name_command(const struct review *review, const struct script_command *command, struct mistake *out);
 /* For a fix that stops the script after this command: sets the effect, with the names of the later programs. */
 void mistake_name_skipped(const struct review *review, const struct script_command *command, struct mistake *out);
+/* Sets the general advice for a failure before a guard or filter that must stay at the end of this script. */
+void mistake_advise_trap(const struct script *script, struct mistake *out);
 bool mistake_may_show(const char *text); /* false: it may contain a secret */
 
 /* Whether the user would want to know of a failure of this command. That is not so for echo or grep. */

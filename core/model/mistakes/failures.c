@@ -70,7 +70,8 @@ const struct script_command *mistake_find_hidden_by_pipe(const struct review *re
     return NULL;
 }
 
-const char *mistake_find_observed_pipe(const struct review *review)
+/* Returns the name of the shell for guard_script.h, or NULL if nothing observes the job's guards. */
+static const char *find_observed_shell(const struct review *review)
 {
     const struct job_shell *shell = &review->shell;
     if (!json_has_true(review->job->input, "observe_guards"))
@@ -82,7 +83,13 @@ const char *mistake_find_observed_pipe(const struct review *review)
     const bool is_plain_argv = cJSON_GetArraySize(argv) == 3 && option != NULL && strcmp(option, "-c") == 0;
     if (shell->is_argv && !is_plain_argv)
         return NULL;
-    return guard_script_find_filtered(shell->script.text, shell->is_argv && shell->is_bash ? "bash" : "sh");
+    return shell->is_argv && shell->is_bash ? "bash" : "sh";
+}
+
+const char *mistake_find_observed_pipe(const struct review *review)
+{
+    const char *shell = find_observed_shell(review);
+    return shell != NULL ? guard_script_find_filtered(review->shell.script.text, shell) : NULL;
 }
 
 bool mistake_is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe)
@@ -333,12 +340,29 @@ static void insert_text(const char **copied, const char *place, const char *text
     *copied = place;
 }
 
+/* A guard or a filter is observed only if it ends the line, so no `exit` may follow it. The code is not the command's
+ * own, because 1 would count as the answer of that guard or filter. */
+#define FAIL_AT_END " || trap \"exit 2\" EXIT"
+
+void mistake_advise_trap(const struct script *script, struct mistake *out)
+{
+    out->remedy = "to change only the exit code, write each earlier command that must succeed as";
+    out->general_fix = "{ COMMAND" FAIL_AT_END "; }";
+    if (script_runs(script, " trap "))
+        mistake_only_explain("let the script's own trap on EXIT end with code 2 if this command has failed", out);
+}
+
 /* Turns "a; b" into "a || failed=$?; b; exit ${failed:-$?}". Other scripts than one plain line get the general form. */
 static void fix_dropped(const struct review *review, struct mistake *out)
 {
     const struct script *script = &review->shell.script;
     const struct script_command *final = &script->commands[script->command_count - 1], *last = NULL;
     bool is_plain = strchr(script->text, '\n') == NULL && !final->is_nested && !script_token_is(final->end, " & ");
+
+    const char *observed_shell = find_observed_shell(review);
+    const bool is_observed = observed_shell != NULL && guard_script_has_notices(script->text, observed_shell);
+    if (is_observed)
+        mistake_advise_trap(script, out);
 
     auto_buffer struct buffer line = {.limit = (size_t)2 * SCRIPT_BYTES_MAX};
     const char *copied = script->text;
@@ -353,15 +377,18 @@ static void fix_dropped(const struct review *review, struct mistake *out)
             work--;
         const bool is_guarded = follows_guard(script, work);
         is_plain &= !work->is_nested && !last->is_nested && !work->is_negated;
-        if (is_guarded)
+        if (is_guarded && !is_observed)
             out->general_fix = "{ COMMAND || failed=$?; }";
         insert_text(&copied, work->first->begin, is_guarded ? "{ " : "", &line);
-        insert_text(&copied, last->end[-1].end, is_guarded ? " || failed=$?; }" : " || failed=$?", &line);
+        insert_text(&copied, last->end[-1].end, is_observed ? FAIL_AT_END : " || failed=$?", &line);
+        buffer_append_string(&line, is_guarded ? "; }" : "");
     }
+    if (out->has_no_fix)
+        return;
     if (!is_plain || review->config == NULL) /* the text after "sh -c" is no line of the job */
         return;
 
-    insert_text(&copied, final->end[-1].end, "; exit ${failed:-$?}", &line);
+    insert_text(&copied, final->end[-1].end, is_observed ? "" : "; exit ${failed:-$?}", &line);
     mistake_fix_line(review, script->text, copied, line.data, out);
     if (mistake_has_own_fix(review, out))
         out->remedy = "to change only the exit code, write";
