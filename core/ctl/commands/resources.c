@@ -505,7 +505,10 @@ static int put_resource(struct invocation *invocation, enum kind kind, const cha
     api_path(&path, kinds[kind].list, name, NULL);
     if (dry_run)
         query_append(&path, "dry_run", "true");
-    const struct request request = {.method = "PUT", .path = path.data, .if_match = *etag != '\0' ? etag : NULL};
+    const struct request request = {.method = "PUT",
+                                    .path = path.data,
+                                    .if_match = *etag != '\0' ? etag : NULL,
+                                    .names_machine = kind == KIND_NOTIFIER};
     const int code = send_job(invocation, NULL, &request, document, ret, new_etag);
     buffer_deinit(&path);
     *ret_is_same = *etag != '\0' && strcmp(etag, new_etag) == 0;

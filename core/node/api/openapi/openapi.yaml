@@ -61,7 +61,7 @@ parameters:
     Prefer: text - return=representation makes the response list the work that the request drops, as warnings
     X-Chronos-Min-Index: integer 0.. - the response waits until this node has applied the log entry with this index
     Last-Event-ID: text - id of the last event that the client has received
-    X-Chronos-Machine: text - the host name of the client; if exactly one node has it, that node becomes the home of each new command
+    X-Chronos-Machine: text - the host name of the client; if exactly one node has it, that node becomes the home of each new command or notifier
     traceparent: text - W3C trace context of the caller, which the trace of the run links to
 
 headers:
@@ -1103,7 +1103,7 @@ routes:
   PUT /api/v1/notifiers/{notifier}:
     id: putNotifier
     summary: Create or replace a notifier
-    takes: dry_run If-Match If-None-Match
+    takes: dry_run If-Match If-None-Match X-Chronos-Machine
     body: NewNotifier
     "200": Notifier
     "201": Notifier

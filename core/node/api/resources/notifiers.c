@@ -19,6 +19,7 @@
 #include "node/views/run_json.h"
 #include "node/views/messages/senders.h"
 #include "node/api/request/query.h"
+#include "state/health/senders.h"
 #include "state/level.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
@@ -128,9 +129,37 @@ static void write_notifier(struct resource_edit *edit, const struct resource *pr
         edit->reviews |= REVIEW_TAGS;
 }
 
+/* Finds the node on the caller's machine, which becomes the home of a new notifier. Its script is there, and so is the
+ * mailbox of a local user. Returns "" if no permitted node has that host name, or several have. */
+static enum status find_first_home(struct resource_edit *edit, struct state_view *view, const char *executor,
+                                   const struct team *team, char ret[NODE_TEXT_SIZE], struct error *err)
+{
+    const char *machine = edit->change.caller->machine;
+    ret[0] = '\0';
+    if (machine[0] == '\0' || cluster_feature_level(edit->change.api->config.cluster) < LEVEL_OWNERS)
+        return STATUS_OK;
+
+    struct permitted_nodes permitted;
+    TRY(permitted_nodes_find(view, executor, team, &permitted, err));
+
+    uint32_t matches = 0;
+    for (uint32_t i = 0; i < permitted.count; i++) {
+        struct node_row node;
+        TRY(state_get_node(view, permitted.items[i].name, &node, err));
+        if (strcmp(node.host_name, machine) == 0) {
+            matches++;
+            memcpy(ret, node.name, NODE_TEXT_SIZE);
+        }
+    }
+
+    if (matches != 1)
+        ret[0] = '\0';
+    return STATUS_OK;
+}
+
 /* `stored`: the document of `present`, or NULL. */
-static enum status put_notifier(struct resource_edit *edit, const struct resource *present, const cJSON *stored,
-                                struct notifier_document *document, struct error *err)
+static enum status put_notifier(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                const cJSON *stored, struct notifier_document *document, struct error *err)
 {
     const struct api_config *config = &edit->change.api->config;
     cJSON *written = NULL;
@@ -162,7 +191,14 @@ static enum status put_notifier(struct resource_edit *edit, const struct resourc
         .spec = document->job.spec,
         .document = buffer_bytes(&edit->written)};
     put.spec.id = put.id;
+
+    char home[NODE_TEXT_SIZE] = "";
+    if (present == NULL)
+        TRY(find_first_home(edit, view, put.spec.executor, team, home, err));
+    put.spec.rules.first_home = texts_one(home);
     job_put_encode(&put, edit->change.command);
+    put.spec.rules.first_home = texts_one(""); /* A plan keeps the spec longer than `home` lives. */
+
     if (edit->change.part != NULL) {
         edit->change.part->job = put.id;
         plan_part_keep(edit->change.part, put.document, &put.spec, (struct bytes){NULL, 0});
@@ -232,7 +268,7 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
         return status;
     if (notifier_document_parse(edit->change.json, edit->name, stored, &defaults, &document, &status,
                                 edit->change.body.errors)) {
-        status = put_notifier(edit, present, stored, &document, err);
+        status = put_notifier(edit, view, present, stored, &document, err);
         edit->events = document.job.spec.rules.tells;
         if (status == STATUS_OK)
             status = review_coverage(edit, view, present, &edit->warnings, err);
