@@ -49,6 +49,13 @@ class Staying(Case):
             self.ctl("job", "update", *flags, code=2)
         self.assertEqual([job["version"] for job in self.api("GET", "/jobs")["jobs"]], [2, 2, 1])
 
+    def test_an_update_by_tag_names_the_job_of_each_complaint(self):
+        self.create("kept", tags={"app": "x"})
+        self.create("spread", tags={"app": "x"}, placement="spread")
+        update = ("job", "update", "--tag", "app=x", "--failover-after")
+        self.assertIn("spread: warning: failover_after: has no effect", self.ctl(*update, "never")[1])
+        self.assertIn('job "kept" was not updated', self.ctl(*update, "nevr", code=1)[1])
+
     def test_a_single_node_takes_the_jobs_of_an_export(self):
         saved = self.create("job", failover_after="never", stays_on={"node": "gone", "hostname": "old"})
         self.assertIn("no node gone on old, so the job runs on its only node", str(saved["warnings"]))

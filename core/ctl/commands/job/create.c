@@ -86,7 +86,7 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
     if (is_from_file)
         show_warnings(prefix, json_get(created, "warnings"));
     else
-        show_warnings_as_flags(created);
+        show_warnings_as_flags(NULL, created);
     locks_warn_of_typos(invocation, created);
 
     auto_json cJSON *overview = NULL;

@@ -381,7 +381,8 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK || is_unchanged)
         return code;
-    show_warnings_as_flags(answer);
+    const bool has_several = invocation->arguments.operand_count > 1;
+    show_warnings_as_flags(has_several ? json_get_string(answer, "name") : NULL, answer);
     job_flags_hint_at_items(&invocation->arguments, answer);
     locks_warn_of_typos(invocation, answer);
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
@@ -483,6 +484,8 @@ static int update_selected(struct invocation *invocation)
     int code = EXIT_CODE_OK;
     for (size_t i = 0; i < invocation->arguments.operand_count && code != EXIT_CODE_UNREACHABLE; i++) {
         const int one = update_from_flags(invocation, invocation->arguments.operands[i], TAGS_SELECT);
+        if (one != EXIT_CODE_OK && one != EXIT_CODE_UNREACHABLE)
+            complain(NULL, "job \"%s\" was not updated", invocation->arguments.operands[i]);
         if (code == EXIT_CODE_OK || one == EXIT_CODE_UNREACHABLE)
             code = one;
     }

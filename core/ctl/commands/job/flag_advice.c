@@ -55,7 +55,7 @@ static void write_flag(const struct spelling *spelling, const char *fix, struct 
     buffer_appendf(out, "'%.*s%s%.*s'", (int)(colon - rest), rest, spelling->separator, (int)size, value);
 }
 
-void show_warnings_as_flags(const cJSON *response)
+void show_warnings_as_flags(const char *prefix, const cJSON *response)
 {
     auto_json cJSON *sentences = cJSON_CreateArray();
     for (struct warning_reader reader = warnings_of(response); sentences != NULL && warnings_next(&reader);) {
@@ -78,5 +78,5 @@ void show_warnings_as_flags(const cJSON *response)
         const bool is_rewritten = place != NULL && !text.failed;
         (void)cJSON_AddItemToArray(sentences, cJSON_CreateString(is_rewritten ? text.data : reader.text));
     }
-    show_warnings(NULL, sentences);
+    show_warnings(prefix, sentences);
 }

@@ -4,7 +4,7 @@
 
 #include <cjson/cJSON.h>
 
-/* As show_warnings, for the response to a job that came from flags. */
-void show_warnings_as_flags(const cJSON *response);
+/* As show_warnings, for the response to a job that came from flags. `prefix` may be NULL. */
+void show_warnings_as_flags(const char *prefix, const cJSON *response);
 
 #endif
