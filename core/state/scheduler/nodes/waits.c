@@ -127,7 +127,7 @@ static void describe_wait_at_home(struct node_wait wait, char why[ERROR_TEXT_SIZ
     if (strcmp(wait.why, ABSENT_DRAINED) == 0)
         state = "is drained; end the drain";
     else if (strcmp(wait.why, ABSENT_REMOVED) == 0)
-        state = "is not in the cluster; replace that machine, or give the job a new home";
+        state = "is not in the cluster; unless its replacement is about to join, give the job a new home";
     else if (strcmp(wait.why, ABSENT_NO_EXECUTOR) == 0)
         state = "lacks its executor or the node_tags of its team; add them there, or give the job a new home";
     (void)snprintf(why, ERROR_TEXT_SIZE, "it stays on %s, which %s", wait.name, state);
