@@ -96,7 +96,7 @@ class ImportCron(InstalledCase):
             self.assertEqual(self.schedulers(), ({}, LINES))
 
         self.shell("chronosctl job update id --run-timeout 1h; chronosctl job pause uname; chronosctl job delete date")
-        self.assertIn("Nothing runs these lines", self.shell(IMPORT))
+        self.assertRegex(self.shell(IMPORT), r"Nothing runs these lines.*\n  crontab of ann: `0 0 1 1 \* date`\n")
         self.shell("chronosctl job create after --depends-on id --command true")
         self.assertIn("the job after depends on id", self.shell(UNDO, 1))
         self.assertRegex(self.shell(f"chronosctl job delete after; {UNDO}"), "uname: disabled or paused.*\n  id: edited")
@@ -105,6 +105,15 @@ class ImportCron(InstalledCase):
         self.finish(IMPORT)
         self.assertIn("changed or deleted: uname", self.shell(f": >/etc/cron.d/shop; {UNDO}"))
         self.assertEqual(self.schedulers()[1], {"uname": 1})
+
+    def test_what_would_run_twice_is_named(self):
+        said = self.shell(f"sed -i '1i #Ansible: shop' /etc/cron.d/shop; {IMPORT}")
+        self.assertRegex(said, "Warnings:\n  /etc/cron.d/shop: Ansible will write its lines again")
+        self.assertNotIn("Ansible", self.shell(IMPORT))
+
+        self.shell("chronosctl job clone uname copy; chronosctl job enable copy; chronosctl job update id --remove-tag crontab-line")
+        self.assertEqual(set(line_of(self.shell(UNDO), "beside cron").split(": ")[1].split(", ")), {"copy", "id"})
+        self.assertEqual(set(self.shell("chronosctl job list -o name").split()), {"copy", "id"})
 
     def test_an_edit_during_the_question(self):
         edit = "until grep -qs y/N said; do sleep 0.1; done; echo '# new' >>/etc/cron.d/shop; echo y"

@@ -106,6 +106,29 @@ class LeavingCron(InstalledCase):
         restore = line_of(nodes[2].shell("apt-get remove -y chronos chronosctl"), "sed -i")
         self.assertEqual(nodes[2].shell(f"{restore}; crontab -l"), "0 0 1 1 * hostname\n")
 
+    def test_mail_and_homes_in_a_cluster(self):
+        alder, birch, cedar = (self.add_node(name, number) for number, name in enumerate(("alder", "birch", "cedar"), 1))
+        self.join(alder, [birch, cedar])
+        alder.shell("systemctl start exim4")
+        cedar.shell("systemctl start exim4; useradd -m ann; printf 'MAILTO=ann\\n0 0 1 1 * hostname\\n' | crontab -u ann -")
+        alder.shell("useradd -m ann")
+        said = cedar.shell("chronos-setup import-cron --yes")
+        self.assertRegex(said, "Only some nodes sent the test mail.*\n    chronos-2: localhost:25")
+
+        cedar.shell("chronosctl job trigger hostname --wait")
+        cedar.wait_until("grep 'hostname succeeded' /var/mail/ann")
+        cedar.shell(line_of(said, "--email ADDRESS").replace("ADDRESS", "ann@example.com"))
+        self.assertEqual(cedar.ask("notifier get mail-ann")["config"]["to"], ["ann@example.com"])
+
+        alder.shell("chronosctl node delete chronos-3")
+        cedar.wait_until("chronosctl status | grep 'was removed'")
+        self.join(alder, [cedar])
+        said = cedar.shell("chronos-setup import-cron")
+        self.assertNotIn("already runs", said)
+        cedar.shell(line_of(said, "To run one here").split(": ")[1].replace("JOB", "hostname"))
+        self.assertIn("cedar", cedar.shell("chronosctl job trigger hostname --wait").split())
+        self.assertIn("already runs 1 line", cedar.shell("chronos-setup import-cron"))
+
 
 if __name__ == "__main__":
     main()

@@ -56,7 +56,7 @@ static void take_verdict(const cJSON *verdicts, const struct machine_crontab *cr
             continue;
 
         auto_buffer struct buffer reason = {.limit = CELL_TEXT_MAX};
-        buffer_append_string(&reason, "its job cannot start ");
+        buffer_append_string(&reason, "its job cannot start: ");
         group_add(staying, list_join(json_get(verdict, "problems"), "; ", &reason), "%s (%s)", name, crontab->label);
         plan->new_job = NULL;
     }
@@ -164,7 +164,7 @@ static int gather(struct import *import)
 /* --- the screen --- */
 
 struct sections {
-    cJSON *new_jobs, *returned, *without_job, *remarks;
+    cJSON *new_jobs, *returned, *without_job, *elsewhere, *remarks;
     size_t moved_before;
 };
 
@@ -173,6 +173,36 @@ static void add_remarks(const struct line_plan *plan, const char *subject, cJSON
     auto_free char *text = plan->remarks.size > 0 ? strdup(plan->remarks.data + 1) : NULL;
     for (char *rest = text; rest != NULL;)
         group_add(remarks, strsep(&rest, "\n"), "%s", subject);
+}
+
+/* A node that was removed and has joined again is another node than the home of its former jobs. */
+static bool stays_elsewhere(const struct machine *machine, const cJSON *job)
+{
+    const char *home = json_get_string(json_get(job, "stays_on"), "node");
+    return home != NULL && strcmp(home, machine->node) != 0;
+}
+
+/* Such a tool takes the marked line for a missing one and writes it again, which no node can notice. */
+static void warn_of_tool(const struct machine_crontab *crontab, cJSON *remarks)
+{
+    static const struct {
+        const char *name, *comment;
+    } tools[] = {{"Ansible", "#Ansible: "},
+                 {"Puppet", "# Puppet Name: "},
+                 {"Chef", "# Chef Name: "},
+                 {"Salt", "# Lines below here are managed by Salt"}};
+
+    for (size_t i = 0; i < sizeof tools / sizeof *tools; i++) {
+        if (strstr(crontab->plain.data, tools[i].comment) == NULL)
+            continue;
+
+        char remark[ERROR_MESSAGE_SIZE];
+        (void)snprintf(remark, sizeof remark,
+                       "%s will write its lines again, and each of them then runs twice. Take them out of %s, or see "
+                       "\"Replace cron\" in the manual",
+                       tools[i].name, tools[i].name);
+        group_add(remarks, remark, "%s", crontab->label);
+    }
 }
 
 static void sort_lines(const struct machine *machine, const struct machine_crontab *crontab, struct sections *sections)
@@ -190,7 +220,10 @@ static void sort_lines(const struct machine *machine, const struct machine_cront
             group_add(sections->new_jobs, crontab->label, "%s", json_get_text(plan->new_job, "name"));
             add_remarks(plan, json_get_text(plan->new_job, "name"), sections->remarks);
         } else if (line->is_marked && stored == NULL) {
-            group_add(sections->without_job, crontab->path, "line %zu", i + 1);
+            group_add_line(sections->without_job, crontab, i);
+        } else if (line->is_marked && stays_elsewhere(machine, stored)) {
+            group_add(sections->elsewhere, json_get_text(json_get(stored, "stays_on"), "node"), "%s",
+                      json_get_text(stored, "name"));
         } else if (line->is_marked) {
             sections->moved_before++;
         } else if (line->wants_marker) {
@@ -199,6 +232,9 @@ static void sort_lines(const struct machine *machine, const struct machine_cront
             add_remarks(plan, crontab->label, sections->remarks);
         }
     }
+
+    if (json_get(sections->new_jobs, crontab->label) != NULL)
+        warn_of_tool(crontab, sections->remarks);
 }
 
 static void show_lines(const struct import *import)
@@ -206,8 +242,9 @@ static void show_lines(const struct import *import)
     const struct machine *machine = import->machine;
     struct invocation *invocation = machine->invocation;
     auto_json cJSON *all = cJSON_CreateObject();
-    struct sections sections = {cJSON_AddObjectToObject(all, "new"), cJSON_AddObjectToObject(all, "returned"),
-                                cJSON_AddObjectToObject(all, "without"), cJSON_AddObjectToObject(all, "remarks"), 0};
+    struct sections sections = {cJSON_AddObjectToObject(all, "new"),     cJSON_AddObjectToObject(all, "returned"),
+                                cJSON_AddObjectToObject(all, "without"), cJSON_AddObjectToObject(all, "elsewhere"),
+                                cJSON_AddObjectToObject(all, "remarks"), 0};
     for (size_t i = 0; i < machine->crontab_count; i++)
         if (machine->crontabs[i].obstacle != CRON_OBSTACLE_FILE_NAME)
             sort_lines(machine, &machine->crontabs[i], &sections);
@@ -226,6 +263,10 @@ static void show_lines(const struct import *import)
     say_reasons(invocation, "Warnings:", sections.remarks);
     say_groups(invocation, "Nothing runs these lines, because they are commented out and have no job on this machine:",
                sections.without_job);
+    say_groups(invocation,
+               "These jobs do not run on this machine, because they stay on another node:", sections.elsewhere);
+    if (cJSON_GetArraySize(sections.elsewhere) > 0)
+        say_line(invocation, "  To run one here: sudo chronosctl job update JOB --node %s", machine->node);
     say_jobs_without_line(machine);
 }
 

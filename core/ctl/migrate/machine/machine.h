@@ -107,6 +107,8 @@ int switch_end(const struct switch_window *window, const struct machine_crontab 
 
 /* Groups are a JSON object of arrays. Adds a text to the group `name`. */
 void group_add(cJSON *groups, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* Adds the text of a line to the group of its crontab. `crontab -l` hides some lines, so a number would mislead. */
+void group_add_line(cJSON *groups, const struct machine_crontab *crontab, size_t index);
 /* Appends the texts of an array, and returns the text of `out`. */
 const char *list_join(const cJSON *texts, const char *separator, struct buffer *out);
 bool list_has(const cJSON *texts, const char *text);
@@ -116,6 +118,8 @@ void say_groups(struct invocation *invocation, const char *heading, const cJSON 
 void say_reasons(struct invocation *invocation, const char *heading, const cJSON *groups);
 /* Names the imported jobs of this machine whose lines have left the crontabs. */
 void say_jobs_without_line(const struct machine *machine);
+/* Names the enabled jobs of this machine that belong to no line: clones, and jobs that have lost their LINE_TAG. */
+void say_copies_of_jobs(const struct machine *machine);
 bool machine_can_ask(const struct machine *machine); /* there is a terminal, or --yes */
 /* Prints the screen, and asks. OK: the answer is yes. */
 int machine_confirm(const struct machine *machine, const char *question);

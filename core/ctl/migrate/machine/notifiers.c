@@ -13,6 +13,7 @@ struct mailing {
     const cJSON *stored; /* the notifiers of the cluster */
     bool creates;
     cJSON *created;
+    bool has_other_nodes;
     bool has_new; /* there is, or would be, a new notifier */
 };
 
@@ -44,20 +45,79 @@ static void choose_name(const struct mailing *mailing, char name[MAIL_NAME_SIZE]
         (void)snprintf(name + size, MAIL_NAME_SIZE - size, "-%u", number);
 }
 
+/* Adds the nodes that could not send to the reasons `failures`. Returns how many nodes have sent the mail. */
+static int read_test_results(const cJSON *results, cJSON *failures)
+{
+    int sent = 0;
+    const cJSON *run;
+    cJSON_ArrayForEach(run, json_get(results, "executions")) {
+        const char *error = json_get_text(run, "error");
+        if (json_has_string(run, "status", "success"))
+            sent++;
+        else
+            group_add(failures, error[0] != '\0' ? error : json_get_text(run, "status"), "%s",
+                      json_get_text(run, "node_id"));
+    }
+
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(results, "untested_nodes"))
+        if (cJSON_IsString(node))
+            group_add(failures, "not tested, because the node is down", "%s", node->valuestring);
+    return sent;
+}
+
 static void test_notifier(struct invocation *invocation, const char *name)
 {
-    const char *const words[] = {"notifier", "test", name, "--all-nodes", NULL};
+    const char *const words[] = {"notifier", "test", name, "--all-nodes", "--output=json", NULL};
     auto_child struct child test = child_run(CHRONOSCTL, words, NULL, NULL);
     if (test.code == EXIT_CODE_OK) {
         say_line(invocation, "    The test mail was sent.");
         return;
     }
 
-    say_state(invocation, "    ", CELL_BAD, "The test failed,",
-              " so no mail arrives until you start a mail server, or set another one with `chronosctl notifier set`.");
-    char *rest = test.output.size > 0 ? test.output.data : test.errors.data;
-    while (rest != NULL && *rest != '\0')
+    /* A node that cannot send passes the mail on to the next one. */
+    auto_json cJSON *failures = cJSON_CreateObject();
+    if (read_test_results(test.json, failures) > 0)
+        say_state(invocation, "    ", CELL_WARNING, "Only some nodes sent the test mail,",
+                  " so mail arrives only while one of them is up.");
+    else
+        say_state(
+            invocation, "    ", CELL_BAD, "The test failed,",
+            " so no mail arrives until you start a mail server, or set another one with `chronosctl notifier set`.");
+
+    const cJSON *failure;
+    cJSON_ArrayForEach(failure, failures) {
+        auto_buffer struct buffer nodes = {.limit = CELL_TEXT_MAX};
+        say_line(invocation, "    %s: %s", list_join(failure, ", ", &nodes), failure->string);
+    }
+    for (char *rest = test.errors.data; rest != NULL && *rest != '\0';)
         say_line(invocation, "    %s", strsep(&rest, "\n"));
+}
+
+static bool is_local_address(const char *address)
+{
+    const char *domain = strrchr(address, '@');
+    return domain != NULL && strcmp(domain, "@localhost") == 0;
+}
+
+/* Cron's mail for a plain user name stayed on its machine, but a notifier sends from any node. */
+static void warn_of_local_mailbox(const struct mailing *mailing, const char *name)
+{
+    if (!mailing->has_other_nodes)
+        return;
+
+    say_state(mailing->invocation, "    ", CELL_WARNING, "Mail for a local user can land on another machine,",
+              " because the node that sends it delivers it there. To get all of it in one mailbox, run afterwards:");
+    say_line(mailing->invocation, "      sudo chronosctl notifier set %s --email ADDRESS", name);
+}
+
+static bool has_local_recipient(const cJSON *notifier)
+{
+    const cJSON *address;
+    cJSON_ArrayForEach(address, json_get(json_get(notifier, "config"), "to"))
+        if (cJSON_IsString(address) && is_local_address(address->valuestring))
+            return true;
+    return false;
 }
 
 static void describe_stored(const struct mailing *mailing, const char *mailto, const cJSON *notifier)
@@ -66,6 +126,8 @@ static void describe_stored(const struct mailing *mailing, const char *mailto, c
     const bool sends_output = list_has(json_get(notifier, "on"), "success") && json_has_true(notifier, "output");
     say_line(mailing->invocation, "  MAILTO=%s: the notifier %s exists%s.", mailto, name,
              sends_output ? "" : ", but does not send the output of successful runs");
+    if (has_local_recipient(notifier))
+        warn_of_local_mailbox(mailing, name);
     if (mailing->creates)
         test_notifier(mailing->invocation, name);
 }
@@ -88,6 +150,8 @@ static int prepare_notifier(struct mailing *mailing, const char *mailto, const c
     mailing->has_new = true;
     say_line(mailing->invocation, "  The new notifier %s mails failures and output to %s.", notifier.name,
              notifier.recipients);
+    if (is_local_address(notifier.recipients) || strstr(notifier.recipients, "@localhost,") != NULL)
+        warn_of_local_mailbox(mailing, notifier.name);
     if (!mailing->creates)
         return EXIT_CODE_OK;
 
@@ -110,7 +174,11 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
     if (code != EXIT_CODE_OK)
         return code;
 
-    struct mailing mailing = {machine->invocation, json_get(list, "notifiers"), creates, created, false};
+    struct mailing mailing = {.invocation = machine->invocation,
+                              .stored = json_get(list, "notifiers"),
+                              .creates = creates,
+                              .created = created,
+                              .has_other_nodes = machine->has_other_nodes};
     auto_json cJSON *seen = cJSON_CreateObject();
     int without_mailto = 0;
     const cJSON *job;

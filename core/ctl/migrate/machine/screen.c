@@ -7,6 +7,8 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
+enum { LINE_SHOWN_MAX = 100 }; /* bytes */
+
 /* --- lists and groups --- */
 
 bool list_has(const cJSON *texts, const char *text)
@@ -42,6 +44,16 @@ void group_add(cJSON *groups, const char *name, const char *format, ...)
     cJSON *item = cJSON_CreateString(text.data);
     if (!cJSON_AddItemToArray(group, item))
         cJSON_Delete(item); /* without memory, the screen shows less */
+}
+
+void group_add_line(cJSON *groups, const struct machine_crontab *crontab, size_t index)
+{
+    const struct bytes text = crontab->lines.all[index].text;
+    const char *newline = memchr(text.data, '\n', text.size);
+    const size_t size = newline != NULL ? (size_t)(newline - (const char *)text.data) : text.size;
+    const bool is_cut = size > LINE_SHOWN_MAX;
+    group_add(groups, crontab->label, "`%.*s%s`", is_cut ? LINE_SHOWN_MAX : (int)size, (const char *)text.data,
+              is_cut ? "..." : "");
 }
 
 static void say_section(struct invocation *invocation, const char *heading, const cJSON *groups, bool has_name_first)
@@ -90,8 +102,8 @@ void say_jobs_without_line(const struct machine *machine)
     const cJSON *job;
     cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
         const cJSON *tags = json_get(job, "tags");
-        const char *key = json_get_string(tags, LINE_TAG);
-        const bool is_imported = key != NULL && json_has_string(tags, MACHINE_TAG, machine->host_name);
+        const char *key = json_get_text(tags, LINE_TAG);
+        const bool is_imported = key[0] != '\0' && json_has_string(tags, MACHINE_TAG, machine->host_name);
         if (is_imported && !has_line(machine, key))
             buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", json_get_text(job, "name"));
     }
@@ -101,6 +113,28 @@ void say_jobs_without_line(const struct machine *machine)
     say_line(machine->invocation, "These jobs keep running, although their lines were changed or deleted: %s",
              names.data);
     say_line(machine->invocation, "  If another line does the work of such a job, run `chronosctl job delete JOB`.");
+}
+
+void say_copies_of_jobs(const struct machine *machine)
+{
+    auto_buffer struct buffer names = {.limit = OUT_BYTES_MAX};
+    const cJSON *job;
+    cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
+        const cJSON *tags = json_get(job, "tags");
+        if (!json_has_string(tags, MACHINE_TAG, machine->host_name) || !json_has_true(job, "enabled"))
+            continue;
+
+        const char *key = json_get_text(tags, LINE_TAG);
+        const bool is_clone = map_get(&machine->jobs_by_key, key, strlen(key)) != job;
+        if (key[0] == '\0' || (is_clone && has_line(machine, key)))
+            buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", json_get_text(job, "name"));
+    }
+    if (names.size == 0)
+        return;
+
+    say_line(machine->invocation, "These jobs keep running beside cron, because no line belongs to them: %s",
+             names.data);
+    say_line(machine->invocation, "  If a line does the work of such a job, run `chronosctl job delete JOB`.");
 }
 
 /* --- the question --- */

@@ -63,7 +63,7 @@ static void sort_line(const struct machine *machine, const struct machine_cronta
     const cJSON *job = machine_job_of(machine, &crontab->lines.all[index]);
     const char *name = json_get_text(job, "name");
     if (job == NULL) {
-        group_add(sections->without_job, crontab->path, "line %zu", index + 1);
+        group_add_line(sections->without_job, crontab, index);
         sections->line_count++;
         return;
     }
@@ -99,6 +99,8 @@ static int show_lines(const struct machine *machine, size_t *ret_count)
     say_groups(machine->invocation,
                "Cron also runs these lines again, although they have no job on this machine:", sections.without_job);
     say_jobs_without_line(machine);
+    if (sections.line_count > 0)
+        say_copies_of_jobs(machine);
     if (sections.line_count > 0 && !machine->cron.is_running)
         say_state(machine->invocation, "", CELL_WARNING, "Cron is not running.",
                   " Start it, or nothing runs these lines.");
