@@ -354,6 +354,12 @@ static enum status read_command(const struct parser *parser, const struct tree *
         return refuse(
             parser, line_of(root, "check"),
             "check is the argument that asks the program for a check; write \"check: --check\", or remove it");
+    /* A program that does not recognize the argument does its real work. */
+    const bool names_file = program->check_argument[0] != '-' && strpbrk(program->check_argument, "./") != NULL;
+    const bool has_several_words = strpbrk(program->check_argument, " \t\n") != NULL;
+    if (names_file || has_several_words)
+        return refuse(parser, line_of(root, "check"),
+                      "check is one argument for the same program, not a command; write \"check: --check\"");
 
     TRY(copy_text(parser, root, "sha256", NULL, program->sha256, sizeof program->sha256));
     const size_t digits = strspn(program->sha256, "0123456789abcdefABCDEF");
