@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/buffer.h"
 #include "lib/base/encoding.h"
 #include "lib/base/json.h"
 #include "lib/base/limits.h"
@@ -75,6 +76,18 @@ static char *put_short_json(char *out, uint8_t c)
     return letter != 0 ? put_plain(put_plain(out, '\\'), letter) : put_json(out, c);
 }
 
+/* As Python and Node.js print a string inside a list or map, if its quotes need no escape. */
+static char *put_literal(char *out, uint8_t c)
+{
+    return c == '"' ? put_plain(out, c) : put_short_json(out, c);
+}
+
+/* As Python prints a string that has both kinds of quotes. */
+static char *put_single_quoted(char *out, uint8_t c)
+{
+    return put_literal(c == '\'' ? put_plain(out, '\\') : out, c);
+}
+
 static char *put_csv(char *out, uint8_t c)
 {
     return put_plain(c == '"' ? put_plain(out, c) : out, c);
@@ -95,15 +108,19 @@ static char *put_path(char *out, uint8_t c)
 
 static void add_escaped(struct text_set *set, struct bytes secret)
 {
-    static char *(*const escapes[])(char *, uint8_t) = {put_error, put_json, put_short_json,
-                                                        put_csv,   put_url,  put_path};
+    static char *(*const escapes[])(char *, uint8_t) = {put_error, put_json, put_short_json, put_csv,
+                                                        put_url,   put_path, put_literal,    put_single_quoted};
+    /* Without quotes, the last two equal put_short_json. */
+    const bool has_quotes =
+        memchr(secret.data, '"', secret.size) != NULL || memchr(secret.data, '\'', secret.size) != NULL;
+    const size_t count = sizeof escapes / sizeof *escapes - (has_quotes ? 0 : 2);
     size_t used = 0;
     char *form = malloc(secret.size * ESCAPE_MAX);
     if (form == NULL) {
         set->failed = STATUS_NO_MEMORY;
         return;
     }
-    for (size_t i = 0; i < sizeof escapes / sizeof *escapes; i++) {
+    for (size_t i = 0; i < count; i++) {
         char *end = form;
         for (size_t at = 0; at < secret.size; at++)
             end = escapes[i](end, ((const uint8_t *)secret.data)[at]);
@@ -113,6 +130,56 @@ static void add_escaped(struct text_set *set, struct bytes secret)
         used = size > used ? size : used;
     }
     explicit_bzero(form, used);
+    free(form);
+}
+
+static char *put_utf16_unit(char *out, uint32_t unit)
+{
+    static const char digits[] = "0123456789abcdef";
+    out = put_hex(out, "\\u", digits, (uint8_t)(unit >> 8));
+    return put_hex(out, "", digits, (uint8_t)unit);
+}
+
+/* Writes a valid UTF-8 sequence of 2 to 4 bytes as JSON escapes. */
+static char *put_escaped_character(char *out, const uint8_t *sequence, size_t size)
+{
+    uint32_t code = sequence[0] & (0x7fu >> size);
+    for (size_t i = 1; i < size; i++)
+        code = code << 6 | (sequence[i] & 0x3fu);
+    if (code < 0x10000)
+        return put_utf16_unit(out, code);
+
+    out = put_utf16_unit(out, 0xd800 + ((code - 0x10000) >> 10));
+    return put_utf16_unit(out, 0xdc00 + (code & 0x3ff));
+}
+
+/* Adds the secret as JSON that has only ASCII, which Python writes by default. */
+static void add_ascii_json(struct text_set *set, struct bytes secret)
+{
+    char *form = malloc(secret.size * ESCAPE_MAX);
+    if (form == NULL) {
+        set->failed = STATUS_NO_MEMORY;
+        return;
+    }
+
+    char *end = form;
+    bool is_ascii = true;
+    for (size_t at = 0; at < secret.size;) {
+        const uint8_t *next = (const uint8_t *)secret.data + at;
+        const size_t size = utf8_sequence_size(next, secret.size - at);
+        if (size > 1) {
+            end = put_escaped_character(end, next, size);
+            at += size;
+            is_ascii = false;
+        } else {
+            end = put_short_json(end, *next);
+            at++;
+        }
+    }
+
+    if (!is_ascii)
+        add(set, (struct bytes){form, (size_t)(end - form)});
+    explicit_bzero(form, (size_t)(end - form));
     free(form);
 }
 
@@ -161,6 +228,7 @@ static void add_whole(struct text_set *set, struct bytes secret)
     add(set, secret);
     add_without_sequences(set, secret);
     add_escaped(set, secret);
+    add_ascii_json(set, secret);
     if (secret.size <= BASE64_MAX)
         add_base64(set, secret);
 }
