@@ -104,6 +104,25 @@ class InTheNode(InItsOwnProcess):
     test_on_an_agent = None  # an agent always isolates a plugin
 
 
+class WhileThePluginIsDown(TestCase):
+    SOURCE = """#include <chronos/simple_executor.h>
+static void crash(struct chronos_task *task) { abort(); }
+static void agree(struct chronos_task *task) {}
+CHRONOS_SIMPLE_EXECUTOR(NULL, .id = "blocking", .run = crash, .check = agree, .validate = VALIDATE);
+"""
+
+    def test_the_check_is_unknown(self):
+        (FOLDER / "crash.c").write_text(self.SOURCE)
+        for validate in ("agree", "NULL"):
+            plugin = compile_plugin(FOLDER / "crash.c", f"crash_{validate}.so", f"-DVALIDATE={validate}")
+            with self.subTest(validate), Node(f"plugins: {{load: [{{path: {plugin}}}]}}\nexecutors: {{blocking: {{}}}}\n") as node:
+                node.create(**JOB, on_node_loss="fail")
+                plugin.unlink()  # so that it stays down
+                self.assertEqual(node.ended(node.trigger("a")["id"])["status"], "lost")
+                done = ctl("job", "check", "a", "--server", node.address())
+                self.assertEqual((done.returncode, done.stdout.splitlines()[0]), (DONE, 'job "a": unknown'), done)
+
+
 class Contract(TestCase):
     def test_the_rules_of_the_abi(self):
         done = subprocess.run([BUILD / "bin/chronos-plugin-check", "--seed", "1", "--job", "{}", "--job", '{"do": "poll"}', PLUGIN], capture_output=True, text=True)

@@ -73,6 +73,15 @@ static void write_values(const struct job_check *check, struct buffer *out)
 
 /* --- on this node --- */
 
+bool runner_keeps_executor(const struct runner *runner, const char *executor)
+{
+    const struct instance *instance = instance_find(runner, executor);
+    if (instance == NULL)
+        return false;
+    const bool is_given_up = instance->failed || instance->quarantined || instance->wedged;
+    return !is_given_up;
+}
+
 struct asker {
     check_done done;
     void *arg;

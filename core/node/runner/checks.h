@@ -14,6 +14,9 @@ must_use enum status check_job_new(const struct job_spec *spec, struct bytes doc
 uint32_t check_job_flags(const struct job_spec *spec, const struct job *job);
 bool check_is_turned_off(struct bytes document); /* by `preflight: false` */
 
+/* True if the executor works on this node, or if the node is starting its process again. */
+bool runner_keeps_executor(const struct runner *runner, const char *executor);
+
 struct job_check {
     struct id id, job_id;
     struct job *job;

@@ -387,14 +387,17 @@ static int check_item(struct checking *checking, const struct plan_entry *entry)
 {
     const struct manifest_item *item = entry->item;
     cJSON *job = json_get(entry->json, "document");
-    int code = job != NULL ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
+    const bool is_unjudged = json_has_string(json_get(entry->json, "problem"), "code", "NOT_READY");
+    int code = job != NULL || is_unjudged ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
     if (item == NULL)
         return EXIT_CODE_OK;
     plan_report_problem(&checking->plan, entry);
     if (job == NULL && !plan_entry_is(entry, "refuse"))
         complain(item->label, "not checked, because the files are too large; check fewer at once");
     cJSON *result = item->kind == KIND_JOB ? add_result(checking->results, json_get_string(item->json, "name")) : NULL;
-    if (result != NULL && code == EXIT_CODE_OK)
+    if (result != NULL && is_unjudged)
+        add(result, "unknown", "the server cannot check it now; try again later");
+    else if (result != NULL && code == EXIT_CODE_OK)
         code = check_job(checking, item, job, result);
     else if (result != NULL)
         add(result, "problems", "the server does not accept it");

@@ -368,6 +368,11 @@ static enum status walk(struct inquiry *inquiry, struct error *err)
         if (inquiry->open_count >= OPEN_CHECKS_MAX)
             return STATUS_OK;
         TRY(place_next(api, &view, &inquiry->checked, place, err));
+        if (place->awaits_executor)
+            add_result(
+                inquiry, place,
+                check_result_make(CHECK_UNKNOWN,
+                                  "its plugin has ended, and the node is starting it again; see the node's log"));
         if (!place->may_get_job)
             continue;
 

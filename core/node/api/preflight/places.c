@@ -49,11 +49,10 @@ void checked_job_deinit(struct checked_job *checked)
 
 /* --- nodes --- */
 
-static bool fits_node(const struct api *api, const struct checked_job *checked, const struct node_row *node)
+static bool is_selected(const struct api *api, const struct checked_job *checked, const struct node_row *node)
 {
     const struct team *team = teams_find(&api->indexes.teams, checked->job->name, checked->job->tags);
-    const bool fits = node_has_executor(node, checked->spec.executor) && node_is_selected(node, &checked->spec, team);
-    return fits && !job_runs_on_hosts(&checked->spec.rules);
+    return node_is_selected(node, &checked->spec, team) && !job_runs_on_hosts(&checked->spec.rules);
 }
 
 static enum status read_node(const struct api *api, struct state_view *view, const struct checked_job *checked,
@@ -70,7 +69,11 @@ static enum status read_node(const struct api *api, struct state_view *view, con
             continue;
 
         const bool is_silent = member->last_contact_ms < 0 || member->last_contact_ms > LOST_AFTER_MS;
-        place->may_get_job = node.drained_ms == 0 && fits_node(api, checked, &node);
+        const bool is_wanted = node.drained_ms == 0 && is_selected(api, checked, &node);
+        const bool is_own = strcmp(node.name, cluster_node_id(api->config.cluster)) == 0;
+        place->may_get_job = is_wanted && node_has_executor(&node, checked->spec.executor);
+        if (is_wanted && is_own && !place->may_get_job)
+            place->awaits_executor = runner_keeps_executor(api->config.runner, checked->spec.executor);
         if (member->is_reachable)
             memcpy(place->node, node.name, sizeof place->node);
         else
@@ -154,7 +157,7 @@ enum status place_read(const struct api *api, struct state_view *view, const str
                        struct job_place *place, struct error *err)
 {
     place->node[0] = '\0';
-    place->may_get_job = place->is_lost = false;
+    place->may_get_job = place->awaits_executor = place->is_lost = false;
     if (place->host != 0)
         return or_absent(read_host(api, view, &checked->spec, place, err));
     return or_absent(read_node(api, view, checked, place, err));

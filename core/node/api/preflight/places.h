@@ -11,7 +11,8 @@ struct job_place {
     char name[HOST_NAME_TEXT_SIZE];
     char node[NODE_TEXT_SIZE]; /* that can check it; "": none */
     bool may_get_job;
-    bool is_lost; /* for longer than a restart takes; only the leader knows that of a node */
+    bool awaits_executor; /* it is this node, and may get the job when its plugin has started again */
+    bool is_lost;         /* for longer than a restart takes; only the leader knows that of a node */
 };
 
 struct checked_job {
