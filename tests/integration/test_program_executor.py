@@ -283,6 +283,16 @@ class Rules(ProgramCase):
                 self.write("node.yaml", f"plugins: {{load: [{{path: {self.folder}/{entry}}}]}}\nexecutors: {{show: {{{options}}}}}\n")
                 self.assertIn(words, self.call("chronos", "config", "validate", "--config", "node.yaml", code=78))
 
+    def test_a_plugin_that_the_service_cannot_see(self):
+        hidden = self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-", dir="/tmp"))
+        for name in ("show", "show.yaml"):
+            shutil.copy(self.folder / name, hidden)
+        service = "/var/lib/chronos/absent"
+        for data_dir, name, code in ((service, "show.yaml", 0), (service, "unseen.yaml", 78), (self.folder / "data", "show.yaml", 0)):
+            self.write("node.yaml", f"cluster: {{data_dir: {data_dir}}}\nplugins: {{load: [{{path: {hidden}/{name}}}]}}\n")
+            said = self.call("chronos", "config", "validate", "--config", "node.yaml", code=code)
+            self.assertEqual("move the plugin to /opt/chronos-plugins" in said, data_dir == service, said)
+
     def test_validate_without_a_node(self):
         (self.folder / "pop.py").unlink()
         job = "name: j\nschedule: '@manually'\nexecutor: redis-pop\nconfig: {list: a, password: '${var:REDIS}', port: %s}\n"

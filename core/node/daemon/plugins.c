@@ -13,6 +13,7 @@
 #include "lib/plugin/absence.h"
 #include "lib/plugin/instance.h"
 #include "lib/program/description.h"
+#include "lib/sandbox/sandbox.h"
 #include "node/config/backends.h"
 #include "node/daemon/bus_error.h"
 
@@ -171,6 +172,17 @@ static enum status load_program(struct loading *loading, const struct config_plu
     return status;
 }
 
+const char *plugins_explain_hidden(const struct config *config, const char *path)
+{
+    if (path[0] != '/' || !sandbox_is_below(config->cluster.data_dir, "/var/lib/chronos"))
+        return NULL;
+
+    const enum sandbox_access access = sandbox_access(NULL, path);
+    if (access != SANDBOX_HIDDEN && access != SANDBOX_OWN)
+        return NULL;
+    return "by default, chronos.service cannot see homes or the machine's /tmp; move the plugin to /opt/chronos-plugins";
+}
+
 static void load_listed(struct loading *loading)
 {
     const struct config *config = loading->config;
@@ -184,8 +196,15 @@ static void load_listed(struct loading *loading)
             status = load_program(loading, wanted, &err);
         else
             status = load_foreign(loading, wanted->path, wanted->sha256, wanted->isolation, &err);
-        if (status != STATUS_OK)
-            report_key(loading, key, &err);
+        if (status == STATUS_OK)
+            continue;
+
+        const char *advice = plugins_explain_hidden(config, wanted->path);
+        if (advice != NULL) {
+            const struct error cause = err;
+            (void)error_set(&err, status, "%s; %s", cause.message, advice);
+        }
+        report_key(loading, key, &err);
     }
 }
 

@@ -32,6 +32,9 @@ must_use bool plugins_load_for_command(const struct config *config, config_repor
 /* Loads a second storage backend for a conversion, and checks its options. */
 must_use enum status plugins_add_backend(const struct config *config, struct plugins *plugins, const char *id,
                                          const struct plugin_component **ret, struct error *err);
+/* For a file of plugins.load. Returns advice if the configuration looks like that of the packaged service, and the
+ * sandbox of that service hides the file by default. Otherwise NULL. */
+const char *plugins_explain_hidden(const struct config *config, const char *path);
 void plugins_unload(struct plugins *plugins);
 
 #endif

@@ -168,7 +168,7 @@ enum status checks_backup(const struct config *config, config_report report, voi
     return err->code;
 }
 
-void checks_warn(const struct config *config, config_report report, void *arg)
+static void warn_of_backups(const struct config *config, config_report report, void *arg)
 {
     static const char key[] = "backup.directory";
     const char *directory = config->backup.directory;
@@ -181,6 +181,28 @@ void checks_warn(const struct config *config, config_report report, void *arg)
                     "%s: %s is not a directory on this machine: backups fail while this node leads", key, directory);
     add_place(config, key, &warning);
     report(arg, warning.message);
+}
+
+static void warn_of_plugins(const struct config *config, config_report report, void *arg)
+{
+    for (uint32_t i = 0; i < config->plugins.load_count; i++) {
+        const char *path = config->plugins.load[i].path;
+        const char *advice = plugins_explain_hidden(config, path);
+        if (advice == NULL)
+            continue;
+
+        struct error warning;
+        (void)error_set(&warning, STATUS_INVALID, "plugins.load: the service may not start with %.200s: %s", path,
+                        advice);
+        add_place(config, "plugins.load", &warning);
+        report(arg, warning.message);
+    }
+}
+
+void checks_warn(const struct config *config, config_report report, void *arg)
+{
+    warn_of_backups(config, report, arg);
+    warn_of_plugins(config, report, arg);
 }
 
 enum status checks_all(const struct config *config, config_report report, void *arg, struct error *err)

@@ -31,7 +31,8 @@ must_use enum status checks_secret_keys(const struct config *config, config_repo
 must_use enum status checks_tls(const struct config *config, config_report report, void *arg, struct error *err);
 /* The syntax of backup.schedule. */
 must_use enum status checks_backup(const struct config *config, config_report report, void *arg, struct error *err);
-/* Reports what does not keep the node from starting, but fails later: a backup.directory that does not exist. */
+/* Reports what is valid here, but can fail later: a backup.directory that does not exist, or a plugin that the service
+ * cannot see. */
 void checks_warn(const struct config *config, config_report report, void *arg);
 /* Runs every check, also after a failure, and checks the plugins with their options. Starts nothing. */
 must_use enum status checks_all(const struct config *config, config_report report, void *arg, struct error *err);
