@@ -85,6 +85,15 @@ class MaskTest(VersionCase):
         said.append(node.post(f"{JOBS}/sync/rollback/2").body.decode())
         self.assertNotIn(SECRET, "\n".join(said) + node.log())
 
+    def test_an_update_says_how_to_drop_an_option(self):
+        self.assertEqual(self.one.patch(f"{JOBS}/sync", {"config": {"connection": None, "tls": None, "dsn": "new"}}).status, 200)
+        self.restart(self.one, enabling(1))
+        code, said = self.ctl(self.one, "job", "update", "sync", "--config", '{"connection": "new"}')
+        self.assertNotEqual(code, 0)
+        removal, = re.findall(r'to remove it from the job, set ("\w+": null)', said)
+        code, said = self.ctl(self.one, "job", "update", "sync", "--config", f'{{"connection": "new", {removal}}}')
+        self.assertEqual(code, 0, said)
+
     def test_no_edit_stores_the_mask(self):
         node = self.one
         exported = self.ctl(node, "job", "export")[1]
@@ -120,7 +129,7 @@ class WarningTest(VersionCase):
             clock.step_until(lambda: len(warnings(node)) >= 3, "the warnings", 5)
             causes = {name: one["cause"] for name, one in warnings(node).items()}
             self.assertEqual(set(causes), {"renamed", "stricter", "step"})
-            self.assertIn('unknown key "connection"', causes["renamed"])
+            self.assertIn('config: /connection: unknown key "connection"', causes["renamed"])
             self.assertIn(f"the token {MASK} has the old format", causes["stricter"])
             self.assertNotIn(SECRET, node.log())
             self.assertEqual(node.executions(), [])
@@ -192,6 +201,28 @@ class AbsenceTest(VersionCase):
 
     def test_not_installed(self):
         self.follow_advice(self.node(""), "not installed; add its file to plugins.load", loading(1))
+
+    def test_on_a_host(self):
+        node = self.node(LISTENS + enabling(1))
+        agent = Agent("web-1")
+        self.addCleanup(agent.close)
+        agent.data_dir.mkdir(mode=0o700)
+        settings = agent.data_dir / "agent.yaml"
+        settings.touch(0o600)
+        settings.write_text(f"users: [{USER}]\n")
+        agent.join(token(node)).start()
+        node.create(**self.JOB, placement={"hosts": ["web-1"]})
+
+        def run_with(line):
+            agent.stop()
+            settings.write_text(f"{settings.read_text()}{line}\n")
+            agent.start()
+            return node.ended(node.trigger("sync")["id"])
+
+        advice = r'add the line "(.*?)" to that file, and reload the agent'
+        line = re.search(advice, node.ended(node.trigger("sync")["id"])["error"])[1]
+        self.assertEqual(re.search(advice, run_with("executors: [queue]")["error"])[1], line)
+        self.assertEqual(run_with(line.replace("FILE", str(FILES[1])))["status"], "success")
 
     def test_installed_after_the_start(self):
         node = Node()

@@ -13,11 +13,16 @@
 #include "exec/attempt/params.h"
 #include "exec/attempt/unit.h"
 #include "exec/isolation/isolated.h"
+#include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/process/start.h"
 #include "lib/base/secret_reference.h"
+#include "lib/plugin/absence.h"
 #include "lib/program/description.h"
+#include "lib/shell/command_uses.h"
+
+enum { ADVICE_SIZE = 128 };
 
 static enum status read_config(const struct run_assignment *assignment, cJSON **ret, struct error *err)
 {
@@ -47,11 +52,49 @@ static enum status load_isolated(struct plugin_registry *registry, const char *d
     return status;
 }
 
+/* Writes what the host needs for an executor that has no entry under `plugins`; "" if it needs nothing. */
+static void describe_installation(const struct supervisor_host *host, const char *name, char out[ADVICE_SIZE])
+{
+    char path[FILE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/executor_%s.so", host->plugin_directory, name); /* cut: no such file */
+    const bool is_part_of_chronos = command_is_among(name, " shell http smtp backup ");
+    if (is_part_of_chronos || access(path, F_OK) == 0)
+        out[0] = '\0';
+    else if (plugin_has_package(name))
+        (void)snprintf(out, ADVICE_SIZE, "install chronos-executor-%.63s", name);
+    else
+        (void)snprintf(out, ADVICE_SIZE, "add the line \"plugins: {%.63s: {path: FILE}}\" to that file", name);
+}
+
+static enum status refuse_executor(const struct supervisor_host *host, const char *name, struct error *err)
+{
+    char advice[ADVICE_SIZE];
+    describe_installation(host, name, advice);
+    return error_set(err, STATUS_FORBIDDEN,
+                     "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, %s%sand "
+                     "reload the agent",
+                     name, host->config_path, advice, advice[0] != '\0' ? ", " : "");
+}
+
+static enum status check_installed(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                                   struct error *err)
+{
+    char advice[ADVICE_SIZE] = "";
+    if (executor->file == NULL)
+        describe_installation(host, executor->name, advice);
+    if (advice[0] == '\0')
+        return STATUS_OK;
+    return error_set(err, STATUS_NOT_FOUND,
+                     "%.200s allows the executor \"%s\", but the host has no plugin for it; %s, and reload the agent",
+                     host->config_path, executor->name, advice);
+}
+
 static enum status load(const struct supervisor_host *host, const struct supervisor_executor *executor,
                         struct setup *setup, struct error *err)
 {
     char bundled[EXECUTOR_TEXT_SIZE + 16];
     struct plugin_registry *registry = NULL;
+    TRY(check_installed(host, executor, err));
     (void)snprintf(bundled, sizeof bundled, "executor_%.63s.so", executor->name);
     enum status status = plugin_registry_new(&registry, err);
     if (status == STATUS_OK)
@@ -238,10 +281,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
     const bool is_unit =
         strcmp(assignment->executor, UNIT_EXECUTOR) == 0 && (executor == NULL || executor->file == NULL);
     if (executor == NULL && !is_unit)
-        return error_set(err, STATUS_FORBIDDEN,
-                         "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, and "
-                         "reload the agent",
-                         assignment->executor, host->config_path);
+        return refuse_executor(host, assignment->executor, err);
     inherited = environ;
     if (geteuid() == 0)
         environ = no_variables; /* ${env:NAME} must not read what only root may */

@@ -4,6 +4,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/options/line_user.h"
+#include "lib/options/schema.h"
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/scalar.h"
@@ -138,6 +139,30 @@ static void forget_outdated_depends(struct edit *edit)
     edit->keeps_long_depends = false;
 }
 
+/* A patch keeps the stored options, also those that a new version of the executor has dropped. Says how to remove
+ * them. */
+static void explain_dropped_options(const struct edit *edit, const cJSON *stored, struct field_errors *errors)
+{
+    static const char prefix[] = "/config/";
+    const struct plugin_component *executor =
+        plugin_find(edit->change.api->config.registry, CHRONOS_KIND_EXECUTOR, json_get_text(stored, "executor"));
+    if (executor == NULL)
+        return;
+
+    for (uint32_t i = 0; i < errors->count && i < API_FIELD_ERRORS_MAX; i++) {
+        if (strncmp(errors->items[i].field, prefix, strlen(prefix)) != 0)
+            continue;
+        const char *key = errors->items[i].field + strlen(prefix);
+        const bool is_stored = json_get(json_get(stored, "config"), key) != NULL;
+        if (is_stored && !plugin_schema_has_job_key(executor->schema, key)) {
+            char message[sizeof errors->items[i].message];
+            (void)snprintf(message, sizeof message, "%.150s; to remove it from the job, set \"%.60s\": null",
+                           errors->items[i].message, key);
+            memcpy(errors->items[i].message, message, strlen(message) + 1);
+        }
+    }
+}
+
 /* `stored` NULL: a new job. The document borrows from it and from `input`. */
 static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *stored, struct job_document *ret,
                                   struct error *err)
@@ -150,6 +175,8 @@ static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *
                                             : job_document_parse(input, stored, &defaults, ret, &code, errors);
     if (!is_valid && edit->long_depends.is_wanted)
         return change_scan(&edit->change, read_long_depends);
+    if (!is_valid && edit->kind == EDIT_PATCH)
+        explain_dropped_options(edit, stored, errors);
     if (!is_valid)
         return edit_reject_fields(edit, stored == NULL, code, err);
     memcpy(edit->name, ret->spec.name, sizeof edit->name);
