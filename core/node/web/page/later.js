@@ -3,6 +3,7 @@ export {Bulk} from "./parts/bulk.js";
 export {Decide, Paused} from "./parts/decide.js";
 export {ManyProblems} from "./parts/many-problems.js";
 export {MuteDialog, Mutes} from "./parts/mutes.js";
+export {LeftOut, Notices, Overlaps, RunWarnings} from "./parts/outlook.js";
 export {Dismiss, Retry} from "./parts/problem-dialogs.js";
 export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";

@@ -7,7 +7,7 @@ import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {EarlyWarnings, LateWork, LeftOut, Notices, Overlaps, Risks, RunWarnings, Unusual} from "../parts/outlook.js";
+import {EarlyWarnings, LateWork, Risks, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
 import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
@@ -247,11 +247,11 @@ export function Overview({now}) {
     total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
     late.length > 0 && h(LateWork, {deadlines: late, now}),
     data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings, now}),
-    data.run_warnings && h(RunWarnings, {warnings: data.run_warnings, now}),
+    data.run_warnings && h(Later, {part: "RunWarnings", warnings: data.run_warnings, now}),
     h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
-    data.left_out && h(LeftOut, {jobs: data.left_out, now}),
-    data.notices && h(Notices, {notices: data.notices, now}),
-    data.overlaps && h(Overlaps, {overlaps: data.overlaps, now}),
+    data.left_out && h(Later, {part: "LeftOut", jobs: data.left_out, now}),
+    data.notices && h(Later, {part: "Notices", notices: data.notices, now}),
+    data.overlaps && h(Later, {part: "Overlaps", overlaps: data.overlaps, now}),
     unusual.length > 0 && h(Unusual, {runs: unusual, now}),
     h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),
   );
