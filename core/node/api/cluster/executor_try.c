@@ -252,8 +252,7 @@ static enum status read_trial(struct change *change, const struct http_request *
     if (executor == NULL || plugin_is_only_described(executor)) {
         char advice[PLUGIN_ADVICE_SIZE];
         (void)plugin_explain_absence(api->config.registry, name, advice); /* the advice says it */
-        return error_set(err, STATUS_NOT_FOUND,
-                         "no executor \"%.*s\" is enabled; %s; GET /api/v1/executors lists the others",
+        return error_set(err, STATUS_NOT_FOUND, "no executor \"%.*s\" is enabled; %s; GET /api/v1/executors lists them",
                          EXECUTOR_TEXT_SIZE - 1, name, advice);
     }
     enum status status = read_job(api, change->json, name, &trial->job, change->body.errors, err);

@@ -138,8 +138,8 @@ static void handle_executor_get(void *arg, const struct http_request *request, c
     if (component == NULL || !is_used(api, component, is_of_cluster)) {
         char advice[PLUGIN_ADVICE_SIZE];
         (void)plugin_explain_absence(api->config.registry, name, advice); /* the advice says it */
-        (void)snprintf(detail, sizeof detail,
-                       "no executor \"%s\" is enabled; %s; GET /api/v1/executors lists the others", name, advice);
+        (void)snprintf(detail, sizeof detail, "no executor \"%s\" is enabled; %s; GET /api/v1/executors lists them",
+                       name, advice);
         answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND, detail, NULL);
         return;
     }
