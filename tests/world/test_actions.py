@@ -24,7 +24,7 @@ class Removals(CtlCase):
     def test_each_list_flag_replaces_adds_and_removes(self):
         lists = {"schedule": ("@daily", "@weekly"), "exclude": "ab", "only": "ab", "lock": "ab", "notify": "ab", "depends-on": "ab", "outputs": "ab",
                  "skip-exit-code": "34", "expect-output": "ab", "expect-no-output": "ab", "hosts": "ab", "each": ("p=a", "p=b"),
-                 "ignore-advice": ("every_minute", "every_hour"), "env-file-secret": "AB"}
+                 "ignore-advice": ("every_minute", "every_hour"), "env-file-secret": "AB", "accepted-warning": ("output", "failed_in_pipe")}
         self.assertEqual(set(re.findall(r"^ +--add-(\S+)", self.out("job", "update", "--help"), re.M)), set(lists))
         for flag, (first, second) in lists.items():
             with self.subTest(flag):
