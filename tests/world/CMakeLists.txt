@@ -20,7 +20,7 @@ add_library(world_agent SHARED agent_threads.c ${agent_main})
 target_compile_definitions(world_agent PRIVATE WORLD_PLUGINS="${plugins}")
 target_link_libraries(world_agent PRIVATE chronos_flags chronos_invariants chronos_agent)
 target_link_options(world_agent PRIVATE -Wl,--wrap=uplink_dial -Wl,--wrap=supervisor_start -Wl,--wrap=setup_make
-  -Wl,--wrap=keeper_main -Wl,--wrap=boot_id_read -Wl,--wrap=clock_wall_ms)
+  -Wl,--wrap=keeper_main -Wl,--wrap=boot_id_read -Wl,--wrap=clock_wall_ms -Wl,--wrap=cgroup_homes_await_end)
 set_source_files_properties(../agents/swarm.c PROPERTIES COMPILE_OPTIONS "-Dmain=swarm_main;-Wno-missing-prototypes")
 add_executable(chronos-world main.c ../replay/tap.c ${node_main}
   ../agents/swarm.c ../agents/swarm_copies.c ../agents/swarm_host.c ../agents/swarm_lines.c)

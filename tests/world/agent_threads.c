@@ -71,6 +71,14 @@ void __wrap_boot_id_read(uint8_t out[BOOT_ID_SIZE])
         out[0] ^= (uint8_t)about.st_size;
 }
 
+/* The world's commands have no cgroups. The real function would wait for those of real nodes that other tests run. */
+void __wrap_cgroup_homes_await_end(int parent, int wait_ms);
+void __wrap_cgroup_homes_await_end(int parent, int wait_ms)
+{
+    (void)parent;
+    (void)wait_ms;
+}
+
 /* --- links --- */
 
 struct link_thread {
