@@ -50,7 +50,8 @@ def nested(key, value):
 
 def settings_of(place, text):
     blocks = [(block.start(), block[2], textwrap.dedent(block[3])) for block in BLOCK.finditer(text)]
-    found = [(at, body) for at, language, body in blocks if language == "yaml" and re.match(rf"({SECTIONS}):", body)]
+    # A section of chronos.yaml is never a list, so `executors: [` begins a part of agent.yaml.
+    found = [(at, body) for at, language, body in blocks if language == "yaml" and re.match(rf"({SECTIONS}):(?! \[)", body)]
     found += [(span.start(), nested(span[1] or span[3], span[2] or span[4])) for span in INLINE.finditer(text)]
     shell = [(at, body) for at, language, body in blocks if language == "sh"]
     for at, body in found:
