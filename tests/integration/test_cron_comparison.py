@@ -23,7 +23,8 @@ STAND_IN = r"""#!/bin/sh
 input=; while IFS= read -r line; do input="$input$line~"; done
 words=; for word; do words="$words[$word]"; done
 printf '%s\n' "${0##*/} $words user=$(id -u) A=$A input=$input$line in $PWD" >>"$OUT/$LINE.calls"
-[ "$1" != loud ] || echo printed
+trap '' PIPE # whether a reader with </dev/null has ended already is a race
+[ "$1" != loud ] || echo printed 2>/dev/null
 [ "${0##*/}" = good ]
 """
 VARIABLES = ["A=one", 'A = " two  words "', "A='$HOME/x'", "A=${env:PATH}", "A=50%", 'A=""', "SHELL=/bin/bash", "SHELL=/bin/sh"]
@@ -34,25 +35,27 @@ FORMS = ["@", "@", "@; @", "@; @; @", "@ && @", "@ || @", "@ | @", "@ | @; @", "
          "@ | grep printed", "@ | grep -v printed", "@; echo done"]
 ENDS = ["", "", "", "", " # note", "%input", r"%one%%50\%"]
 
-FIRST_GUARDS = ["test -d / && ", "[ -d / ] && ", "[ -d / ] || exit 0; ", "[ -e /missing ] && ", "{ [ -e /missing ] || [ -d / ]; } && ",
-                "{ [ -e /missing ] || [ -f / ]; } && ", "[ -e /missing ] && bad; [ -d / ] && "]
-SECOND_GUARDS = ["grep -q root /etc/passwd && ", "! pgrep -x absent && ", "! pidof absent && ", "cmp -s /etc/group /etc/group && ", "[ -d / ] && ",
-                 "flock -n $FREE ", "flock -n $OUT/$LINE.lock ", "", "grep -q absent: /etc/passwd && ", "pgrep -x absent && ",
-                 "cmp /etc/passwd /etc/group && ", "flock -n $TAKEN "]
+OPEN_FIRST_GUARDS = ["test -d / && ", "[ -d / ] && ", "[ -d / ] || exit 0; ", "{ [ -e /missing ] || [ -d / ]; } && ", "[ -e /missing ] && bad; [ -d / ] && "]
+FIRST_GUARDS = [*OPEN_FIRST_GUARDS, "[ -e /missing ] && ", "{ [ -e /missing ] || [ -f / ]; } && "]
+OPEN_SECOND_GUARDS = ["grep -q root /etc/passwd && ", "! pgrep -x absent && ", "! pidof absent && ", "cmp -s /etc/group /etc/group && ", "[ -d / ] && ",
+                      "flock -n $FREE ", "flock -n $OUT/$LINE.lock ", ""]
+SECOND_GUARDS = [*OPEN_SECOND_GUARDS, "grep -q absent: /etc/passwd && ", "pgrep -x absent && ", "cmp /etc/passwd /etc/group && ", "flock -n $TAKEN "]
 WORK = ["good", "good loud", "bad", "bad loud"]
 FILTERS = [" | grep printed", " 2>&1 | grep -v printed", " | sort | grep -v noise"]
 
 
 def make_guarded_crontab(draw, has_users):
-    """Each line has two guards, or a guard and a filter, or all of these. It calls one program at most."""
-    def line():
+    """Each line has two guards, or a guard and a filter, or all of these. It calls one program at most, and each third line does call one."""
+    def line(must_work):
         work = draw.choice(WORK + ["tar", "tar loud", "diff"]) + draw.choice(FILTERS) if draw.random() < 0.6 else draw.choice(WORK)
+        if must_work:
+            return draw.choice(OPEN_FIRST_GUARDS) + draw.choice(OPEN_SECOND_GUARDS) + work
         if draw.random() < 0.2:
             return f"flock -n {draw.choice(('$FREE', '$TAKEN', '$OUT/taken'))} {work}"
         return draw.choice(FIRST_GUARDS) + draw.choice(SECOND_GUARDS) + work
 
     return "".join(f"LINE={number}\nFREE=@/{number}.free\nSHELL={draw.choice(('/bin/sh', '/bin/bash'))}\n"
-                   f"{RARE} {draw.choice(USERS) if has_users else ''} {line()}\n" for number in range(LINES))
+                   f"{RARE} {draw.choice(USERS) if has_users else ''} {line(number % 3 == 0)}\n" for number in range(LINES))
 
 
 def make_crontab(draw, has_users):
