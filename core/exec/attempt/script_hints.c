@@ -244,7 +244,7 @@ static bool begins_with(const struct script_token *word, const char *prefix)
     return strncmp(word->begin, prefix, strlen(prefix)) == 0;
 }
 
-/* The redirections that name where a script sends its errors. Each is NULL if there is none. */
+/* The redirections that name where a script sends its errors. NULL: no such redirection. */
 struct error_targets {
     const struct script_token *last, *last_file;
 };

@@ -19,7 +19,7 @@ struct writer {
     bool is_posix;
     bool has_spare_descriptor; /* the script does not use number 9, and for notices neither number 8 */
 
-    /* For notices: the pipeline that ends with a last grep. NULL: there is none. */
+    /* For notices: the pipeline before a last grep, or NULL if the script has no filter. */
     const struct script_token *filtered;
     bool may_filtered_decline; /* no work comes before that pipeline, so its first command may have guards */
     bool is_in_filtered;       /* the writer is in that first command */
@@ -703,8 +703,8 @@ static void notice_grep(struct writer *w, const struct script_command *grep)
 
 /* --- the script --- */
 
-/* Returns the last command if it is a filter. A grep that shows no lines is none: its exit code is the result, as in
- * `curl URL | grep -q OK`. */
+/* Returns the last command if it is a filter. A quiet grep is not a filter, because its exit code is the result, as
+ * in `curl URL | grep -q OK`. */
 static const struct script_command *find_filter(const struct script *script)
 {
     const struct script_command *last = &script->commands[script->command_count - 1];

@@ -22,7 +22,7 @@ must_use enum status home_needs_choice(struct state_view *view, const struct job
 /* The command that keeps such a job at home. */
 void home_choice_command(const struct job_spec *spec, char ret[HOME_COMMAND_SIZE]);
 
-/* A member other than `home` that could start the job; "": there is none. */
+/* Finds a node other than `home` that could start the job; "" if no node could. */
 must_use enum status home_find_other_node(struct state_view *view, const struct job_spec *spec, const char *home,
                                           char ret[NODE_TEXT_SIZE], struct error *err);
 

@@ -69,7 +69,7 @@ static enum status end_listing(const struct listing *listing, enum status status
     return or_absent(status);
 }
 
-/* Moves *job to the next job with a warning. NOT_FOUND: there is none. */
+/* Moves *job to the next job with a warning. NOT_FOUND: no further job has a warning. */
 static enum status find_next_job(const struct listing *listing, uint64_t *job)
 {
     struct rows rows =
