@@ -49,6 +49,9 @@ static enum status set(struct error *err, enum status code, const char *field, c
     err->cause.code[0] = '\0';
     err->cause.kind[0] = '\0';
     err->cause.name[0] = '\0';
+    err->cause.advice_size = 0;
+    err->cause.names_character = false;
+    err->names_row = false;
     memcpy(err->field, kept_field, sizeof kept_field);
     copy_cut(err->message, sizeof err->message, text, size);
     message_scramble(err->message);

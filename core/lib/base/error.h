@@ -17,6 +17,8 @@ struct message_cause {
     char code[CAUSE_CODE_SIZE]; /* a stable name, such as "dependency_cycle"; "" if the status says enough */
     char kind[CAUSE_KIND_SIZE]; /* the type of the subject, such as "job" or "host"; "" if there is no subject */
     char name[CAUSE_NAME_SIZE]; /* the name of the subject */
+    unsigned short advice_size; /* of the advice that ends the message, if better advice may replace it; otherwise 0 */
+    bool names_character;       /* the message names the character that is wrong (lib/base/lookalike.h) */
 };
 
 struct error {
@@ -25,6 +27,7 @@ struct error {
     char field[ERROR_FIELD_SIZE];     /* JSON pointer ("/retry_policy/max_attempts") or config key; "" where none */
     char message[ERROR_MESSAGE_SIZE]; /* longer text is cut at a UTF-8 boundary and ends in "..." */
     struct message_cause cause;       /* error_set clears it; lib/base/messages/cause.h sets and reads it */
+    bool names_row;                   /* the message says which row of a store has failed */
 };
 
 /* Sets code and message, clears errno and field, and returns `code`, so that a caller can write `return

@@ -24,6 +24,8 @@ void cause_init(struct message_cause *cause, const char *code, struct message_su
     copy_text(cause->code, sizeof cause->code, code);
     copy_text(cause->kind, sizeof cause->kind, subject.kind);
     copy_text(cause->name, sizeof cause->name, subject.name);
+    cause->advice_size = 0;
+    cause->names_character = false;
 }
 
 bool cause_is(const struct message_cause *cause, const char *code)
