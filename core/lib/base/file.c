@@ -297,6 +297,17 @@ int64_t disk_free_bytes(const char *path)
     return bytes;
 }
 
+bool disk_lacks_inodes(const char *path)
+{
+    enum { ENOUGH_INODES = 100000, ENOUGH_PERCENT = 5 };
+    struct statvfs found;
+    if (statvfs(path, &found) != 0)
+        return false;
+
+    /* A file system that does not count inodes reports a total of 0. */
+    return found.f_favail < ENOUGH_INODES && found.f_favail * (100 / ENOUGH_PERCENT) < found.f_files;
+}
+
 /* Syncs regular files only; anything else in the directory holds no data of ours. */
 static enum status settle_file(int directory, const char *path, const char *name, struct error *err)
 {

@@ -51,6 +51,8 @@ must_use enum status directory_settle(const char *path, struct error *err);
 must_use enum status path_join(char *out, size_t out_size, const char *directory, const char *name, struct error *err);
 /* Free bytes for an unprivileged writer on the file system of `path`; -1 if unknown. */
 int64_t disk_free_bytes(const char *path);
+/* Whether the file system will soon be unable to create files. False if it does not count inodes, as Btrfs does not. */
+bool disk_lacks_inodes(const char *path);
 enum disk_state {
     DISK_OK,
     /* Below storage.min_free: the leader hands over to a node with more free space; if there is none, it refuses writes
