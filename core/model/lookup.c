@@ -18,8 +18,8 @@ enum status job_missing(struct bytes text, struct error *err)
 {
     char name[QUOTED_MAX + 1];
     (void)snprintf(name, sizeof name, "%.*s", (int)utf8_cut(text.data, text.size, QUOTED_MAX), (const char *)text.data);
-    return error_set_cause(err, STATUS_NOT_FOUND, "not_found", SUBJECT("job", name),
-                           "there is no job \"%s\"; GET /api/v1/jobs lists them", name);
+    (void)error_set_cause(err, STATUS_NOT_FOUND, "not_found", SUBJECT("job", name), "there is no job \"%s\"", name);
+    return error_advise(err, "GET /api/v1/jobs lists them");
 }
 
 bool job_is_notifier(struct bytes document)

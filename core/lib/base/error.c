@@ -50,7 +50,6 @@ static enum status set(struct error *err, enum status code, const char *field, c
     err->cause.kind[0] = '\0';
     err->cause.name[0] = '\0';
     err->cause.advice_size = 0;
-    err->cause.names_character = false;
     err->names_row = false;
     memcpy(err->field, kept_field, sizeof kept_field);
     copy_cut(err->message, sizeof err->message, text, size);
@@ -106,6 +105,8 @@ enum status error_wrap(struct error *err, const char *format, ...)
     va_end(args);
     int size = snprintf(whole, sizeof whole, "%s: %s", scratch, err->message);
     copy_cut(err->message, sizeof err->message, whole, (size_t)size);
+    if (size >= ERROR_MESSAGE_SIZE)
+        err->cause.advice_size = 0; /* the advice is cut */
     message_scramble(err->message);
     return err->code;
 }

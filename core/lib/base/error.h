@@ -18,7 +18,6 @@ struct message_cause {
     char kind[CAUSE_KIND_SIZE]; /* the type of the subject, such as "job" or "host"; "" if there is no subject */
     char name[CAUSE_NAME_SIZE]; /* the name of the subject */
     unsigned short advice_size; /* of the advice that ends the message, if better advice may replace it; otherwise 0 */
-    bool names_character;       /* the message names the character that is wrong (lib/base/lookalike.h) */
 };
 
 struct error {

@@ -69,15 +69,14 @@ static enum status answer(int32_t code, const struct chronos_error *from, struct
 enum status store_wrap_row(struct error *err, const char *table, struct bytes key)
 {
     enum { SHOWN_MAX = 24 };
-    char name[128], hex[2 * SHOWN_MAX + 1] = "";
+    char hex[2 * SHOWN_MAX + 1] = "";
     const uint8_t *bytes = key.data;
-    (void)snprintf(name, sizeof name, "table %s", table); /* may be cut: it is only a message */
-    size_t size = strlen(name);
-    if (strncmp(err->message, name, size) == 0 && strchr(",:", err->message[size]))
+    if (err->names_row)
         return err->code;
+    err->names_row = true;
     for (size_t i = 0; i < key.size && i < SHOWN_MAX; i++)
         (void)snprintf(hex + 2 * i, 3, "%02x", bytes[i]); /* two digits and a NUL always fit */
-    return error_wrap(err, "%s%s%s%s", name, key.size ? ", key " : "", hex, key.size > SHOWN_MAX ? "..." : "");
+    return error_wrap(err, "table %s%s%s%s", table, key.size ? ", key " : "", hex, key.size > SHOWN_MAX ? "..." : "");
 }
 
 static enum status set_up_checksums(struct store *store, uint64_t max_value, struct error *err)

@@ -59,7 +59,7 @@ must_use enum status store_begin(const struct store *store, uint32_t flags, stru
 must_use enum status store_commit(struct store_txn *txn, struct error *err);
 void store_abort(struct store_txn *txn); /* accepts a closed transaction */
 
-/* Puts "table jobs, key 0190...: " before the message, unless it names the table already. An empty key is left out.
+/* Puts "table jobs, key 0190...: " before the message, unless err->names_row is set. An empty key is left out.
  * Returns err->code. */
 enum status store_wrap_row(struct error *err, const char *table, struct bytes key);
 

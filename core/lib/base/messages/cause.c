@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
+#include "lib/base/messages/scramble.h"
 
 static void copy_text(char *out, size_t capacity, const char *text)
 {
@@ -25,7 +26,6 @@ void cause_init(struct message_cause *cause, const char *code, struct message_su
     copy_text(cause->kind, sizeof cause->kind, subject.kind);
     copy_text(cause->name, sizeof cause->name, subject.name);
     cause->advice_size = 0;
-    cause->names_character = false;
 }
 
 bool cause_is(const struct message_cause *cause, const char *code)
@@ -56,6 +56,21 @@ enum status error_set_cause(struct error *err, enum status status, const char *c
     (void)error_set(err, status, "%s", text);
     err->cause = cause;
     return status;
+}
+
+enum status error_advise(struct error *err, const char *format, ...)
+{
+    char advice[ERROR_MESSAGE_SIZE] = "; ";
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(advice + 2, sizeof advice - 2, format, args);
+    va_end(args);
+    message_scramble(advice);
+
+    const size_t used = strlen(err->message);
+    copy_text(err->message + used, sizeof err->message - used, advice);
+    err->cause.advice_size = (unsigned short)strlen(err->message + used);
+    return err->code;
 }
 
 void subject_write(struct json_writer *w, struct message_subject subject)

@@ -25,6 +25,9 @@ struct message_subject cause_subject(const struct message_cause *cause);
 enum status error_set_cause(struct error *err, enum status status, const char *code, struct message_subject subject,
                             const char *format, ...) __attribute__((format(printf, 5, 6)));
 
+/* Appends "; ADVICE" to the message, as advice that a similar name replaces. Returns err->code. */
+enum status error_advise(struct error *err, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* Writes the field "subject" of an object, if there is a subject. */
 void subject_write(struct json_writer *w, struct message_subject subject);
 /* Reads the field "subject" of `object`, which may be NULL. The result points into the object. */

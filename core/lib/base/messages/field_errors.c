@@ -29,7 +29,8 @@ void field_errors_set_cause(struct field_errors *errors, const char *code, struc
 void field_errors_add_error(struct field_errors *errors, const char *field, const struct error *err)
 {
     field_errors_add(errors, field, "%s", err->message);
-    field_errors_set_cause(errors, err->cause.code, cause_subject(&err->cause));
+    if (errors->count <= API_FIELD_ERRORS_MAX && err->cause.code[0] != '\0')
+        errors->items[errors->count - 1].cause = err->cause;
 }
 
 void field_errors_summarize(const struct field_errors *errors, char out[FIELD_ERRORS_SUMMARY_SIZE])

@@ -136,7 +136,7 @@ static bool warn_of_names(const struct api *api, const struct scope *scope, cons
     struct state_view view;
     struct error ignored; /* the change fails too, and says why */
     const char *first = NULL;
-    char more[32] = "", text[2 * ERROR_MESSAGE_SIZE];
+    char more[32] = "";
     uint32_t count = 0;
     if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return false;
@@ -149,13 +149,15 @@ static bool warn_of_names(const struct api *api, const struct scope *scope, cons
         (void)snprintf(more, sizeof more, " and %u more", count - 1);
     if (first == NULL)
         return false;
-    (void)snprintf(text, sizeof text, "no host matches \"%s\"%s%s; compare it with chronosctl host list", first, more,
-                   rules->hosts_for.size > 0 ? " within the scope in placement.for" : "");
-    struct message_cause cause;
-    cause_init(&cause, "no_host_matches", SUBJECT("host", first));
-    name_hints_add(cluster_state(api->config.cluster), scope,
-                   &(struct hinted_message){.cause = &cause, .text = text, .capacity = sizeof text});
-    warnings_add_about(warnings, "no_host_matches", "/placement/hosts", SUBJECT("host", first), "%s", text);
+    struct error warning;
+    (void)error_set_cause(&warning, STATUS_NOT_FOUND, "no_host_matches", SUBJECT("host", first),
+                          "no host matches \"%s\"%s%s", first, more,
+                          rules->hosts_for.size > 0 ? " within the scope in placement.for" : "");
+    (void)error_advise(&warning, "compare it with chronosctl host list");
+    name_hints_add(
+        cluster_state(api->config.cluster), scope,
+        &(struct hinted_message){.cause = &warning.cause, .text = warning.message, .capacity = sizeof warning.message});
+    warnings_add_about(warnings, "no_host_matches", "/placement/hosts", SUBJECT("host", first), "%s", warning.message);
     return true;
 }
 

@@ -112,15 +112,6 @@ static bool find_similar(struct search *s, const struct message_cause *cause)
     return s->best[0] != '\0';
 }
 
-/* Advice follows a semicolon. A semicolon before the last quote is part of a name. */
-static size_t size_without_advice(const char *text)
-{
-    const char *semicolon = strrchr(text, ';');
-    if (semicolon == NULL || strchr(semicolon, '"') != NULL)
-        return strlen(text);
-    return (size_t)(semicolon - text);
-}
-
 static void suggest(struct state_view *view, const struct scope *scope, struct hinted_message *message)
 {
     struct search s = {.view = view, .scope = scope};
@@ -128,10 +119,9 @@ static void suggest(struct state_view *view, const struct scope *scope, struct h
         return;
     memcpy(message->suggestion, s.best, sizeof s.best);
 
-    /* The hint replaces the advice to list all names. The advice for a reference still applies. */
-    size_t kept = strlen(message->text);
-    if (!cause_is(message->cause, "reference_missing"))
-        kept = size_without_advice(message->text);
+    /* The hint replaces the advice to list all names. */
+    const size_t size = strlen(message->text);
+    const size_t kept = size > message->cause->advice_size ? size - message->cause->advice_size : size;
     if (kept + strlen(s.best) + sizeof "; did you mean \"\"?" <= message->capacity)
         (void)snprintf(message->text + kept, message->capacity - kept, "; did you mean \"%s\"?", s.best);
 }

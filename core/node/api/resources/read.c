@@ -27,8 +27,9 @@ bool resource_name_read(struct bytes text, char out[JOB_NAME_TEXT_SIZE])
 
 enum status resource_missing(const struct resource_type *type, const char *name, struct error *err)
 {
-    return error_set_cause(err, STATUS_NOT_FOUND, "not_found", SUBJECT(type->noun, name),
-                           "there is no %s \"%s\"; GET /api/v1/%s lists them", type->noun, name, type->list);
+    (void)error_set_cause(err, STATUS_NOT_FOUND, "not_found", SUBJECT(type->noun, name), "there is no %s \"%s\"",
+                          type->noun, name);
+    return error_advise(err, "GET /api/v1/%s lists them", type->list);
 }
 
 enum status resource_find(const struct resource_type *type, struct state_view *view, const char *name,
