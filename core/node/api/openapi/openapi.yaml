@@ -71,6 +71,7 @@ headers:
   Retry-After: integer 0.. - seconds after which a retry can succeed
   X-Chronos-Output-Total: integer 0.. - bytes that can be read so far
   X-Chronos-Output-Complete: true|false - whether the output is complete
+  X-Chronos-Execution: RunId - the run that wrote the output; absent with follow=true
   X-Chronos-Next-Cursor: text - cursor of the next page; absent on the last one
 
 routes:
@@ -361,8 +362,10 @@ routes:
     sends: ETag
   PUT /api/v1/jobs/{job}:
     id: putJob
-    summary: Replace a job. To create a job instead, set the header If-None-Match to `*`
+    summary: Replace a job, or create it with `upsert=true`
     takes: dry_run allow_past copy If-Match If-None-Match X-Chronos-Machine
+    query:
+      upsert: boolean - true creates the job if no job has the name in the path. The body cannot have another name
     body: NewJob
     "200": Job
     "201": Job
@@ -413,6 +416,21 @@ routes:
     takes: If-Match
     "200": Job
     sends: ETag
+  POST /api/v1/jobs/{job}/pause:
+    id: pauseJob
+    summary: Pause a job
+    takes: dry_run
+    body?: JobPause
+    "200": Pause - with dry_run, or if the job has its own pause without an end already
+    "201": Pause
+    sends: ETag Location
+    refuses: 409
+  POST /api/v1/jobs/{job}/resume:
+    id: resumeJob
+    summary: Take a job out of each active pause that names it. The status is 409 if the job stays paused or is disabled
+    "200": Job
+    sends: ETag
+    refuses: 409
   POST /api/v1/jobs/{job}/allow-sandbox:
     id: allowSandbox
     summary: Let a job that has run outside the sandbox run inside it again, on nodes that do not allow its user
@@ -620,6 +638,19 @@ routes:
       after: integer 0.. - lines to skip, with format=lines
     "200": text/plain application/octet-stream OutputLines
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
+  GET /api/v1/jobs/{job}/logs:
+    id: getJobLogs
+    summary: Output of the job's newest run, except runs that were skipped or have not started yet
+    query:
+      host: text - name of a host of the run
+      attempt: integer 1.. - default the newest
+      offset: integer 0.. - bytes to skip
+      limit: integer 1..4194304 - bytes; default 1 MiB
+      follow: boolean - true streams the output until the run has ended
+      format: text|lines|marks|recent - `lines` returns the output as JSON lines with timestamps; `marks` returns only the timestamps and streams; `recent` returns the newest bytes of a long output while the job runs
+      after: integer 0.. - lines to skip, with format=lines
+    "200": text/plain application/octet-stream OutputLines
+    sends: X-Chronos-Output-Total X-Chronos-Output-Complete X-Chronos-Execution
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
     id: cancelJobRun
     summary: Cancel a run. You can also cancel a run whose result on a host is `unknown` because the host went offline
@@ -2661,6 +2692,10 @@ types:
     from?: time - default at once
     until?: time - default without end
     reason?: text 0..PAUSE_REASON_MAX
+  JobPause:
+    from?: time - default at once
+    until?: time - default without end
+    reason?: text 0..PAUSE_REASON_MAX
   Pause:
     id: PauseId
     jobs?: list of text or null
@@ -3591,6 +3626,7 @@ examples:
   NewMute: {job: report, until: "2027-01-04T08:00:00Z", comment: the vendor is down}
   MuteId: mute_01m83ng0j3c155rprp6sy45kcd
   report_at: "08:00"
+  JobPause: {reason: maintenance}
   NewPause: {tags: {team: backend}, reason: maintenance}
   NewNotifier: {"on": [failed], webhook: "https://chat.example.com/hook"}
   NewVariable: {value: db.example.com}
