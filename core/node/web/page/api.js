@@ -126,7 +126,7 @@ const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:rea
 
 const MAKES_SECRET = /^(tokens|node-tokens|host-tokens|hosts\/[^/]+\/replace)$/;
 
-const WITH_VALUES = /^(executions|rounds|approvals|jobs)/;
+const WITH_VALUES = /^(executions|rounds|approvals|jobs|notifiers)/;
 
 /** In a file, the spelling of a number can count: the version 1.10 is no 1.1. */
 function keepSpelling(_name, value, context) {

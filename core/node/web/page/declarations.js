@@ -1,5 +1,5 @@
 // Declarations of parameters and outputs as the editor's fields hold them, and back. Pure functions.
-import {parseExact} from "./document.js";
+import {parseExact, quoteValue, unquoteValue} from "./document.js";
 
 const text = (one) => (one === undefined ? "" : typeof one === "string" ? one : JSON.stringify(one));
 
@@ -21,11 +21,12 @@ export const readDeclarations = (params) =>
     choices: [].concat(one?.choices || []).map(text),
     isEmptyDefault: one?.default === "",
     ...Object.fromEntries(["default", "pattern", "min", "max", "description"].map((member) => [member, text(one?.[member])])),
+    ...(one?.type === "json" && one.default !== undefined && {default: JSON.stringify(one.default)}), // "12" is not 12
   }));
 
 function writeDeclaration(row) {
   const {type} = row;
-  const choices = type === "boolean" || type === "json" ? [] : row.choices.filter(Boolean).map((one) => typed(type, one));
+  const choices = type === "boolean" || type === "json" ? [] : row.choices.map((one) => typed(type, one));
   const bound = (member) => (type === "number" || type === "date") && row[member] && {[member]: typed(type, row[member])};
   return {
     type,
@@ -45,17 +46,17 @@ export function writeDeclarations(rows) {
 }
 
 /** "file", or "id /data/id" for an output with a JSON pointer. */
-export const outputLines = (outputs) => (Array.isArray(outputs) ? outputs.map(String) : Object.entries(outputs || {}).map((pair) => pair.join(" ").trim()));
+export const outputLines = (outputs) => (Array.isArray(outputs) ? outputs.map(String) : Object.entries(outputs || {}).map(([name, pointer]) => `${name} ${quoteValue(pointer)}`.trim()));
 
 export function readOutputs(lines) {
-  const pairs = lines.map((line) => /^\s*([^\s:]+):?\s*(.*?)\s*$/.exec(line)).filter(Boolean).map(([, name, pointer]) => [name, pointer]);
+  const pairs = lines.map((line) => /^\s*([^\s:]+):?\s*(.*?)\s*$/s.exec(line)).filter(Boolean).map(([, name, pointer]) => [name, unquoteValue(pointer)]);
   if (pairs.length === 0) return undefined;
   return pairs.some(([, pointer]) => pointer) ? Object.fromEntries(pairs) : pairs.map(([name]) => name);
 }
 
 function readSet(line) {
   if (line.startsWith("{")) return parseExact(line);
-  const pairs = line.split(/\s*,\s*(?=\w+=)/).map((pair) => /^(\w+)=(.*)$/.exec(pair));
+  const pairs = line.split(/\s*,\s*(?=\w+=)/).map((pair) => /^(\w+)=(.*)$/s.exec(pair));
   if (pairs.includes(null)) throw new Error("Write each set as name=value, name=value");
   return Object.fromEntries(pairs.map(([, name, value]) => [name, value]));
 }

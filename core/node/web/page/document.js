@@ -105,13 +105,23 @@ export const parentLines = (parents) => (parents || []).map((one) => (typeof one
 export const readParents = (lines) =>
   lines.map((line) => line.trim().split(/\s+/)).filter(([job]) => job).map(([job, on]) => (on ? {job, on} : job));
 
+/** A value at the end of a line. It gets the quotes of JSON if the line would lose a part of it. */
+export const quoteValue = (text) => (/^["\s]|\s$|[\r\n]/.test(text) ? JSON.stringify(text) : text);
+export function unquoteValue(text) {
+  try {
+    return text.startsWith('"') ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
 /** Tags as lines such as "team=backend", and back. */
-export const labelLines = (tags) => Object.entries(tags || {}).map((tag) => tag.join("="));
+export const labelLines = (tags) => Object.entries(tags || {}).map(([name, value]) => `${name}=${quoteValue(value)}`);
 /** @param {{tags?: object, name_prefix?: string}} scope of a token or a team */
 export const scopeText = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
 export function readLabels(lines, field = "/tags") {
-  const all = lines.map((line) => line.trim()).filter(Boolean).map((line) => /^([^=]+)=(.*)$/.exec(line) || [line]);
+  const all = lines.map((line) => line.trim()).filter(Boolean).map((line) => /^([^=]+)=(.*)$/s.exec(line) || [line]);
   const wrong = all.find(([, name]) => name === undefined);
   if (wrong) throw refusal(field, `"${wrong[0]}" is not a tag: write one like team=backend`);
-  return Object.fromEntries(all.map(([, name, value]) => [name.trim(), value.trim()]));
+  return Object.fromEntries(all.map(([, name, value]) => [name.trim(), unquoteValue(value.trim())]));
 }

@@ -2,7 +2,7 @@
 // An empty control means that the value is not set. Text that is no valid value goes to the node, which says why.
 import {Fragment, h, useState} from "../h.js";
 import {parseExact} from "../document.js";
-import {Field, Parsed, useWritten} from "./form.js";
+import {Field, Items, TextBox, useWritten} from "./form.js";
 import {Button, Check, Icon} from "./parts.js";
 import {valueText} from "./values.js";
 import {useVariables, VariablePicker} from "./variable-picker.js";
@@ -40,8 +40,11 @@ function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, 
     Object.entries(map ?? {}).map(([name, one]) => [name, write(type, one)]),
   );
   const [added, setAdded] = useState(-1);
+  const isStored = (name) => Object.hasOwn(value ?? {}, name); // a JSON pointer can be empty, or end with a blank
   const setRows = (next) => {
-    const named = next.filter(([name]) => name.trim()).map(([name, text]) => [name.trim(), read(type, text)]);
+    const named = next
+      .filter(([name]) => isStored(name) || name.trim())
+      .map(([name, text]) => [isStored(name) ? name : name.trim(), read(type, text)]);
     const map = named.length > 0 ? Object.fromEntries(named) : undefined;
     setWritten({text: next, of: JSON.stringify(map)});
     onChange(map);
@@ -65,16 +68,16 @@ function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, 
         "aria-label": `Name of ${which}`,
         placeholder: "name",
         spellCheck: false,
-        required: text !== "",
+        required: text !== "" && !isStored(name),
         autoFocus: i === added,
         value: name,
         onChange: ({target}) => set(target.value, text),
       }),
-      h("textarea", {
+      h(TextBox, {
         "aria-label": `Value of ${which}`,
         placeholder: "value",
         spellCheck: false,
-        rows: Math.min(6, text.split("\n").length),
+        rows: 1,
         value: text,
         onChange: ({target}) => set(name, target.value),
       }),
@@ -107,7 +110,7 @@ function Secret({attributes, label, name, onChange}) {
   return h(
     "div",
     {className: "pair"},
-    h("input", {
+    h(TextBox, {
       ...attributes,
       type: attributes.value.startsWith("${") || name.endsWith("url") ? "text" : "password",
       autoComplete: "new-password",
@@ -124,7 +127,6 @@ function Text({of: {name, label, help, type, required, secret, rows = 0, default
     onChange(made);
   };
 
-  const lines = text.split("\n").length;
   return h(Field, {label, help, error}, (common) => {
     const attributes = {
       ...common,
@@ -134,9 +136,7 @@ function Text({of: {name, label, help, type, required, secret, rows = 0, default
       onChange: set,
     };
     if (secret) return h(Secret, {attributes, label, name, onChange});
-    return rows > 0 || lines > 1
-      ? h("textarea", {...attributes, rows: Math.min(20, Math.max(rows, lines))})
-      : h("input", attributes);
+    return h(TextBox, {...attributes, rows});
   });
 }
 
@@ -167,11 +167,14 @@ function Switch({of: {label, help, required, default: preset}, value, error, onC
   );
 }
 
-function List({of: {label, help, type, required}, ...rest}) {
-  const toLines = (all) => [].concat(all ?? []).map((one) => write(type, one));
-  const fromLines = (lines) =>
-    lines.some(Boolean) ? lines.filter(Boolean).map((line) => read(type, line)) : undefined;
-  return h(Parsed, {label: `${label}, one per line`, help, required, toLines, fromLines, ...rest});
+function List({of: {label, help, type}, value, error, onChange}) {
+  const [{text: texts}, setWritten] = useWritten(value, (all) => [].concat(all ?? []).map((one) => write(type, one)));
+  const set = (next) => {
+    const made = next.length > 0 ? next.map((text) => read(type, text)) : undefined;
+    setWritten({text: next, of: JSON.stringify(made)});
+    onChange(made);
+  };
+  return h(Items, {label, help, error, value: texts, onChange: set});
 }
 
 function controlFor({type, list, map, choices}) {

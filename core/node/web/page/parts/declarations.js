@@ -1,7 +1,7 @@
 // The editor's fields for pipelines: parameters, outputs, approval and calls.
 import {Fragment, h} from "../h.js";
 import {outputLines, readDeclarations, readOutputs, readSets, writeDeclarations} from "../declarations.js";
-import {Choice, Field, Lines, Parsed, useWritten} from "./form.js";
+import {Choice, Field, Parsed, Texts, useWritten} from "./form.js";
 import {Folded} from "./controls.js";
 import {Button, Check} from "./parts.js";
 import {setLine} from "./values.js";
@@ -25,8 +25,8 @@ function Declaration({row, number, error, onChange, onRemove}) {
     h("div", {className: "row"},
       field("name", "Its name", {required: true, placeholder: "region"}),
       h(Field, {label: "Type"}, (common) => h("select", {...common, value: row.type, onChange: (event) => onChange({...row, type: event.target.value})}, TYPES.map((one) => h("option", {key: one}, one)))),
-      h(Lines, {label: "Default", value: row.default.split("\n"), onChange: (lines) => onChange({...row, default: lines.join("\n")})}),
-      hasChoices && h(Lines, {label: "Choices, one per line", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
+      field("default", "Default", {rows: 1}),
+      hasChoices && h(Texts, {label: "Choices", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
       hasChoices && field("pattern", "Pattern"),
       hasRange && field("min", "At least"),
       hasRange && field("max", "At most"),

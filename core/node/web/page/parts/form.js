@@ -2,10 +2,27 @@
 import {Fragment, h, useId, useState} from "../h.js";
 import {call, manages, may, ownTags, useApi} from "../api.js";
 import {labelLines, parseExact, readLabels} from "../document.js";
+import {withEdit, withLineFeeds} from "../line-ends.js";
 import {when} from "../words.js";
 import {Back} from "./lists.js";
 import {forgetDraft, OldDraft, useDraft} from "./draft.js";
-import {act, Action, Button, Confirm, explain, noted, say, Title, Waiting} from "./parts.js";
+import {act, Action, Button, Confirm, explain, Icon, noted, say, Title, Waiting} from "./parts.js";
+
+/**
+ * A control for a text, which keeps its line breaks and line ends. It has one line, unless `rows` asks for an area or the text needs one.
+ * The event of `onChange` has only `target.value`.
+ */
+export function TextBox({value, rows = 0, type = undefined, onChange, ...rest}) {
+  const stored = String(value ?? "");
+  const shown = withLineFeeds(stored);
+  const lines = shown.split("\n").length;
+  const [isArea, setArea] = useState(false); // it stays one, because a new element would lose the focus
+  if (lines > 1 && !isArea) setArea(true);
+
+  const mark = /\r(?!\n)/.test(stored) && {"data-invisible": "", title: `Has invisible characters: ${stored}`};
+  const common = {...rest, ...mark, value: shown, onChange: ({target}) => onChange({target: {value: withEdit(stored, target.value)}})};
+  return isArea || rows > 0 ? h("textarea", {...common, rows: Math.min(20, Math.max(rows, lines))}) : h("input", {...common, type});
+}
 
 /** A field with its label, help and error. `children` gets the id and the attributes that name them. */
 export function Field({label, help, error, children, ...rest}) {
@@ -13,7 +30,7 @@ export function Field({label, help, error, children, ...rest}) {
   const common = {id, spellCheck: false, autoComplete: "off", "aria-invalid": Boolean(error), "aria-describedby": error || help ? `${id}-help` : undefined};
   return h("div", {className: "field"},
     h("label", {htmlFor: id}, label),
-    children ? children(common) : h("input", {...common, ...rest}),
+    children ? children(common) : h("value" in rest ? TextBox : "input", {...common, ...rest}),
     (error || help) && h("p", {id: `${id}-help`, className: error ? "problem" : "quiet"}, error || help),
   );
 }
@@ -43,6 +60,39 @@ export function Parsed({value, toLines, fromLines, onChange, error, ...rest}) {
     }
   };
   return h(Lines, {...rest, error: wrong || error, value: text, onChange: set});
+}
+
+/** A list of texts with a control for each, so that a text can be empty or have several lines. */
+export function Items({label, help = "", error = undefined, value, onChange}) {
+  const [added, setAdded] = useState(-1);
+  const insert = (at) => {
+    setAdded(at);
+    onChange([...value.slice(0, at), "", ...value.slice(at)]);
+  };
+  const focus = (row) => {
+    row?.firstChild.focus();
+    setAdded(-1);
+  };
+  const row = (text, i) =>
+    h("div", {key: i, className: "pair item", ref: i === added ? focus : undefined},
+      h(TextBox, {"aria-label": `${label}, item ${i + 1}`, placeholder: "empty", spellCheck: false, rows: 1, value: text, onChange: ({target}) => onChange(value.map((one, k) => (k === i ? target.value : one)))}),
+      h(Button, {"aria-label": `${label}: insert before item ${i + 1}`, title: "Insert an item above", onClick: () => insert(i)}, h(Icon, {of: "add"})),
+      h(Button, {"aria-label": `${label}: remove item ${i + 1}`, title: "Remove", onClick: () => onChange(value.filter((_, k) => k !== i))}, h(Icon, {of: "remove"})),
+    );
+  return h("fieldset", {className: "field"},
+    h("legend", null, label),
+    value.map(row),
+    h(Button, {"aria-label": `Add an item to ${label}`, onClick: () => insert(value.length)}, h(Icon, {of: "add"}), "Add an item"),
+    (error || help) && h("p", {className: error ? "problem" : "quiet"}, error || help),
+  );
+}
+
+/** A list of short texts, one a line. If a text is blank or has several lines, each gets its own control. `hint` follows the label of the lines. */
+export function Texts({label, hint = "one per line", value, ...rest}) {
+  const [hasItems, setHasItems] = useState(false);
+  if (!hasItems && value.some((text) => /^\s*$|[\r\n]/.test(text))) setHasItems(true);
+  if (hasItems) return h(Items, {label, value, ...rest});
+  return h(Parsed, {label: `${label}, ${hint}`, value, toLines: (all) => all, fromLines: (lines) => lines.filter((line) => line.trim()), ...rest});
 }
 
 /** A list of names, one a line. */

@@ -2,7 +2,7 @@
 import {Fragment, h, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {capital} from "../words.js";
-import {Field} from "./form.js";
+import {Field, TextBox} from "./form.js";
 import {setLine, valueText} from "./values.js";
 
 const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field === pointer).map((one) => one.message).join("; ") || undefined;
@@ -20,7 +20,7 @@ function Param({name, declared, isOfSets, text, error, onChange}) {
   const own = {required, value: text ?? "", onChange: (event) => onChange(event.target.value)};
   return h(Field, {label: name, help: helpOf(declared) + (isOfSets ? " Empty: as in the sets." : ""), error}, (common) => {
     if (choices) return h("select", {...common, ...own}, (declared.job || isOfSets || !choices.includes(text)) && h("option", {value: ""}), choices.map((one) => h("option", {key: one, value: one}, one)));
-    return ["text", "json"].includes(declared.type) ? h("textarea", {...common, ...own, rows: own.value.split("\n").length}) : h("input", {...common, ...own});
+    return ["text", "json"].includes(declared.type) ? h(TextBox, {...common, ...own, rows: 1}) : h("input", {...common, ...own});
   });
 }
 

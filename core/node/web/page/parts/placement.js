@@ -54,7 +54,7 @@ export function Placement({job, setJob, errorOf}) {
   const isOnHosts = where.startsWith("host");
   const change = (name) => (value) => {
     const next = {...chosen, [name]: value};
-    const kept = Object.entries(job.rollout || {}).filter(([option]) => isKept(next.where, option));
+    const kept = Object.entries(job.rollout || {}).filter(([option]) => name !== "where" || isKept(next.where, option));
     setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
   if (job.cron_entry) return h("p", {className: "field quiet"}, `It runs on ${job.autonomous ? "each" : "any"} host that has adopted its line. Adopt and release change these hosts.`);

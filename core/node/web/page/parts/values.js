@@ -4,7 +4,7 @@ import {h} from "../h.js";
 /** Text as it is, also with line ends; all else as JSON. */
 export const valueText = (one) => (typeof one === "string" ? one : JSON.stringify(one));
 
-const isPlain = (value) => typeof value !== "object" && !/[,\n]|^\s|\s$/.test(String(value));
+const isPlain = (value) => typeof value !== "object" && !/[,\r\n]|^\s|\s$/.test(String(value));
 
 /** "region=eu, tier=gold"; JSON where that would not be read back. */
 export const setLine = (set) => (Object.keys(set).length > 0 && Object.values(set).every(isPlain) ? Object.entries(set).map((pair) => pair.join("=")).join(", ") : JSON.stringify(set));

@@ -6,7 +6,7 @@ import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
-import {Choice, errorAt, Field, isAt, Names, Parsed} from "../parts/form.js";
+import {Choice, errorAt, Field, isAt, Names, Parsed, Texts} from "../parts/form.js";
 import {leavesOut, useAllPauses} from "../parts/pauses.js";
 import {Placement} from "../parts/placement.js";
 import {BeforeSave, useSavePlan} from "../parts/plan.js";
@@ -224,13 +224,13 @@ function Expectations({job, set, errorOf}) {
     set("expect", rules.length > 0 ? Object.fromEntries(rules) : undefined);
   };
   const texts = (name, label, help) =>
-    h(Parsed, {label, help, value: expect[name] || [], toLines: (all) => [].concat(all), fromLines: (lines) => lines.filter((line) => line.trim()), error: errorOf(`expect/${name}`), onChange: setRule(name)});
+    h(Texts, {label, hint: "one text per line", help, value: [].concat(expect[name] || []), error: errorOf(`expect/${name}`), onChange: setRule(name)});
   return h(Folded, {title: job.ping ? "Deadline" : "Deadline and expectations", isNeeded: Boolean(job.expect || job.deadline || errorOf("expect", "deadline"))},
     h(Field, {label: "Deadline", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
     !job.ping && h(Fragment, null,
       h(Field, {label: "Minimum duration", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
-      texts("output_contains", "Output must contain, one text per line", "Plain text. A run fails unless it prints each of them."),
-      texts("output_lacks", "Output must not contain, one text per line", "A run fails if it prints one of them, also with exit code 0."),
+      texts("output_contains", "Output must contain", "Plain text. A run fails unless it prints each of them."),
+      texts("output_lacks", "Output must not contain", "A run fails if it prints one of them, also with exit code 0."),
     ),
   );
 }

@@ -73,9 +73,7 @@ export const Variable = ({name}) =>
     losing: ["Its value cannot be brought back.", "While a job or a notifier names it, it is not deleted."],
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
-        h(Field, {label: "Value", error: errorOf("value"), help: draft.isKept && "It is not shown. Leave this empty to keep it."}, (common) =>
-          h("textarea", {...common, rows: Math.min(12, draft.value.split("\n").length), value: draft.value, onChange: (event) => set({value: event.target.value})}),
-        ),
+        h(Field, {label: "Value", error: errorOf("value"), help: draft.isKept && "It is not shown. Leave this empty to keep it.", rows: 1, value: draft.value, onChange: (event) => set({value: event.target.value})}),
         h(Check, {text: "Secret: stored encrypted, and never shown", checked: draft.secret, onChange: (secret) => set({secret})}),
       ),
   });
