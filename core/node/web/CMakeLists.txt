@@ -29,7 +29,7 @@ set(commands "")
 if(files)
   set(environment ${CMAKE_COMMAND} -E env NODE_PATH=${CHRONOS_WEB_MODULES})
   set(shared "") # modules of app.js that later.js uses: page/parts/later.js has the same names
-  foreach(name h api clock words approval charts pages parts problems values)
+  foreach(name h api clock words charts parts problems)
     list(APPEND shared "--external:*/${name}.js")
   endforeach()
   set(commands

@@ -3,15 +3,12 @@ import * as react from "../h.js";
 import * as api from "../api.js";
 import * as clock from "../clock.js";
 import * as words from "../words.js";
-import * as approval from "./approval.js";
 import * as charts from "./charts.js";
-import * as pages from "./pages.js";
 import * as parts from "./parts.js";
 import * as problems from "./problems.js";
-import * as values from "./values.js";
 
 const {h, useEffect, useState} = react;
-const MODULES = {h: react, api, clock, words, approval, charts, pages, parts, problems, values}; // CMakeLists.txt has the same names
+const MODULES = {h: react, api, clock, words, charts, parts, problems}; // CMakeLists.txt has the same names
 const find = (path) => MODULES[/([^/]+)\.js$/.exec(path)[1]];
 
 let views = null;

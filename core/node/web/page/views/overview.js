@@ -4,7 +4,6 @@ import {isLost, useApi, useServer} from "../api.js";
 import {about, clock, coming, count, day, isAway, isOfJob, kind, number, openRuns, reserve, result} from "../words.js";
 import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
-import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
 import {EarlyWarnings, LateWork, Risks, Unusual} from "../parts/outlook.js";
@@ -228,7 +227,7 @@ export function Overview({now}) {
     h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
     h(Risks, {deadlines, problems, now}),
     drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
-    approvals.length > 0 && h(Approvals, {isMain: !solvable(problems), now}),
+    approvals.length > 0 && h(Later, {part: "Approvals", isMain: !solvable(problems), now}),
     rollouts.map((one) =>
       h("p", {key: one.execution, className: "notice"},
         h("strong", null, `A rollout of ${one.job_name} is paused,`),
