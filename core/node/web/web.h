@@ -4,6 +4,9 @@
 
 #include "lib/base/buffer.h"
 
+/* Allows the script inside page/index.html in a content security policy. test_web_proxy.py prints the right value. */
+#define WEB_INLINE_SCRIPT_HASH "'sha256-scFGamDhy7pSWXkiWaIDjTBvVPZj0Wx5IKQSXDlaPhU='"
+
 struct web_file {
     const char *path; /* "/" or "/web/app.js" */
     const char *content_type;

@@ -69,6 +69,9 @@ function note(next) {
   if (shown() !== before) tell("server");
 }
 
+/** Returns the URL of a path of the node, such as "api/v1/jobs". index.html has found out where a proxy puts these paths. */
+export const urlOf = (path) => document.querySelector("link").href.replace(/web\/icon\.svg$/, "") + path;
+
 const token = () => sessionStorage.getItem(KEY) || localStorage.getItem(KEY);
 
 // crypto.randomUUID is missing where the page comes over plain http from another machine.
@@ -97,7 +100,7 @@ export async function send(method, path, options = {}) {
   let response;
   try {
     // Runs do not change the ETag of a job, so the browser's cache would show an old state of it.
-    response = await fetch(new URL(`api/v1/${path}`, document.baseURI), {method, body, headers: all, signal, cache: "no-store"});
+    response = await fetch(urlOf(`api/v1/${path}`), {method, body, headers: all, signal, cache: "no-store"});
   } catch (error) {
     if (!signal?.aborted) note({reachable: false});
     throw error;

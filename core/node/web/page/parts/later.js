@@ -17,7 +17,7 @@ let tries = 0; // browsers keep a failure for an address, so each try has anothe
 
 function load() {
   if (!loading) {
-    const address = new URL(`web/later.js#${++tries}`, document.baseURI).href;
+    const address = api.urlOf(`web/later.js#${++tries}`);
     loading = import(address).then((script) => (views = script.default(find, {exports: {}})));
     loading.catch(() => (loading = null));
   }

@@ -1,9 +1,10 @@
 // The URL to which the work of a job reports when it runs elsewhere, or that of its hook.
 import {h, useRef, useState} from "../h.js";
+import {urlOf} from "../api.js";
 import {act, Action, Button, Confirm, copy, say} from "./parts.js";
 
 /** Without `server.public_url` the daemon gives only a path. The page knows the rest, also behind a proxy. */
-export const wholeUrl = (url) => new URL(url.replace(/^\//, ""), document.baseURI).href;
+export const wholeUrl = (url) => (url.startsWith("/") ? urlOf(url.slice(1)) : url);
 
 const CURL = "curl -fsS -m 10 --retry 5";
 const snippets = (url) => ({

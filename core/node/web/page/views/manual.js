@@ -1,6 +1,7 @@
 // The manual, which the node serves itself. Markdown becomes elements, never HTML text.
 import {Lexer} from "marked";
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
+import {urlOf} from "../api.js";
 import {contentsOf, parseMoves, parsePages, resolve, search, searchable, sectionsOf} from "../manual.js";
 import {Title, Waiting} from "../parts/parts.js";
 import {useQuestion} from "../parts/question.js";
@@ -14,7 +15,7 @@ const TAGS = {paragraph: "p", strong: "strong", em: "em", del: "del", blockquote
 let loaded = null; // each link opens the view anew
 
 async function readFile(address, signal) {
-  const response = await fetch(new URL(address, document.baseURI), {signal});
+  const response = await fetch(urlOf(address), {signal});
   if (!response.ok) throw new Error(response.statusText);
   return response.text();
 }
