@@ -1,7 +1,8 @@
 """Crontabs under the layer and under BusyBox's crond: `beside_crond.py RELEASE [CRONTAB]...`, as root. Each file is named after its user.
 
-Both must start the same commands, as the same user and at the same times, unless loading names a difference. A stand-in for the shell notes
-each command and executes nothing. Without files, the lines below are compared, and a named difference must also be real."""
+Both must start the same commands, as the same user, in the same directory, with the same PATH and at the same times, unless loading names a difference.
+A stand-in for the shell notes each command and executes nothing.
+Without files, the lines below are compared, and a named difference must also be real."""
 import http.client
 import json
 import os
@@ -27,10 +28,10 @@ STRIDE_S, COUNT = 25 * 3600, 60  # from each stride on, so many times are compar
 SAME = ("*/7 22-6 * * * a", "0 22-6/3 * * fri-mon b", "0 0 2-31/2 */2 * c", "0 0 1,15 * 3 d", "0 0 * * 1-7 e", "0 0 1-31 * 1 f", "0 0 * * */2 g",
         "@weekly h '#'", "@monthly i", r"0 1 * * * date +%F \%T")
 DIFFERENT = ("0 0 */2 * * a", "0 0 * * 7 a", "0 0 * * 5-7 a", "5/20 0 * * * a", "0 0 L * * a", "0 0 1 * 0-6 a", "0 0 */1 * 1 a", "0 0 28-5/2 * * a",
-             "0 0 * * * a 'b #c'", "APP=other\n0 0 * * * a")
+             "0 0 * * * a 'b #c'", "APP=other\n0 0 * * * a", "PATH=/sbin:/bin\n0 0 * * * a")
 SHELL = """#!/bin/ash
 case $2 in 'set -f'*) exit ;; esac # a check of Chronos
-printf '%s %s %s\\n' "$(/bin/busybox id -un)" "$APP" "$2" >>/notes
+printf '%s %s %s %s %s\\n' "$(/bin/busybox id -un)" "$PWD" "$PATH" "$APP" "$2" >>/notes
 """
 # Time passes only in crond's sleep. With DRY, a start only prints its time.
 CLOCK = r"""#include <stdio.h>
@@ -49,7 +50,7 @@ def make_root():
     root = Path(tempfile.mkdtemp(dir=os.environ["BARE_ROOTS"]), "root")
     shutil.copytree(BUSYBOX, root, symlinks=True)
     [layer] = Path(sys.argv[1]).resolve().glob(f"chronos-layer-*-{ARCHITECTURE}.tar.gz")
-    subprocess.run(["sh", "-ec", f"""mkdir -p proc dev tmp etc/crontabs opt/chronos var/spool/cron; mount -t proc proc proc
+    subprocess.run(["sh", "-ec", f"""mkdir -p proc dev root tmp etc/crontabs opt/chronos var/spool/cron; mount -t proc proc proc
         touch dev/null notes; chmod 666 notes; mount --bind /dev/null dev/null; tar -C opt/chronos --strip-components=1 -xf '{layer}'
         rm bin/sh; musl-gcc -shared -fPIC -xc - -o clock.so"""], input=CLOCK, text=True, cwd=root, check=True)
     (root / "bin/sh").write_text(SHELL)
@@ -99,7 +100,7 @@ def upcoming(job):
 def under_chronos():
     """Also returns the differences that the log names."""
     log, times = ROOT / "log", {}
-    command = inside("chronos", "--jobs", "/etc/crontabs", "--dialect", "supercronic", "--data-dir", "/data", "--http-address", "none")
+    command = inside("chronos", "--jobs", "/etc/crontabs", "--dialect", "busybox", "--data-dir", "/data", "--http-address", "none")
     with log.open("w") as output, subprocess.Popen(command, stdout=output, stderr=output) as node:
         try:
             wait_for(lambda: "jobs file applied" in log.read_text() or node.poll() is not None, "the start")
@@ -110,11 +111,11 @@ def under_chronos():
             node.terminate()
     assert node.returncode in (0, 78), log.read_text()
     shutil.rmtree(ROOT / "data", ignore_errors=True)
-    return (times, take_notes()), re.findall(r"BusyBox.*|cron would start it in HOME|cannot start: /etc/crontabs.*", log.read_text())
+    return (times, take_notes()), re.findall(r"BusyBox.*|cannot start: /etc/crontabs.*", log.read_text())
 
 
 def compare(label, user, text):
-    (ROOT / "etc/passwd").write_text(f"root:x:0:0::/:/bin/sh\n{user}:x:1000:1000::/tmp:/bin/sh\n")
+    (ROOT / "etc/passwd").write_text(f"root:x:0:0::/root:/bin/sh\n{user}:x:1000:1000::/tmp:/bin/sh\n")
     (ROOT / "etc/crontabs" / user).write_text(text)
     theirs, (ours, named) = under_crond(), under_chronos()
     (ROOT / "etc/crontabs" / user).unlink()
@@ -129,6 +130,7 @@ ROOT = make_root()
 for path in map(Path, sys.argv[2:]):
     compare(path, path.name, path.read_text())
 if not sys.argv[2:]:
-    assert compare("the usual forms", "shop", "\n".join(SAME) + "\n") == (True, False)
+    for user in ("shop", "root"):
+        assert compare(f"the usual forms of {user}", user, "\n".join(SAME) + "\n") == (True, False)
     for line in DIFFERENT:
         assert compare(repr(line), "root", line + "\n") == (False, True)

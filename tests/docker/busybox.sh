@@ -1,11 +1,12 @@
 #!/bin/sh
 # Compiles the BusyBox of Debian 13 against musl, and prints the path of a root that has both. Debian's own build uses glibc, and lacks flock.
+# Its crond has the options of Alpine. With FEATURE_CROND_CALL_SENDMAIL, crond ignores PATH in a crontab.
 set -eu
 # shellcheck source=packaging/release/debian.sh
 . "$(dirname "$0")/../../packaging/release/debian.sh"
 place=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/chronos-tests/busybox-$(cksum <"$0" | cut -d' ' -f1)
 options="BUSYBOX LFS LONG_OPTS ASH ASH_BASH_COMPAT ASH_ECHO ASH_PRINTF ASH_TEST ASH_CMDCMD FEATURE_SH_MATH CAT CHMOD CHOWN CROND
-    FEATURE_CROND_D FEATURE_CROND_SPECIAL_TIMES DATE ECHO ENV FALSE FLOCK GREP ID MKDIR RM RUN_PARTS SLEEP TEST TOUCH TRUE"
+    FEATURE_CROND_D FEATURE_CROND_CALL_SENDMAIL FEATURE_CROND_SPECIAL_TIMES DATE ECHO ENV FALSE FLOCK GREP ID MKDIR RM RUN_PARTS SLEEP TEST TOUCH TRUE"
 
 compile() {
     debian_apt "$place/apt" source --download-only busybox

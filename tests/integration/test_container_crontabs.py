@@ -2,6 +2,7 @@
 # ctest: once sanitized
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -122,10 +123,57 @@ class Owners(Case):
 
     def test_loading_names_the_differences_from_busybox(self):
         same = ["*/5 8-22/2 2-31/2 */2 mon-fri date +%F # a comment", "0 0 * * 1-7 date", "@daily echo '#'"]
-        other = ["A=1", "0 0 */2 * * date", "0 0 * * 7 date", "5/10 * * * * date", "0 0 L * * date", "0 0 1 * 0-6 date", f"{RARE} echo 'a #b'", f"{RARE} rm ./a"]
-        node = self.image({"etc/crontabs/root": "\n".join(["PATH=/usr/bin", *other, *same, ""])}, "--jobs=/etc/crontabs", "--dialect=supercronic").start()
+        other = ["PATH=/usr/bin", "A=1", "0 0 */2 * * date", "0 0 * * 7 date", "5/10 * * * * date", "0 0 L * * date", "0 0 1 * 0-6 date", f"{RARE} echo 'a #b'", f"{RARE} rm ./a"]
+        node = self.image({"etc/crontabs/root": "\n".join(["SHELL=/bin/sh", *other, *same, ""])}, "--jobs=/etc/crontabs", "--dialect=supercronic").start()
         warned = re.findall(r"line=(\d+) .*(?:BusyBox|start it in HOME)", node.log())
         self.assertEqual(warned, [str(row + 2) for row in range(len(other))])
+
+    def restart_as_advised(self, node, pattern):
+        node.arguments += self.logged(node, pattern + r".* use (--dialect \w+)")[1].split()
+        node.stop()
+        self.assertNotIn("BusyBox", node.start().log())
+
+    def test_scripts_of_root_start_in_another_directory(self):
+        scripts = ["run-parts /etc/daily", "/etc/daily/save", "save", "sh /etc/daily/save", "flock /etc/daily save", "php -f /etc/daily/save"]
+        others = ["cd /etc && save", "cd $APP; save", "/bin/date", "cat /etc/daily/save"]
+        path = "/etc/daily:/usr/bin:/bin"
+        files = {"etc/daily/save": "#!/bin/sh\npwd\n", "etc/crontabs/root": f"PATH={path}\n" + "".join(f"{RARE} {line}\n" for line in scripts + others)}
+        node = self.image(files, "--jobs=/etc/crontabs")
+        (node.work / "etc/daily/save").chmod(0o755)
+        node.environment["PATH"] = path
+        [name] = (job["name"] for job in node.start().jobs() if job["config"]["command"] == scripts[0])
+        self.assertEqual(re.findall(r"line=(\d+) .*BusyBox", node.log()), [str(row + 2) for row in range(len(scripts))])
+        self.assertEqual(node.output(name), f"{node.work}\n")
+        self.restart_as_advised(node, "in the home directory")
+        self.assertEqual(node.output(name), "/root\n")
+
+    def test_busybox_in_a_debian_image(self):
+        lines = ["tool", "cd / && date && tool", ". /etc/profile; date; tool", "PATH=/etc/local; /bin/date; tool", "missing"]
+        files = {"etc/local/tool": "#!/bin/sh\necho $(id -un) $PWD $APP\n", "etc/column": f"{RARE} root id\n{RARE} bin date; tool\n",
+                 "var/spool/cron/crontabs/daemon": "".join(f"{RARE} {line}\n" for line in lines)}
+        node = self.image(files, "--jobs=/var/spool/cron/crontabs", "--jobs=/etc/column")
+        (node.work / "etc/local/tool").chmod(0o755)
+        node.environment["PATH"] = "/etc/local:/usr/bin:/bin"
+        [name] = (job["name"] for job in node.start().jobs() if job["config"]["command"] == "tool")
+        self.assertEqual(re.findall(r'line=(\d+) .*leads to /etc/local/tool.* (\w+)"', node.log()), [("1", "busybox"), ("2", "busybox"), ("2", "path")])
+        self.assertIn("not found", node.output(name))
+        node.arguments.pop()
+        self.restart_as_advised(node, "only the container's PATH")
+        self.assertEqual(node.output(name), "daemon /usr/sbin shop\n")
+
+    def test_the_dialect_of_busybox_in_any_file(self):
+        files = {"etc/passwd": "root:x:0:0::/gone:/bin/sh\n", "etc/daemon": f"A=1\n{RARE} echo $(id -un) $PWD $A%\nA=2\n"}
+        node = self.image(files, "--jobs=/etc/daemon", "--dialect=busybox").start()
+        self.assertEqual((node.output(""), node.job("")["concurrency"]), ("root / 1%\n", "forbid"))
+        self.logged(node, "the lines start in /")
+
+    def test_a_zone_that_only_musl_finds(self):
+        node = self.image({"etc/zoneinfo/Island": "", "etc/crontabs/root": "0 3 1 7 * date\n"}, "--jobs=/etc/crontabs")
+        shutil.copy(f"{ZONES}/Asia/Tokyo", node.work / "etc/zoneinfo/Island")
+        node.environment["TZ"] = "Island"
+        node.environment.update([self.logged(node.start(), r"use UTC; set (\w+)=([\w/]+)").groups()])
+        node.stop()
+        self.assertEqual(node.start().job("date")["next_run"][11:16], "18:00")
 
 
 class Reboot(Case):

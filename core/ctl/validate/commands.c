@@ -152,7 +152,7 @@ static const struct flag validate_flags[] = {
     PLUGIN_FLAG,
     EXECUTOR_FLAG,
     {"jobs", 0, FLAG_SWITCH, NULL, "check by the rules of chronos --jobs; the default for a crontab"},
-    {"dialect", 0, FLAG_TEXT, "NAME", "cron or supercronic, as for chronos --jobs"},
+    {"dialect", 0, FLAG_TEXT, "NAME", "cron, supercronic or busybox, as for chronos --jobs"},
     {"user-column", 0, FLAG_SWITCH, NULL, "each line of a crontab names its user, as for chronos --jobs"},
     {"online", 0, FLAG_SWITCH, NULL, "ask a node for the options of all executors, to check those of plugins too"},
     {"can-start", 0, FLAG_SWITCH, NULL,

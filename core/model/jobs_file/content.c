@@ -33,8 +33,10 @@ enum status jobs_settings_set_dialect(struct jobs_settings *settings, const char
         settings->dialect = CRON_DIALECT_CRON;
     else if (strcmp(name, "supercronic") == 0)
         settings->dialect = CRON_DIALECT_SUPERCRONIC;
+    else if (strcmp(name, "busybox") == 0)
+        settings->dialect = CRON_DIALECT_BUSYBOX;
     else
-        return error_set(err, STATUS_INVALID, "--dialect takes cron or supercronic");
+        return error_set(err, STATUS_INVALID, "--dialect takes cron, supercronic or busybox");
     return STATUS_OK;
 }
 
@@ -147,7 +149,7 @@ static enum status add_of_line(struct crontab_jobs *crontab, const char *list, s
 
 static enum status read_crontab(struct reading *r, const struct buffer *text, struct error *err)
 {
-    r->crontab.origin = cron_process_find_origin(r->file);
+    r->crontab.origin = cron_process_find_origin(r->file, r->crontab.dialect == CRON_DIALECT_BUSYBOX);
     const char *owner = r->crontab.origin.owner;
     const bool is_of_user = owner != NULL && cron_process_find_user(owner) != CRON_USER_UNKNOWN;
     const bool may_have_scripts = r->scripts.directory != NULL && !is_of_user;
@@ -353,8 +355,7 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
                                     .has_default_user = settings->has_default_user,
                                     .find_user = cron_process_find_user,
                                     .has_program = cron_process_has_program,
-                                    .remark_on_directory = cron_process_remark_on_directory,
-                                    .remark_on_inherited = cron_process_remark_on_inherited},
+                                    .remark_on_entry = cron_process_remark_on_entry},
                         .content = content,
                         .settings = settings,
                         .previous = previous};

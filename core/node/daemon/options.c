@@ -22,7 +22,7 @@ const char options_help[] =
     "  --jobs PATH               run the jobs of a crontab, a YAML file or a directory, and reload it\n"
     "                            when it changes. They get this environment, and log their output.\n"
     "                            Repeatable\n"
-    "  --dialect NAME            with --jobs: cron or supercronic, for lines that these read differently\n"
+    "  --dialect NAME            with --jobs: cron, supercronic or busybox; the program that ran the crontabs\n"
     "  --user-column             with --jobs: each line of a crontab names its user, as in /etc/cron.d\n"
     "  --data-dir DIR            data directory (cluster.data_dir)\n"
     "  --http-address ADDRESS    address of the HTTP API (server.http.address): 127.0.0.1:8080, or none\n"

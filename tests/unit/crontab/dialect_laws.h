@@ -15,13 +15,16 @@ struct collected {
 
 static inline enum status collect(struct crontab_jobs *jobs, const char *list, struct bytes text, struct error *err)
 {
-    (void)list;
     (void)err;
     cJSON *documents = ((struct collected *)jobs)->documents, *document = cJSON_ParseWithLength(text.data, text.size);
     const char *name = json_get_text(document, "name");
     CHECK(name[0] != '\0' && json_get(documents, name) == NULL);
     cJSON_DeleteItemFromObjectCaseSensitive(document, "schedule");
     cJSON_DeleteItemFromObjectCaseSensitive(document, "concurrency");
+    if (jobs->dialect == CRON_DIALECT_BUSYBOX && json_get(document, "user") == NULL) {
+        CHECK(strcmp(list, "jobs") != 0 || json_get(document, "cwd") != NULL);
+        cJSON_DeleteItemFromObjectCaseSensitive(document, "cwd");
+    }
     CHECK(cJSON_AddItemToObject(documents, name, document));
     return STATUS_OK;
 }
@@ -71,9 +74,11 @@ static inline bool check_dialects(struct bytes text)
     auto_json cJSON *unnamed = read_dialect(CRON_DIALECT_UNNAMED, text);
     auto_json cJSON *supercronic = read_dialect(CRON_DIALECT_SUPERCRONIC, text);
     auto_json cJSON *cron = read_dialect(CRON_DIALECT_CRON, text);
+    auto_json cJSON *busybox = read_dialect(CRON_DIALECT_BUSYBOX, text);
     if (unnamed == NULL)
         return true;
     CHECK(supercronic == NULL || cJSON_Compare(unnamed, supercronic, true));
+    CHECK(busybox == NULL || cJSON_Compare(unnamed, busybox, true));
     return cron == NULL || cJSON_Compare(unnamed, cron, true);
 }
 

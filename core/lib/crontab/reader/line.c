@@ -50,7 +50,7 @@ enum status crontab_read_entry(const char *line, enum cron_dialect dialect, bool
         ret->text += size + strspn(ret->text + size, BLANKS);
     }
 
-    if (dialect == CRON_DIALECT_SUPERCRONIC || ret->timing.field_count > 5)
+    if (cron_dialect_has_supercronic_lines(dialect) || ret->timing.field_count > 5)
         buffer_append_string(&ret->command, ret->text);
     else
         ret->has_input = crontab_split_command(ret->text, false, &ret->command, &ret->input, &ret->has_backslashes);

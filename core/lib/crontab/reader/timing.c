@@ -233,7 +233,7 @@ enum status cron_timing_read(const char *line, enum cron_dialect dialect, struct
         return take_cron(&fields, rest, dialect, ret, err);
 
     const enum status status = read_as_supercronic(line, ret, err);
-    if (dialect == CRON_DIALECT_SUPERCRONIC || rest == NULL)
+    if (cron_dialect_has_supercronic_lines(dialect) || rest == NULL)
         return status;
     if (status != STATUS_OK && !fields.has_ignored_part)
         return take_cron(&fields, rest, dialect, ret, err);

@@ -13,8 +13,13 @@ enum cron_dialect {
     CRON_DIALECT_UNNAMED, /* accepts a line that only one of the next two can mean, or that both read alike */
     CRON_DIALECT_CRON,
     CRON_DIALECT_SUPERCRONIC,
+    CRON_DIALECT_BUSYBOX, /* reads a single line as supercronic does */
     CRON_DIALECT_LENIENT, /* for `migrate`: as cron, but it also reads schedules that cron refuses or never starts */
 };
+static inline bool cron_dialect_has_supercronic_lines(enum cron_dialect dialect)
+{
+    return dialect == CRON_DIALECT_SUPERCRONIC || dialect == CRON_DIALECT_BUSYBOX;
+}
 #define CRON_DIALECT_ADVICE "; choose with --dialect cron or --dialect supercronic"
 
 enum { CRON_YEAR_FIRST = 1970, CRON_YEAR_LAST = 2099, CRON_YEAR_COUNT = CRON_YEAR_LAST - CRON_YEAR_FIRST + 1 };

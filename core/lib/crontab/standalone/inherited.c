@@ -1,5 +1,8 @@
 /* Cron starts a line in its user's home, with few variables. Under --jobs, the line inherits the directory and the
- * environment of Chronos. This file finds the lines whose text shows that the difference matters. */
+ * environment of Chronos. This file finds the lines for which the difference may matter, and the lines of other users
+ * that need what they do not inherit. */
+#include <elf.h>
+#include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +24,7 @@ struct comparison {
     char home[FILE_PATH_SIZE]; /* under cron; "": not known */
     struct buffer set;         /* the variables that the command has set so far, each between blanks */
     bool has_work, has_other_program;
+    bool has_moved, has_script, is_in_interpreter; /* of find_script */
 };
 
 static bool is_same_file(const char *one, const char *other)
@@ -101,25 +105,143 @@ static bool compare_variable(void *arg, enum variable_use use, const char *text,
     return false;
 }
 
-void cron_process_remark_on_directory(const struct cron_entry *entry, struct buffer *out)
+static void compare_environment(struct comparison *c)
 {
-    struct comparison c = {.entry = entry, .out = out};
-    find_home(&c);
-    if (!is_same_file(".", c.home) && command_needs_directory(entry->command))
-        buffer_append_string(
-            out,
-            "\nthe command has a relative path, and starts in the working directory of Chronos, but cron would start it in HOME; begin it with `cd ~ || exit;`, or name another directory there");
+    const char *command = c->entry->command;
+    command_uses_find(command, &(struct command_reader){.found = compare_program, .arg = c});
+    const bool only_prints = !c->has_work && strpbrk(command, ">(`") == NULL && command[0] != '$';
+    if (!only_prints)
+        script_visit_variables(command, compare_variable, c);
 }
 
-void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out)
+/* --- the directory --- */
+
+static bool is_compiled(const char *path)
 {
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+
+    char magic[SELFMAG];
+    const ssize_t size = pread(fd, magic, sizeof magic, 0);
+    (void)close(fd);
+    return size == SELFMAG && memcmp(magic, ELFMAG, SELFMAG) == 0;
+}
+
+/* Whether the program is a script or starts scripts. A missing file counts, because a volume may bring it later. */
+static bool is_script(const struct cron_entry *entry, const char *program)
+{
+    if (strcmp(command_base_name(program), "run-parts") == 0)
+        return true;
+    if (strchr(program, '/') != NULL)
+        return !is_compiled(program);
+
+    char file[FILE_PATH_SIZE];
+    if (!cron_process_find_program(program, cron_entry_variable(entry, "PATH"), file))
+        return false;
+    return !is_compiled(file);
+}
+
+/* Notes a script that starts before the command has changed its directory. */
+static void find_script(void *arg, const struct command_use *use)
+{
+    struct comparison *c = arg;
+    const bool is_program = use->kind == USE_PROGRAM;
+    c->has_moved |= is_program && command_is_among(use->text, " cd pushd ");
+    if (c->has_moved || c->has_script)
+        return;
+
+    if (is_program) {
+        c->is_in_interpreter =
+            command_is_among(command_base_name(use->text), " . source sh ash bash node perl php python python3 ruby ");
+        c->has_script = is_script(c->entry, use->text);
+    } else { /* After an option, as in `php -f FILE`, the script is an ordinary argument. */
+        c->has_script = use->kind == USE_SCRIPT || (use->kind == USE_NAMED && c->is_in_interpreter);
+    }
+}
+
+static void compare_directory(struct comparison *c, const struct cron_origin *origin)
+{
+    if (is_same_file(".", c->home))
+        return;
+    if (command_needs_directory(c->entry->command)) {
+        buffer_append_string(
+            c->out,
+            "\nthe command has a relative path, and starts in the working directory of Chronos, but cron would start it in HOME; begin it with `cd ~ || exit;`, or name another directory there");
+        return;
+    }
+    if (!origin->is_of_busybox || origin->lacks_own_home)
+        return;
+
+    command_uses_find(c->entry->command, &(struct command_reader){.found = find_script, .arg = c});
+    if (c->has_script)
+        buffer_append_string(
+            c->out,
+            "\nBusyBox's crond starts the scripts of this line in the home directory, but Chronos in its working directory; for the same, use --dialect busybox");
+}
+
+/* --- a line of another user, which inherits nothing --- */
+
+struct program_search {
+    const char *path; /* PATH of the line */
+    bool has_ended;
+    char file[FILE_PATH_SIZE]; /* a program that only the PATH of this process has; "": there is none */
+};
+
+static void find_hidden_program(void *arg, const struct command_use *use)
+{
+    struct program_search *search = arg;
+    if (use->kind != USE_PROGRAM || search->has_ended)
+        return;
+
+    /* These may load a file that sets PATH. */
+    search->has_ended = command_is_among(command_base_name(use->text), " . source eval bash su sudo ");
+    if (strchr(use->text, '/') != NULL || cron_process_has_program(use->text, search->path))
+        return;
+
+    if (cron_process_find_program(use->text, NULL, search->file))
+        search->has_ended = true;
+    else
+        search->file[0] = '\0';
+}
+
+static void remark_on_hidden_program(const struct cron_entry *entry, const struct cron_origin *origin,
+                                     struct buffer *out)
+{
+    struct program_search search = {.path = cron_entry_variable(entry, "PATH")};
+    if (search.path == NULL || strstr(entry->command, "PATH=") != NULL)
+        return;
+
+    command_uses_find(entry->command, &(struct command_reader){.found = find_hidden_program, .arg = &search});
+    if (search.file[0] == '\0')
+        return;
+
+    buffer_appendf(out,
+                   "\nonly the container's PATH leads to %s, and this line does not get that PATH; write the full path",
+                   search.file);
+
+    /* BusyBox has no user column. */
+    const bool is_of_owner = origin->owner != NULL && strcmp(origin->owner, entry->user) == 0;
+    if (is_of_owner && !origin->is_of_busybox)
+        buffer_append_string(out, ", or, if BusyBox's crond ran this file, use --dialect busybox");
+}
+
+void cron_process_remark_on_entry(const struct cron_entry *entry, enum cron_dialect dialect,
+                                  const struct cron_origin *origin, struct buffer *out)
+{
+    if (entry->user[0] != '\0') {
+        remark_on_hidden_program(entry, origin, out);
+        return;
+    }
+
+    const bool expects_home = dialect == CRON_DIALECT_CRON || origin->is_of_busybox;
+    if (!expects_home || dialect == CRON_DIALECT_BUSYBOX)
+        return;
+
     struct comparison c = {.entry = entry, .out = out, .set.limit = CRON_ENTRY_SIZE_MAX};
     find_home(&c);
-    cron_process_remark_on_directory(entry, out);
-
-    command_uses_find(entry->command, &(struct command_reader){.found = compare_program, .arg = &c});
-    const bool only_prints = !c.has_work && strpbrk(entry->command, ">(`") == NULL && entry->command[0] != '$';
-    if (!only_prints)
-        script_visit_variables(entry->command, compare_variable, &c);
+    compare_directory(&c, origin);
+    if (dialect == CRON_DIALECT_CRON)
+        compare_environment(&c);
     buffer_deinit(&c.set);
 }

@@ -47,6 +47,26 @@ static void warn_of_remarks(const struct reading *r, const struct buffer *remark
 
 /* --- variables --- */
 
+static const cJSON *variables_of_line(const struct reading *r)
+{
+    const enum cron_dialect dialect = r->jobs->dialect;
+    return dialect == CRON_DIALECT_CRON || dialect == CRON_DIALECT_BUSYBOX ? r->above : r->all;
+}
+
+/* A crond that can send mail, as that of Alpine can, reads PATH and never uses it. */
+static void compare_variable_with_busybox(const struct reading *r, const char *name, const char *value)
+{
+    if (!command_is_among(name, " MAILTO SHELL PATH "))
+        r->jobs->warn(r->jobs, "BusyBox's crond ignores this variable, but Chronos applies it");
+
+    const char *inherited = r->jobs->origin.search_path;
+    const bool is_inherited_path = inherited != NULL && strcmp(value, inherited) == 0;
+    if (strcmp(name, "PATH") == 0 && !is_inherited_path)
+        r->jobs->warn(
+            r->jobs,
+            "BusyBox's crond in Alpine ignores PATH in a crontab, but Chronos applies it; to keep the container's PATH, remove this line");
+}
+
 static enum status set_variable(const struct reading *r, const char *name, const char *value)
 {
     if (name[0] == '\0' || name[strspn(name, NAME_CHARACTERS)] != '\0')
@@ -67,8 +87,8 @@ static enum status set_variable(const struct reading *r, const char *name, const
         r->jobs->warn(r->jobs, "MAILTO sends no mail; add a notifier");
     if (strcmp(name, "TZ") == 0 && json_get(r->all, "CRON_TZ") == NULL && strcmp(value, r->jobs->zone) != 0)
         r->jobs->warn(r->jobs, "TZ does not change the time zone of the schedules; set CRON_TZ");
-    if (r->jobs->origin.is_of_busybox && !command_is_among(name, " MAILTO SHELL PATH "))
-        r->jobs->warn(r->jobs, "BusyBox's crond ignores this variable, but Chronos applies it");
+    if (r->jobs->origin.is_of_busybox)
+        compare_variable_with_busybox(r, name, value);
 
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
     crontab_remark_on_variable(name, value, &remarks);
@@ -80,7 +100,7 @@ static enum status write_environment(const struct reading *r, bool inherits, str
 {
     static const char path_of_cron[] = "PATH=/usr/bin:/bin";
     const enum cron_dialect dialect = r->jobs->dialect;
-    const cJSON *variables = dialect == CRON_DIALECT_CRON ? r->above : r->all, *variable;
+    const cJSON *variables = variables_of_line(r), *variable;
     cJSON_ArrayForEach(variable, variables) {
         if (dialect == CRON_DIALECT_UNNAMED && !json_has_string(r->above, variable->string, variable->valuestring))
             return error_set(r->err, STATUS_INVALID,
@@ -127,7 +147,7 @@ static bool names_root(const struct reading *r, const char *line)
 static void warn_of_user_as_program(const struct reading *r, const char *command)
 {
     char word[USER_NAME_SIZE], message[ERROR_MESSAGE_SIZE];
-    const cJSON *variables = r->jobs->dialect == CRON_DIALECT_CRON ? r->above : r->all;
+    const cJSON *variables = variables_of_line(r);
     const char *rest = take_user_name(command, word);
     if (word[0] == '\0' || *rest == '\0')
         return;
@@ -257,35 +277,43 @@ static bool owner_keeps_environment(const struct reading *r)
     return r->owner != NULL && r->jobs->origin.is_of_busybox;
 }
 
-/* Images often have users without a home, and BusyBox runs their lines. NULL: the job needs no `cwd`. */
-static const char *directory_of_user(const struct reading *r, const struct cron_entry *entry)
+/* Images often have users without a home, and BusyBox runs their lines. */
+static bool lacks_home(const struct reading *r, bool is_own_user)
 {
+    if (is_own_user)
+        return r->jobs->dialect == CRON_DIALECT_BUSYBOX && r->jobs->origin.lacks_own_home;
+    return r->owner != NULL && r->jobs->origin.lacks_home;
+}
+
+/* Returns `cwd` of the job. With NULL, another user starts at home, and the user of Chronos in its working directory.
+ */
+static const char *directory_of_line(const struct reading *r, const struct cron_entry *entry)
+{
+    const bool is_own_user = entry->user[0] == '\0';
+    if (is_own_user && r->jobs->dialect != CRON_DIALECT_BUSYBOX)
+        return NULL;
+
     const char *home = cron_entry_variable(entry, "HOME");
-    const bool lacks_home = r->owner != NULL && r->jobs->origin.lacks_home;
-    return home == NULL && lacks_home ? "/" : home;
+    if (home != NULL)
+        return home;
+    if (lacks_home(r, is_own_user))
+        return "/";
+    return is_own_user ? "~" : NULL;
 }
 
 static void compare_file_with_busybox(const struct reading *r)
 {
-    const bool lacks_home = r->owner != NULL && r->jobs->origin.lacks_home;
-    if (lacks_home && json_get(r->all, "HOME") == NULL)
+    if (lacks_home(r, r->owner == NULL) && json_get(r->all, "HOME") == NULL)
         r->jobs->warn(r->jobs, "the home directory of this user does not exist, so the lines start in /");
     if (r->jobs->dialect == CRON_DIALECT_CRON)
-        r->jobs->warn(
-            r->jobs,
-            "BusyBox's crond lets no runs overlap, and reads % as text; for the same, use --dialect supercronic");
+        r->jobs->warn(r->jobs,
+                      "BusyBox's crond lets no runs overlap, and reads % as text; for the same, use --dialect busybox");
     if (r->jobs->origin.is_ignored)
         r->jobs->warn(r->jobs, "BusyBox's crond ignores this file, because root does not own it, but Chronos runs it");
     if (r->jobs->origin.has_other_shell && json_get(r->all, "SHELL") == NULL)
         r->jobs->warn(
             r->jobs,
             "BusyBox's crond uses the SHELL of its environment, but Chronos uses /bin/sh; set SHELL in the crontab");
-}
-
-static bool is_set_later(const struct reading *r, const char *name)
-{
-    return r->jobs->dialect != CRON_DIALECT_CRON &&
-           strcmp(json_get_text(r->all, name), json_get_text(r->above, name)) != 0;
 }
 
 static void compare_line_with_busybox(const struct reading *r, const struct crontab_entry *line)
@@ -296,10 +324,10 @@ static void compare_line_with_busybox(const struct reading *r, const struct cron
         if (differences[i] != NULL)
             r->jobs->warn(r->jobs, differences[i]);
 
-    if (is_set_later(r, "SHELL") || is_set_later(r, "PATH"))
+    if (strcmp(json_get_text(variables_of_line(r), "SHELL"), json_get_text(r->above, "SHELL")) != 0)
         r->jobs->warn(
             r->jobs,
-            "BusyBox's crond does not apply a later SHELL or PATH to this line, but Chronos does; move that variable to the top");
+            "BusyBox's crond does not apply a later SHELL to this line, but Chronos does; move that variable to the top");
     if (line->user.size > 0)
         r->jobs->warn(r->jobs,
                       "BusyBox's crond takes the word after the schedule for a program, but Chronos for the user");
@@ -427,7 +455,7 @@ static enum status write_job(const struct reading *r, const struct cron_timing *
         json_member_string(&w, "user", entry->user);
     if (has_user || timing->at_boot)
         write_tags(r, entry->user, timing->at_boot, &w);
-    cron_job_write_work(&w, entry, has_user ? directory_of_user(r, entry) : NULL);
+    cron_job_write_work(&w, entry, directory_of_line(r, entry));
     buffer_append_string(&text, policies);
     json_object_end(&w);
     return give(r, "jobs", &text);
@@ -458,12 +486,8 @@ static enum status read_entry(const struct reading *r, const char *text)
 
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
     crontab_remark_on_entry(&line, &remarks);
-    const bool may_differ_from_cron = inherits && r->jobs->dialect == CRON_DIALECT_CRON;
-    const bool may_differ_from_busybox = inherits && r->jobs->origin.is_of_busybox;
-    if (may_differ_from_cron && r->jobs->remark_on_inherited != NULL)
-        r->jobs->remark_on_inherited(&entry, &remarks);
-    else if (may_differ_from_busybox && r->jobs->remark_on_directory != NULL)
-        r->jobs->remark_on_directory(&entry, &remarks);
+    if (r->jobs->remark_on_entry != NULL)
+        r->jobs->remark_on_entry(&entry, r->jobs->dialect, &r->jobs->origin, &remarks);
     warn_of_remarks(r, &remarks);
     if (r->jobs->origin.is_of_busybox)
         compare_line_with_busybox(r, &line);

@@ -24,9 +24,10 @@ struct crontab_jobs {
     bool has_default_user;   /* a job without `user` would not run as the user of this process */
     enum cron_user (*find_user)(const char *name);
     bool (*has_program)(const char *name, const char *path);
-    void (*remark_on_inherited)(const struct cron_entry *entry, struct buffer *out); /* optional */
-    void (*remark_on_directory)(const struct cron_entry *entry, struct buffer *out); /* likewise */
-    struct cron_origin origin;                                                       /* of the present file */
+    /* Optional; as cron_process_remark_on_entry. */
+    void (*remark_on_entry)(const struct cron_entry *entry, enum cron_dialect dialect, const struct cron_origin *origin,
+                            struct buffer *out);
+    struct cron_origin origin; /* of the present file */
 };
 
 /* Stops at the first mistake: INVALID, TOO_LARGE, NO_MEMORY, or an error of `add`. */

@@ -68,6 +68,15 @@ static void guess_name(const char *value, char name[CRON_ZONE_MAX + 1])
         (void)snprintf(name, CRON_ZONE_MAX + 1, "%s", below != NULL ? below + strlen(directory) : value);
 }
 
+/* Returns the warning for a value of TZ without rules. Unlike glibc, musl also searches /etc/zoneinfo. */
+static const char *describe_missing_zone(const char *value)
+{
+    char directory_of_musl[] = "/etc/zoneinfo";
+    if (zoneinfo_stamp(directory_of_musl, value) != 0)
+        return "TZ names a time zone that only musl finds, so crontabs use UTC; set TZDIR=/etc/zoneinfo, or install tzdata";
+    return "TZ names no installed time zone, so crontabs use UTC, as date does; correct TZ, or install tzdata";
+}
+
 const char *cron_process_zone(char name[CRON_ZONE_MAX + 1])
 {
     const char *value = getenv("TZ");
@@ -80,9 +89,7 @@ const char *cron_process_zone(char name[CRON_ZONE_MAX + 1])
     if (!has_rules || tzif.size == 0) {
         memcpy(name, "UTC", sizeof "UTC");
         const bool means_utc = value[0] == '\0' || cron_zone_is_utc(value) || strcmp(value, LOCAL_FILE) == 0;
-        return means_utc
-                   ? NULL
-                   : "TZ names no installed time zone, so crontabs use UTC, as date does; correct TZ, or install tzdata";
+        return means_utc ? NULL : describe_missing_zone(value);
     }
 
     const bool lacks_dates = add_default_dates(value, &tzif);
@@ -121,8 +128,18 @@ static bool lacks_home(const char *user)
     return stat(found->pw_dir, &home) != 0 || !S_ISDIR(home.st_mode);
 }
 
+static bool lacks_own_home(void)
+{
+    struct passwd entry, *found = NULL;
+    char memory[PASSWD_ENTRY_SIZE];
+    (void)getpwuid_r(geteuid(), &entry, memory, sizeof memory, &found); /* after a failure, `found` is NULL */
+    if (found == NULL)
+        return true;
+    return access(found->pw_dir, X_OK) != 0;
+}
+
 /* It compares directories and not paths, because a path may be relative, and Alpine's spool is a link. */
-struct cron_origin cron_process_find_origin(const char *path)
+struct cron_origin cron_process_find_origin(const char *path, bool has_busybox_dialect)
 {
     const char *name = command_base_name(path), *shell = getenv("SHELL");
     char parent[FILE_PATH_SIZE];
@@ -131,20 +148,24 @@ struct cron_origin cron_process_find_origin(const char *path)
     struct stat directory = {.st_ino = 0}, file = {.st_uid = 0};
     (void)stat(parent, &directory); /* the caller has just read the file */
     (void)stat(path, &file);
-    if (is_directory_at(&directory, "/etc/crontabs")) {
-        const bool has_shell = shell != NULL && shell[0] != '\0';
-        return (struct cron_origin){
-            .owner = name,
-            .lacks_home = lacks_home(name),
-            .is_of_busybox = true,
-            .is_ignored = file.st_uid != 0,
-            .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash ")};
-    }
 
+    const bool is_of_alpine = is_directory_at(&directory, "/etc/crontabs");
+    bool has_owner = is_of_alpine;
     for (const char *const *spool = cron_spools; *spool != NULL; spool++)
-        if (is_directory_at(&directory, *spool))
-            return (struct cron_origin){.owner = name};
-    return (struct cron_origin){.owner = NULL};
+        has_owner |= is_directory_at(&directory, *spool);
+
+    const char *owner = has_owner ? name : NULL;
+    if (!is_of_alpine && !has_busybox_dialect)
+        return (struct cron_origin){.owner = owner};
+
+    const bool has_shell = shell != NULL && shell[0] != '\0';
+    return (struct cron_origin){.owner = owner,
+                                .is_of_busybox = true,
+                                .lacks_home = has_owner && lacks_home(name),
+                                .lacks_own_home = lacks_own_home(),
+                                .is_ignored = has_owner && file.st_uid != 0,
+                                .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash "),
+                                .search_path = getenv("PATH")};
 }
 
 enum cron_user cron_process_find_user(const char *name)

@@ -4,6 +4,7 @@
 
 #include "lib/base/file.h"
 #include "lib/crontab/entry.h"
+#include "lib/crontab/reader/timing.h"
 
 /* Names the zone whose time `date` shows. If the machine has no name for its rules, the name is ZONEINFO_LOCAL. Returns
  * a warning, or NULL. Call it before any thread loads a zone. */
@@ -12,11 +13,13 @@ const char *cron_process_zone(char name[CRON_ZONE_MAX + 1]);
 /* What the place of a crontab says about it. */
 struct cron_origin {
     const char *owner;                /* the name of a file in cron's spool or in /etc/crontabs; otherwise NULL */
-    bool lacks_home;                  /* in /etc/crontabs: the owner's home directory does not exist */
-    bool is_of_busybox;               /* in /etc/crontabs */
+    bool is_of_busybox;               /* in /etc/crontabs, or by --dialect; only then are the other fields set */
+    bool lacks_home;                  /* the owner's home directory does not exist */
+    bool lacks_own_home;              /* this process cannot enter the home directory of its user */
     bool is_ignored, has_other_shell; /* by BusyBox: root does not own the file; SHELL of this process is not sh */
+    const char *search_path;          /* PATH of this process, or NULL */
 };
-struct cron_origin cron_process_find_origin(const char *path); /* borrows from the path */
+struct cron_origin cron_process_find_origin(const char *path, bool has_busybox_dialect); /* borrows from the path */
 
 enum cron_user {
     CRON_USER_UNKNOWN,
@@ -29,8 +32,8 @@ bool cron_process_has_program(const char *name, const char *path); /* `path` NUL
 bool cron_process_find_program(const char *name, const char *path, char file[FILE_PATH_SIZE]);
 
 /* Appends a warning, after a newline, for each way in which the directory and the environment of this process make
- * the command differ from its run under cron (inherited.c). */
-void cron_process_remark_on_inherited(const struct cron_entry *entry, struct buffer *out);
-void cron_process_remark_on_directory(const struct cron_entry *entry, struct buffer *out); /* only that part */
+ * the command differ from its run under cron or BusyBox's crond (inherited.c). */
+void cron_process_remark_on_entry(const struct cron_entry *entry, enum cron_dialect dialect,
+                                  const struct cron_origin *origin, struct buffer *out);
 
 #endif
