@@ -61,6 +61,8 @@ class Senders(CtlCase):
         self.assertIn(sorted(refused), (["chronos-1", "chronos-2"], ["chronos-1"]))  # a follower that stalls is passed over
         self.assertIn("-> a@example.com, b@example.com\n", (folder / "mail").read_text())
         self.assertEqual(self.node.get("/api/v1/notifiers/mail").json["health"]["state"], "ok")
+        for node in (self.node, self.second, self.third):
+            self.assertEqual(node.get("/api/v1/notifiers/mail?consistent=true").json["health"]["shown"]["state"], "ok")
 
         self.third.stop()
         self.node.create(name="backup", schedule="@manually", command="false", retry_policy={"max_attempts": 1})

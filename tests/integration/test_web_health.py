@@ -218,6 +218,16 @@ class Health(PageCase):
             self.show(node, "settings/notifiers")
             page.sees(r"ops\s+ok")
 
+    def test_a_notifier_is_untested_and_then_fails_at_once(self):
+        with Node() as node, Receiver(lambda path, nth: (503, {}, b"")) as chat:
+            node.put("/api/v1/notifiers/ops", {"webhook": chat.url})
+            page = self.show(node, "settings/notifiers")
+            page.sees(r"ops\s+untested")
+            page.press("Send a test message to ops")
+            page.sees(r"ops\s+failing\s+its last delivery failed.*503")
+            page.press("ops")
+            page.sees(r"(?s)ops\s+failing.*Newest messages")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -14,6 +14,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/locks.h"
 #include "ctl/terminal/card.h"
+#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
@@ -146,13 +147,36 @@ static const struct column variable_columns[] = {
     {"TAGS", .member = "tags", .write = cell_joined, .if_empty = "shared", .shown = SHOWN_IF_WANTED},
     END_OF_COLUMNS,
 };
+
+/* Scripts get the released state. A node before 0.8.0 sends no other. */
+static void cell_notifier_health(struct cell *cell)
+{
+    const char *shown = json_get_string(json_get(cell->object, "shown"), "state");
+    if (shown != NULL && cell->invocation->for_people)
+        cell_put(cell, show_status_style(shown), shown);
+    else
+        cell_status(cell);
+}
+
+/* Warns on standard error if the plain layout says "ok" of a notifier whose last delivery has failed. */
+static void warn_of_failed_delivery(const struct invocation *invocation, const cJSON *resource)
+{
+    if (invocation->for_people || invocation->format != FORMAT_TABLE)
+        return;
+
+    const cJSON *health = json_get(resource, "health"), *shown = json_get(health, "shown");
+    if (json_has_string(health, "state", "ok") && json_has_string(shown, "state", "failing"))
+        complain(NULL, "warning: the notifier %s is failing: %s", json_get_text(resource, "name"),
+                 json_get_text(shown, "reason"));
+}
+
 static const struct column notifier_columns[] = {
     {"NAME", .member = "name"},
     {"EVENTS", .member = "on", .write = cell_joined, .if_empty = "all"},
     {"JOBS WITH TAG", .member = "tags", .write = cell_joined, .if_empty = "all"},
     {"EXECUTOR", .member = "executor"},
     {"FORM", .within = "config", .member = "form"},
-    {"HEALTH", .within = "health", .member = "state", .write = cell_status},
+    {"HEALTH", .within = "health", .member = "state", .write = cell_notifier_health},
     END_OF_COLUMNS,
 };
 static const struct column pause_columns[] = {
@@ -189,8 +213,10 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     };
     struct layout layout = {.columns = columns[resource_kind(invocation)], .cell_width_max = CELL_WIDTH_MAX};
     const cJSON *row;
-    cJSON_ArrayForEach(row, rows)
+    cJSON_ArrayForEach(row, rows) {
         layout.wants_optional |= cJSON_HasObjectItem(row, "tags");
+        warn_of_failed_delivery(invocation, row);
+    }
     return listing_show(invocation, layout, rows);
 }
 
@@ -345,6 +371,7 @@ int run_resource_get(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
+    warn_of_failed_delivery(invocation, resource);
     code = show_one(invocation, resource);
     cJSON_Delete(resource);
     if (code == EXIT_CODE_OK && kind == KIND_NOTIFIER && invocation->format == FORMAT_TABLE)

@@ -216,7 +216,7 @@ enum status job_health_read(const struct health_reader *reader, struct state_vie
 
 /* --- writing --- */
 
-static void write_fields(const struct job_health *health, struct json_writer *w)
+void job_health_write_fields(const struct job_health *health, struct json_writer *w)
 {
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &health->execution, id);
@@ -237,7 +237,7 @@ static void write_fields(const struct job_health *health, struct json_writer *w)
 void job_health_json(const struct job_health *health, struct json_writer *w)
 {
     json_object_begin(w);
-    write_fields(health, w);
+    job_health_write_fields(health, w);
     json_object_end(w);
 }
 
@@ -255,7 +255,7 @@ enum status job_health_append(const struct health_reader *reader, struct state_v
     } else {
         struct json_writer w = json_writer_on(out);
         json_object_begin(&w);
-        write_fields(&health, &w);
+        job_health_write_fields(&health, &w);
     }
     TRY(shown_state_append(reader, view, serial, &health, out, err));
     buffer_append_char(out, '}');

@@ -1,8 +1,10 @@
 #include "node/views/notifier_health.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "model/notifier_scope.h"
+#include "node/views/messages/last_delivery.h"
 #include "node/views/shown_state.h"
 #include "state/tables.h"
 
@@ -26,6 +28,55 @@ enum status notifier_health_read(struct state_view *view, const char *name, stru
         ret->state = HEALTH_HELD;
         (void)stpcpy(ret->reason, "a message waits, because no node that may send it is up");
     }
+    return STATUS_OK;
+}
+
+static void write_shown(const char *name, const struct job_health *health, const struct last_delivery *last,
+                        struct json_writer *w)
+{
+    char reason[HEALTH_REASON_SIZE] = "";
+    const char *state = health_name(health->state), *tone = "good";
+    if (health->state != HEALTH_OK) {
+        tone = "bad";
+        (void)stpcpy(reason, health->reason);
+    } else if (last->result == LAST_DELIVERY_FAILED) {
+        state = health_name(HEALTH_FAILING);
+        tone = "bad";
+        (void)snprintf(reason, sizeof reason, "its last delivery failed%s%s", last->error[0] != '\0' ? ": " : "",
+                       last->error);
+    } else if (last->result == LAST_DELIVERY_NONE) {
+        state = "untested";
+        tone = "neutral";
+        (void)snprintf(reason, sizeof reason, "no delivery with these settings yet; try: chronosctl notifier test %s",
+                       name);
+    }
+
+    json_key(w, "shown");
+    json_object_begin(w);
+    json_member_string(w, "state", state);
+    json_member_string(w, "reason", reason);
+    json_member_string(w, "tone", tone);
+    if (health_needs_attention(health->state))
+        json_member_bool(w, "needs_attention", true);
+    json_object_end(w);
+}
+
+enum status notifier_health_write(struct state_view *view, const char *name, struct json_writer *w, struct error *err)
+{
+    struct job_health health;
+    TRY(notifier_health_read(view, name, &health, err));
+
+    struct job_row row;
+    struct id id;
+    struct last_delivery last;
+    TRY(notifier_get(view, name, &id, &row, err));
+    TRY(last_delivery_read(view, &row, &last, err));
+
+    json_key(w, "health");
+    json_object_begin(w);
+    job_health_write_fields(&health, w);
+    write_shown(name, &health, &last, w);
+    json_object_end(w);
     return STATUS_OK;
 }
 

@@ -8,6 +8,10 @@
 /* NOT_FOUND: there is no such notifier. */
 must_use enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret,
                                           struct error *err);
+/* Writes the field `health` with `shown`, which refines the released state `ok` by the last delivery. NOT_FOUND as
+ * above. */
+must_use enum status notifier_health_write(struct state_view *view, const char *name, struct json_writer *w,
+                                           struct error *err);
 /* Calls `take` for each notifier, by name. */
 must_use enum status notifiers_walk_health(struct state_view *view,
                                            void (*take)(void *arg, const char *name, const struct job_health *health),

@@ -21,6 +21,10 @@ def allowed_counts(notifier, job, problems):
 
 
 def check_alerts(world):
+    for notifier in world.notifiers:
+        if world.get(f"/notifiers/{notifier}")["health"]["shown"]["state"] == "ok" and not world.inbox.events(notifier):
+            yield f"{notifier} is shown as ok, but has delivered nothing"
+
     problems = {job.key: problems_of(world, job) for job in world.jobs.values()}
     for notifier in world.notifiers.keys() - world.down:
         alerts = world.inbox.open_alerts(notifier)

@@ -60,14 +60,10 @@ static enum status show_notifier(const struct api *api, struct bytes document, e
 static enum status add_health(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
                               const struct resource_reader *reader, struct error *err)
 {
-    struct job_health health;
     (void)document;
-    enum status status = reader->is_old_chronosctl ? STATUS_NOT_FOUND : notifier_health_read(view, name, &health, err);
-    if (status != STATUS_OK)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    json_key(w, "health");
-    job_health_json(&health, w);
-    return STATUS_OK;
+    if (reader->is_old_chronosctl)
+        return STATUS_OK;
+    return or_absent(notifier_health_write(view, name, w, err));
 }
 
 static void on_checked(struct operation *operation, enum status status, const struct error *reason)

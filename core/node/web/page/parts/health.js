@@ -1,6 +1,11 @@
-// The health of a job or a notifier. The daemon decides it; no view has a rule of its own.
+// The health of a notifier. The daemon decides it; no view has a rule of its own.
 import {Fragment, h} from "../h.js";
-import {healthMark, healthReason} from "../words.js";
+import {healthMark, healthReason, shownOf} from "../words.js";
 import {Badge} from "./parts.js";
 
-export const Health = ({health}) => h(Fragment, null, h(Badge, {of: healthMark(health)}, health.state), " ", h("span", {className: "reason", title: healthReason(health)}, healthReason(health)));
+export function Health({health}) {
+  const shown = {...health, ...shownOf({health})};
+  const isUntested = shown.state === "untested";
+  const reason = isUntested ? "no delivery with these settings yet" : healthReason(shown); // the page has a button in place of the advised command
+  return h(Fragment, null, h(Badge, {of: isUntested ? "open" : healthMark(shown)}, shown.state), " ", h("span", {className: "reason", title: reason}, reason));
+}

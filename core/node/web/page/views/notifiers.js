@@ -1,7 +1,7 @@
 // Notifiers, which send a message when a job fails, recovers or is missed.
 import {Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
-import {kind, result, when, zone} from "../words.js";
+import {kind, result, shownOf, when, zone} from "../words.js";
 import {labelLines, readLabels, refusal} from "../document.js";
 import {FORMS} from "../fields.js";
 import {filled, notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
@@ -82,6 +82,7 @@ function eventWords({on}) {
   if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("early_warning") ? ", early warnings" : ""}${on.includes("warning") ? ", warnings" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
   return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
 }
+const HEALTH_REFRESH = {topics: [], everyMs: 3000}; // no event announces a failed attempt
 const TEST_POLL_MS = 500;
 const TEST_POLLS = 60;
 
@@ -107,11 +108,11 @@ export const Notifiers = () =>
     list: "notifiers",
     noun: "notifier",
     lead: "A notifier sends a message when a job fails, recovers, is missed or takes too long.",
-    answer: useApi(`notifiers?limit=${LISTED}`, {topics: []}),
+    answer: useApi(`notifiers?limit=${LISTED}`, HEALTH_REFRESH),
     columns: ["Notifier", "Health", "Sends", "Notifies of", "Jobs", ""],
     toRow: (one) => ({
       key: one.name,
-      values: {Health: one.health.state},
+      values: {Health: shownOf(one).state},
       cells: [
         h("a", {href: `#/settings/notifiers/${encodeURIComponent(one.name)}`}, one.name),
         h(Health, {health: one.health}),
@@ -192,8 +193,8 @@ function Messages({name, now}) {
 }
 
 function State({name, now}) {
-  const health = useApi(`notifiers/${encodeURIComponent(name)}`, {topics: []}).data?.health;
-  if (!health || health.state === "ok") return null;
+  const health = useApi(`notifiers/${encodeURIComponent(name)}`, HEALTH_REFRESH).data?.health;
+  if (!health || shownOf({health}).state === "ok") return null;
   return h(Fragment, null, h(Health, {health}), health.since && `. Since ${when(Date.parse(health.since), now)}.`);
 }
 
