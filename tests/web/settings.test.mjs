@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
 import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
-import {filled, notifierType, receiver, TYPES, typesWith} from "../../core/node/web/page/notifier-types.js";
+import {notifierType, receiver, TYPES, typesWith} from "../../core/node/web/page/notifier-types.js";
 import {chooseZone, editable, stamp} from "../../core/node/web/page/words.js";
 import {fromLines, lastDate, toLines} from "../../core/node/web/page/calendar.js";
 
@@ -75,7 +75,6 @@ test("types of notifiers", () => {
   assert.equal(receiver({executor: "http", config: {url: "${file:/a}"}}), "Web request");
   assert.equal(receiver({executor: "smtp", config: {to: ["a@b", "c@d"]}}), "E-mail to a@b, c@d");
   assert.equal(receiver({executor: "own"}), "own");
-  assert.deepEqual(filled({user: "", to: ["a@b", ""], port: 0}), {to: ["a@b"], port: 0});
 });
 
 test("times for a field are read back", () => {

@@ -3,10 +3,10 @@ import {FORMS} from "./fields.js";
 import {executorLabel} from "./words.js";
 
 export const TYPES = {
-  ...Object.fromEntries(FORMS.map(({name, label, url, member}) => [name, {text: label, executor: "http", config: {form: name, url, [member]: ""}}])),
-  smtp: {text: "E-mail", executor: "smtp", config: {to: [], from: "", host: ""}},
-  http: {text: "A web request", executor: "http", config: {url: ""}},
-  shell: {text: "A command", executor: "shell", config: {command: ""}},
+  ...Object.fromEntries(FORMS.map(({name, label, url}) => [name, {text: label, executor: "http", config: {form: name, ...(url && {url})}}])),
+  smtp: {text: "E-mail", executor: "smtp", config: {}},
+  http: {text: "A web request", executor: "http", config: {}},
+  shell: {text: "A command", executor: "shell", config: {}},
 };
 
 const BUILT_IN = ["smtp", "http", "shell"];
@@ -37,11 +37,3 @@ export function receiver(notifier) {
   if (type === "http") return `Web request${host ? ` to ${host}` : ""}`;
   return TYPES[type]?.text || notifier.executor;
 }
-
-/** Without what was left empty: the API would take it for a value. */
-export const filled = (config) =>
-  Object.fromEntries(
-    Object.entries(config)
-      .map(([name, value]) => [name, Array.isArray(value) ? value.filter((one) => one !== "") : value])
-      .filter(([, value]) => value !== ""),
-  );

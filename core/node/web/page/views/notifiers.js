@@ -4,8 +4,8 @@ import {call, manages, ownTags, useApi} from "../api.js";
 import {kind, result, shownOf, when, zone} from "../words.js";
 import {labelLines, readLabels, refusal} from "../document.js";
 import {FORMS} from "../fields.js";
-import {filled, notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
-import {Choice, DocumentForm, Field, Lines} from "../parts/form.js";
+import {notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
+import {Choice, DocumentForm, Field, Lines, Texts} from "../parts/form.js";
 import {Control} from "../parts/controls.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {Health} from "../parts/health.js";
@@ -35,13 +35,13 @@ const recommended = (notifier) => [...USUAL, "early_warning", "warning"].filter(
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
-  ({description, executor, config: filled(config), on, repeat, output: output || undefined, skip_empty: (on.includes("success") && skip_empty) || undefined, group_wait, notify_after_failures, notify_after, report, report_at, timezone});
+  ({description, executor, config, on, repeat, output: output || undefined, skip_empty: (on.includes("success") && skip_empty) || undefined, group_wait, notify_after_failures, notify_after, report, report_at, timezone});
 const SHARED = "Anybody who knows it can send messages, so store it as a secret.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {
   ...Object.fromEntries(FORMS.map(({name, member, addressLabel}) => [name, [[member, addressLabel, SHARED]]])),
   smtp: [
-    ["to", "To, one address per line"],
+    ["to", "To"],
     ["from", "From"],
     ["host", "Mail server"],
     ["user", "User name", "Empty: the server asks for none.", true],
@@ -137,9 +137,10 @@ function Type({draft, set, errorOf}) {
   };
   const change = (name) => (value) => set({config: {...config, [name]: value}});
   const fieldOf = ([name, label, help, isOptional = false]) => {
-    const common = {key: type + name, label, help, required: !isOptional, error: errorOf(`config/${name}`), value: config[name] ?? ""};
-    if (help === SHARED || name === "password") return h(Control, {key: common.key, of: {name: `${type}_${name}`, label, help, required: !isOptional, secret: true}, value: config[name], error: common.error, onChange: change(name)});
-    return Array.isArray(config[name]) ? h(Lines, {...common, onChange: change(name)}) : h(Field, {...common, onChange: (event) => change(name)(event.target.value)});
+    const common = {key: type + name, error: errorOf(`config/${name}`), onChange: change(name)};
+    const described = {label, help, required: !isOptional};
+    if (name === "to") return h(Texts, {...common, ...described, hint: "one address per line", value: [].concat(config.to ?? [])});
+    return h(Control, {...common, of: {...described, name: `${type}_${name}`, secret: help === SHARED || name === "password", rows: name === "command" ? 1 : 0}, value: config[name]});
   };
   return h(Fragment, null,
     h(Choice, {legend: "Type", name: "type", options: Object.entries(types).map(([one, {text}]) => [one, text]), chosen: type, onChange: choose}),
