@@ -291,7 +291,7 @@ routes:
       last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the node that had the newest run
       in_command: boolean - true lets q match the command of shell jobs and the unmasked part of the URL of webhooks, too; not for anonymous readers
-      sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
+      sort: name|created_at|last_run|next_run|attention - created_at is oldest first, last_run newest first, next_run soonest first; attention has the jobs of state=shown_attention, and then the others by name; default name, or last_run with last_status or node
       health: text - one or more of HealthState, separated by commas
       state: all|attention|running|disabled|paused|shown_attention|shown_running - attention sorts the jobs with the most failures first. The last two select by `health.shown` instead. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
       overview: boolean - true adds recent, typical_ms, placement_description, schedule_description, attention and pipeline; you cannot combine it with `fields`
