@@ -91,12 +91,12 @@ export function ProblemActions({problem, isMain = true}) {
 }
 
 /** A row of a list with the class "troubles". */
-export const ProblemRow = ({problem, now, isMain, leftOut = [], children = null}) =>
+export const ProblemRow = ({problem, now, isMain, isWhole = false, leftOut = [], children = null}) =>
   h("li", {className: "trouble"},
     h("div", null,
       h("h3", null, h(Mark, {of: problemMark(problem)}), h("a", {href: problem.link}, told(problem.subject))),
       h("p", {className: "why"}, told(problem.cause, problem.since)),
-      h(ProblemFacts, {problem, now, leftOut}),
+      h(ProblemFacts, {problem, now, isWhole, leftOut}),
       children,
     ),
     h("div", {className: "actions"}, h(ProblemActions, {problem, isMain})),

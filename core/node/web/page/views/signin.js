@@ -1,6 +1,6 @@
 // Shown when a request was refused for lack of a valid token. Afterwards the address is the same.
 import {Fragment, h, useEffect, useState} from "../h.js";
-import {ApiError, call, goOnReading, server, signedIn, signIn} from "../api.js";
+import {ApiError, call, goOnReading, server, signedIn, signIn, urlOf} from "../api.js";
 import {Button} from "../parts/parts.js";
 
 const BEGUN = "chronos.sign-in"; // this page sent the browser to the identity provider, and the address to return to
@@ -72,7 +72,7 @@ export function SignIn() {
   };
   const toProvider = () => {
     sessionStorage.setItem(BEGUN, JSON.stringify({back: location.hash || "#/", stays}));
-    location.assign(new URL("api/v1/session/oidc", document.baseURI));
+    location.assign(urlOf("api/v1/session/oidc"));
   };
   return h("main", {className: "signin"},
     h("h1", null, "Sign in to Chronos"),
