@@ -11,7 +11,8 @@
 /* Nothing comes from elsewhere or goes there, and no text becomes markup or code. */
 static const char policy[] =
     "Cache-Control: no-cache\r\n"
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
+    "Content-Security-Policy: default-src 'none'; script-src 'self' " WEB_INLINE_SCRIPT_HASH "; "
+    "style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'\r\n"
     "Referrer-Policy: no-referrer\r\n"
     "Vary: Accept, Accept-Encoding\r\n"
