@@ -348,7 +348,7 @@ void trigger_run_encode(const struct trigger_run *command, struct buffer *out)
     put_id(out, &command->job);
     put_u32(out, command->expected_version);
     put_id(out, &command->execution);
-    put_u8(out, command->force);
+    put_u8(out, (uint8_t)(command->force * TRIGGER_FLAG_FORCE | command->on_full_disk * TRIGGER_FLAG_ON_FULL_DISK));
     put_blob(out, command->overrides.data, command->overrides.size);
     put_string(out, command->node.name);
     put_u64(out, command->node.session);

@@ -214,6 +214,7 @@ struct trigger_run {
     struct id job;
     struct id execution;
     bool force;                 /* ignores the overlap policy */
+    bool on_full_disk;          /* level 8: state/scheduler/nodes/full_disk.h */
     struct bytes overrides;     /* a JSON object; empty: none */
     struct placement_node node; /* name "": no node yet */
     enum reason reason;         /* why it has no node: CAPACITY, NO_NODE */

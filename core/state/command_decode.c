@@ -209,7 +209,10 @@ void take_trigger_run(struct reader *r, struct trigger_run *ret)
     *ret = (struct trigger_run){.job = take_known_id(r)};
     ret->expected_version = take_u32(r);
     ret->execution = take_known_id(r);
-    ret->force = take_bool(r);
+    const uint8_t flags = take_u8(r);
+    ret->force = (flags & TRIGGER_FLAG_FORCE) != 0;
+    ret->on_full_disk = (flags & TRIGGER_FLAG_ON_FULL_DISK) != 0;
+    r->failed |= flags > (TRIGGER_FLAG_FORCE | TRIGGER_FLAG_ON_FULL_DISK);
     ret->overrides = take_blob(r);
     take_string(r, ret->node.name, sizeof ret->node.name);
     ret->node.session = take_u64(r);

@@ -75,6 +75,7 @@ void take_idempotency(struct reader *r, struct idempotency *ret);
 /* command.c: for the encoders of state/hosts/commands.h */
 void put_tagged_header(struct buffer *out, enum command_type type);
 void end_command(struct buffer *out); /* after put_tagged_header and the body */
+enum { TRIGGER_FLAG_FORCE = 1, TRIGGER_FLAG_ON_FULL_DISK = 2 };
 /* In the byte of a report's kind. OUTPUTS: a blob follows the report. MORE: then its members from `attachment` to
  * `is_output_lost`. USAGE: then its usage. */
 enum { REPORT_HAS_OUTPUTS = 0x80, REPORT_HAS_MORE = 0x40, REPORT_HAS_USAGE = 0x20, REPORT_HAS_WARNING = 0x10 };

@@ -52,6 +52,8 @@ static enum status fill_trigger(const struct arguments *arguments, cJSON *trigge
         cJSON_Delete(config);
     if (done && arguments_switch(arguments, "force", false))
         done = cJSON_AddTrueToObject(trigger, "force") != NULL;
+    if (done && arguments_switch(arguments, "on-full-disk", false))
+        done = cJSON_AddTrueToObject(trigger, "on_full_disk") != NULL;
     if (done && arguments_switch(arguments, "no-dependents", false))
         done = cJSON_AddFalseToObject(trigger, "dependents") != NULL;
     return done ? STATUS_OK : error_no_memory(err);
@@ -443,6 +445,7 @@ static const struct flag trigger_flags[] = {
     {"config", 0, FLAG_TEXT, "JSON", "options that replace those of the job, for this run only"},
     {"hosts", 0, FLAG_LIST, "HOSTS", "only these of the job's hosts; '!web-3' leaves one out; repeatable"},
     {"force", 0, FLAG_SWITCH, NULL, "run even if the job's concurrency forbids it"},
+    {"on-full-disk", 0, FLAG_SWITCH, NULL, "run even if the node's disk is nearly full, to free space"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     ROUND_FLAG,

@@ -155,8 +155,8 @@ static bool propose(struct leader *leader, const struct scheduler_command *comma
 {
     struct error err;
     /* These also pass on a critical disk. */
-    const bool frees_space =
-        command_type_of(command->command) == COMMAND_SWEEP || calls_take_is_purge(command->command);
+    const bool frees_space = command->ignores_full_disk || command_type_of(command->command) == COMMAND_SWEEP ||
+                             calls_take_is_purge(command->command);
     enum status status = cluster_propose(leader->cluster, frees_space ? PROPOSE_REPORT : PROPOSE_DECISION,
                                          command->command, (struct waiter){on_outcome, leader, command->token}, &err);
     if (status == STATUS_OK)

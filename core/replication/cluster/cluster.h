@@ -73,6 +73,7 @@ struct cluster_member {
     bool has_report; /* the next two are known: on the leader, for itself and for members that send heartbeats */
     bool is_behind;  /* it has not applied what was committed a second earlier */
     enum disk_state disk;
+    bool lacks_inodes;
 };
 
 struct cluster_status {
@@ -92,6 +93,8 @@ struct cluster_status {
     uint64_t term, commit_index, applied_index, last_index, first_index;
     int64_t log_bytes;
     enum disk_state disk;
+    bool lacks_inodes;
+    bool is_out_of_space; /* a write of the log or the state waits for free space */
     int64_t disk_free_bytes;
     int64_t stamp_ahead_ms; /* newest stamp minus wall clock; 0: not ahead (ADR 0009) */
     uint32_t proposals_waiting;

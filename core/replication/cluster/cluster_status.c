@@ -63,7 +63,9 @@ static void describe_members(const struct cluster *cluster, const struct raft_st
         }
         to->is_clock_known = is_self || lease_clock_offset(cluster->lease, member->id, &to->clock_ahead_ms);
         to->disk = is_self ? ret->disk : DISK_OK;
-        to->has_report = is_self || lease_member_report(cluster->lease, member->id, &to->disk, &to->is_behind);
+        to->lacks_inodes = is_self && ret->lacks_inodes;
+        to->has_report =
+            is_self || lease_member_report(cluster->lease, member->id, &to->disk, &to->lacks_inodes, &to->is_behind);
         describe_contact(cluster, raft, member->id, to);
         if (to->is_leader) {
             ret->leader_node = member->name;
@@ -114,6 +116,8 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
         .first_index = log.first_index,
         .log_bytes = log.log_bytes,
         .disk = status.disk,
+        .lacks_inodes = status.lacks_inodes,
+        .is_out_of_space = log.out_of_space || state.out_of_space,
         .disk_free_bytes = log.disk_free_bytes,
         .stamp_ahead_ms = cluster_stamp_ahead_ms(cluster),
         .proposals_waiting = status.proposals,

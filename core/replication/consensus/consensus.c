@@ -28,6 +28,7 @@ const struct consensus_status *consensus_status(const struct consensus *consensu
     status->proposals = proposals_count(consensus->proposals);
     status->commit_times = proposals_times(consensus->proposals);
     status->disk = consensus->disk;
+    status->lacks_inodes = consensus->lacks_inodes;
     status->disk_free_bytes = consensus->disk_free_bytes;
     status->disk_directory = consensus->disk_directory;
     return status;

@@ -113,6 +113,7 @@ struct consensus_status {
     uint32_t proposals;                   /* number of waiting proposals */
     const struct histogram *commit_times; /* from a proposal on this node until it was applied */
     enum disk_state disk;
+    bool lacks_inodes; /* this alone stops nothing */
     int64_t disk_free_bytes;
     const char *disk_directory; /* the directory with this free space */
 };

@@ -75,6 +75,7 @@ struct consensus {
     int64_t stamped_ms;                 /* monotonic time at which `last_stamp_ms` was seen */
     uint32_t feature_level;             /* in force, as applied on this node */
     enum disk_state disk;
+    bool lacks_inodes; /* this alone stops nothing */
     int64_t disk_free_bytes;
     const char *disk_directory; /* the directory with this free space */
 };

@@ -301,6 +301,9 @@ static void look_at_disk(struct consensus *consensus)
     enum disk_state disk = left >= 0 && left < least ? DISK_LOW : DISK_OK;
     if ((left >= 0 && left < least / 4) || log.out_of_space || state.out_of_space)
         disk = DISK_CRITICAL;
+    if (log.lacks_inodes && !consensus->lacks_inodes)
+        LOG_WARN("the disk has few free inodes", LOG_HINT("delete files on it; df -i shows the free inodes"));
+    consensus->lacks_inodes = log.lacks_inodes;
     consensus->disk_free_bytes = left;
     consensus->disk_directory = log.disk;
     allow_cut(consensus, log.cut_wanted);

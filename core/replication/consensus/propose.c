@@ -52,6 +52,11 @@ static const char *rounded(int64_t bytes, char out[DURATION_TEXT_SIZE])
 
 static enum status refuse_full(const struct consensus *consensus, struct error *err)
 {
+    if (consensus->lacks_inodes && consensus->disk_free_bytes >= consensus->config.min_free_bytes)
+        return error_set(err, STATUS_DISK_FULL,
+                         "the disk of node \"%s\" has no free inodes (df -i); delete files there and try again",
+                         consensus->config.node_id);
+
     char left[DURATION_TEXT_SIZE], wanted[DURATION_TEXT_SIZE];
     return error_set(err, STATUS_DISK_FULL,
                      "only %s are free in %s of node \"%s\" (storage.min_free is %s); free space and try again",

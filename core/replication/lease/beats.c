@@ -21,6 +21,7 @@ static void put_beat(struct buffer *out, const struct heard_beat *beat, uint64_t
     put_i64(out, beat->wall_ms);
     put_u8(out, (uint8_t)beat->disk);
     put_u8(out, beat->is_announced);
+    put_u8(out, beat->lacks_inodes);
 }
 
 /* Nodes of older versions do not send their time. */
@@ -55,6 +56,8 @@ static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *re
     beat.disk = take_disk(&r, beat.is_full);
     uint8_t is_announced = r.at < r.end ? take_u8(&r) : 0; /* nodes of older versions do not send it */
     beat.is_announced = is_announced == 1;
+    if (r.at < r.end) /* from version 0.8 */
+        beat.lacks_inodes = take_u8(&r) == 1;
     *ret = beat;
     return !r.failed && beat.session != 0 && is_full <= 1 && is_announced <= 1;
 }
@@ -219,10 +222,11 @@ bool beats_heard(struct lease *lease, const struct hello *remote, struct bytes p
     beat.node = remote->node;
     clocks_told(lease, remote, beat.wall_ms);
     beat.is_behind = applied < a_second_ago(lease);
-    disks_heard(
-        &lease->disks,
-        &(struct disk_seen){
-            .node = beat.node, .heard_ms = lease_monotonic_ms(lease), .state = beat.disk, .is_behind = beat.is_behind});
+    disks_heard(&lease->disks, &(struct disk_seen){.node = beat.node,
+                                                   .heard_ms = lease_monotonic_ms(lease),
+                                                   .state = beat.disk,
+                                                   .lacks_inodes = beat.lacks_inodes,
+                                                   .is_behind = beat.is_behind});
     if (!is_stuck(lease, remote, applied, beat.is_behind) && standing(lease)->is_leader)
         hear(lease, &beat);
     return true;
@@ -318,6 +322,7 @@ static void send_beat(struct lease *lease)
     const struct runner_ops *runner = lease->config.runner;
     struct heard_beat beat = {.node = lease->config.node,
                               .is_full = standing(lease)->disk == DISK_CRITICAL,
+                              .lacks_inodes = standing(lease)->lacks_inodes,
                               .disk = disks_tell(&lease->disks, standing(lease)->disk, lease_monotonic_ms(lease)),
                               .wall_ms = lease_own_clock_ms(lease)};
     beat.session = runner->session(runner->arg, &beat.is_announced);

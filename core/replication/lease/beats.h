@@ -25,6 +25,7 @@ struct heard_beat {
     bool is_behind, is_full; /* its state lags; its disk is full: in both cases it gets no new runs */
     bool is_announced;       /* the session's NODE_UP is applied */
     enum disk_state disk;    /* after the delay that disks.h describes */
+    bool lacks_inodes;
 };
 
 /* How far a member has applied the log, as its beats tell the leader. */

@@ -31,13 +31,15 @@ const struct disk_seen *disks_find(const struct disks *disks, uint64_t node, int
     return NULL;
 }
 
-bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_is_behind)
+bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_lacks_inodes,
+                         bool *ret_is_behind)
 {
     for (uint32_t i = 0; i < lease->disks.count; i++) {
         const struct disk_seen *seen = &lease->disks.seen[i];
         if (seen->node != node || lease_monotonic_ms(lease) - seen->heard_ms > DISK_STEADY_MS)
             continue;
         *ret_disk = seen->state;
+        *ret_lacks_inodes = seen->lacks_inodes;
         *ret_is_behind = seen->is_behind;
         return true;
     }

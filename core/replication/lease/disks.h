@@ -17,6 +17,7 @@ struct disk_seen {
     uint64_t node;
     int64_t heard_ms; /* monotonic */
     enum disk_state state;
+    bool lacks_inodes;
     bool is_behind; /* its log is behind, so it would need long to become leader */
 };
 

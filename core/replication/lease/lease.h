@@ -51,7 +51,8 @@ bool lease_clock_agrees(const struct lease *lease); /* as leader, this node may 
 /* Largest clock skew between two successive leaders. */
 int64_t lease_clock_tolerance_ms(const struct lease *lease);
 /* What the newest heartbeat of another node said to this leader; false: there was none in the last ten seconds. */
-bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_is_behind);
+bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_lacks_inodes,
+                         bool *ret_is_behind);
 /* By how much that node's clock is ahead of this one's; false: unknown. */
 bool lease_clock_offset(const struct lease *lease, uint64_t node, int64_t *ret_ms);
 

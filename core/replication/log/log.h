@@ -79,6 +79,7 @@ void log_cut(struct log *log, uint64_t kept, uint64_t upto);
 struct log_stats {
     int64_t disk_free_bytes; /* of the fullest file system; -1: unknown */
     const char *disk;        /* the directory on that file system */
+    bool lacks_inodes;       /* on the file system of the log or of the state */
     bool out_of_space;       /* a batch waits for disk space */
     uint64_t first_index, last_index, commits, entries, commit_ns;
     uint64_t cut_wanted; /* the log is long enough to be cut up to this index; 0: it is not */

@@ -75,15 +75,18 @@ static void look_at_disk(struct log_writer *writer)
     adjust_reserves(writer);
     int64_t free_bytes = least_free(writer, &directory), of_state = disk_free_bytes(writer->config.directories[1]);
     writer->is_low = is_low(writer, disk_free_bytes(writer->config.directories[0]));
+    const bool lacks_inodes =
+        disk_lacks_inodes(writer->config.directories[0]) || disk_lacks_inodes(writer->config.directories[1]);
     wake_lock(&writer->wake);
     writer->is_low |= writer->config.log_bytes_max > 0 && writer->stats.log_bytes > writer->config.log_bytes_max;
     writer->stats.state_disk_free_bytes = of_state;
     writer->stats.is_state_disk_low = is_low(writer, of_state);
-    int64_t before = writer->stats.disk_free_bytes;
+    const bool has_changed = writer->stats.disk_free_bytes != free_bytes || writer->stats.lacks_inodes != lacks_inodes;
+    writer->stats.lacks_inodes = lacks_inodes;
     writer->stats.disk_free_bytes = free_bytes;
     writer->stats.disk = directory;
     wake_unlock(&writer->wake);
-    if (before != free_bytes)
+    if (has_changed)
         writer->config.notify(writer->config.notify_arg);
 }
 

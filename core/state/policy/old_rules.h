@@ -188,6 +188,7 @@ enum rule {
     RULE_LATE_BLOCKS = 7,
 
     RULE_RUN_WARNINGS = 8,  /* a warning stays on its run, and no output of a command is a warning */
+    RULE_ON_FULL_DISK = 8,  /* no run starts on a nearly full disk */
     RULE_RETURNED_NODE = 8, /* a run of `placement: all` that began without a node says that it left out its own */
     RULE_OVERRIDES_KEEP_SCOPE = 8, /* a waiting run takes its overrides to the hosts of another scope */
     /* A rollout that has not begun can stay due, so the leader proposes steps for it without end. */

@@ -147,6 +147,7 @@ static const struct member_field extra_fields[] = {
     INT(111, run_extras, wait.until_ms),
     INT(112, run_extras, wait.frequency),
     INT(113, run_extras, wait.takes_turns),
+    INT(114, run_extras, on_full_disk),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

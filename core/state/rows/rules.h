@@ -174,6 +174,7 @@ struct run_lease {
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
+    int64_t on_full_disk;  /* level 8: state/scheduler/nodes/full_disk.h */
     int64_t is_warned;     /* WARNED_...: running_too_long was reported */
     int64_t siblings;      /* `placement: all`: enum run_status of the due time's runs that have ended; 0: none */
     struct bytes locks;    /* texts: that it holds, from its assignment to the end of the attempt */

@@ -61,6 +61,7 @@ void flight_end(struct scheduler *s, struct flight *flight)
     uint64_t index = (uint64_t)(flight - s->flights);
     assert(s->arena.failed == STATUS_OK);
     s->commands[s->command_count].token = ((uint64_t)flight->generation << 32) | index;
+    s->commands[s->command_count].ignores_full_disk = false;
     s->command_count++;
     s->offsets[s->command_count] = s->arena.size;
 }

@@ -103,7 +103,7 @@ bool run_is_paused(struct scheduler *s, const struct run *run)
 
 bool gate_holds(struct scheduler *s, struct run *run)
 {
-    return job_has_gate(run->job) || run_is_paused(s, run);
+    return job_has_gate(run->job) || run_is_exempt(run) || run_is_paused(s, run);
 }
 
 void gate_push(struct scheduler *s, struct run *run)
@@ -131,11 +131,11 @@ static bool has_turn(const struct scheduler *s, const struct run *run)
     return id_compare(&rules->next_round, &run->round) == 0;
 }
 
-/* *ret_node -1: it keeps waiting. */
-static void look(struct scheduler *s, struct run *run, int *ret_node)
+void gate_choose_node(struct scheduler *s, struct run *run, int *ret_node)
 {
     enum reason reason = REASON_LOCK;
-    if (!has_turn(s, run)) { /* it claims no lock, because a step of the open round may need that */
+    if (job_has_gate(run->job) && !has_turn(s, run)) {
+        /* It claims no lock, because a step of the open round may need that. */
         *ret_node = -1;
         run->lacks_place = false;
         return;
@@ -151,12 +151,14 @@ struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
 {
     for (struct run *next; at != NULL && !pause_pass_ends_turn(s); at = next) {
         next = at->next;
+        if (run_is_exempt(at))
+            continue; /* nodes/full_disk.c */
         /* An edit took the job's locks away, or the job has another active run again. */
         if (!job_has_gate(at->job) || (at->phase == PHASE_WAITING && run_is_blocked(s, at))) {
             run_classify(s, at);
             continue;
         }
-        look(s, at, ret_node);
+        gate_choose_node(s, at, ret_node);
         if (*ret_node >= 0 && !pause_pass_holds(s, at))
             return at;
     }

@@ -74,7 +74,7 @@ void leases_begin(struct scheduler *s)
     for (uint32_t i = 0; i < s->node_count; i++) {
         if (s->nodes[i].health == NODE_FREE)
             continue;
-        s->nodes[i].is_watched = s->nodes[i].is_held = false;
+        s->nodes[i].is_watched = s->nodes[i].is_held = s->nodes[i].still_beats = false;
         s->nodes[i].seen_session = 0;
         /* It may have started again since its row was written. Its first beat has not arrived yet. */
         s->nodes[i].health = s->nodes[i].lease_ms > 0 ? NODE_SILENT : NODE_PLACEABLE;
@@ -100,6 +100,7 @@ bool scheduler_node_beat(struct scheduler *s, const char *name, uint64_t session
     if (health == NODE_PLACEABLE && node->health != NODE_PLACEABLE)
         s->again = true; /* runs may be waiting for capacity there */
     node->health = health;
+    node->still_beats = true;
     node->heard_ms = now_ms;
     node->is_watched = true;
     return true;
@@ -108,7 +109,10 @@ bool scheduler_node_beat(struct scheduler *s, const char *name, uint64_t session
 void scheduler_node_silent(struct scheduler *s, const char *name)
 {
     int i = node_find(s, name);
-    if (i >= 0 && s->nodes[i].health == NODE_PLACEABLE)
+    if (i < 0)
+        return;
+    s->nodes[i].still_beats = false;
+    if (s->nodes[i].health == NODE_PLACEABLE)
         s->nodes[i].health = NODE_SILENT;
 }
 

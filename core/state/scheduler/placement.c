@@ -221,7 +221,8 @@ struct asking {
     const struct job *job;         /* NULL: deleted, or any job with this demand */
     const struct job_share *share; /* NULL: it has no place */
     bool is_catchup, ignores_home, is_manual;
-    uint32_t nodes; /* bits of those to choose from, if they fit */
+    uint32_t nodes;      /* bits of those to choose from, if they fit */
+    uint32_t full_nodes; /* these do not count as down */
 };
 
 static bool is_placeable(const struct node *node)
@@ -438,7 +439,8 @@ static int choose(const struct scheduler *s, const struct asking *asking, enum r
         return *ret_reason == REASON_NONE && s->node_count > 0 ? 0 : -1;
     }
 
-    const struct node_states states = survey(s);
+    struct node_states states = survey(s);
+    states.down &= ~asking->full_nodes;
     const struct candidates candidates = find_candidates(s, asking, states);
     *ret_reason = find_obstacle(s, asking, candidates, states);
     if (*ret_reason != REASON_NONE)
@@ -482,10 +484,29 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
     return choose_for_job(s, job, asking, ret_reason) >= 0;
 }
 
+/* For a run that may start on a full disk. It waits for the job's home, if the job has one. */
+static int choose_for_exempt(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
+{
+    struct asking asking = {.demand = run->demand, .job = run->job, .share = run->share};
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        const struct node *node = &s->nodes[i];
+        const bool is_full = node->health == NODE_SILENT && node->still_beats;
+        const bool is_present = node_responds(node) && !node->is_held;
+        asking.full_nodes |= (uint32_t)(is_full && is_present) << i;
+    }
+
+    const uint32_t fitting = demand_nodes(s, run->demand); /* also updates the home */
+    asking.nodes = prefer(fitting, run->demand->home) & (placeable_nodes(s) | asking.full_nodes);
+    return choose(s, &asking, ret_reason);
+}
+
 /* A restarted node has the fewest runs, so it would get back every run that it lost. If it keeps crashing, it would
  * use up all their attempts. The retries of a notification go to all nodes in turn. */
 int node_choose_for(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
+    if (run_is_exempt(run))
+        return choose_for_exempt(s, run, ret_reason);
+
     const struct asking any = {.demand = run->demand,
                                .job = run->job,
                                .share = run->share,

@@ -183,8 +183,46 @@ static struct due_rollout *next_due(struct scheduler *s, int64_t now_ms)
     return NULL;
 }
 
+/* Marks the rollout as in flight, and returns its item of the command. */
+static struct rollout_step take_step(struct scheduler *s, struct due_rollout *rollout)
+{
+    heap_remove(&s->fleet->steps, &rollout->due);
+    rollout->in_flight = true;
+    if (rollout->seeks_host)
+        rollout->hosts_version = s->fleet->seen_version;
+    rollout->must_be_held = must_be_held(s, scheduler_find_run(s, &rollout->execution));
+    return (struct rollout_step){rollout->execution, next_time(s, rollout), rollout->must_be_held};
+}
+
+/* Proposes the due step of a run with `on_full_disk` alone, because a full disk refuses the steps of other runs. */
+static void propose_exempt_step(struct scheduler *s, const struct run *run, int64_t now_ms)
+{
+    struct due_rollout *rollout = map_get(&s->fleet->rollouts, run->execution.bytes, sizeof run->execution.bytes);
+    if (rollout == NULL || rollout->in_flight)
+        return;
+    if (rollout->due.key > now_ms + s->now.stamp_ahead_ms)
+        return;
+
+    struct flight *flight = flight_begin(s, COMMAND_HOST_STEP);
+    if (flight == NULL)
+        return;
+
+    struct rollout_step step = {.execution = run->execution};
+    uint32_t count = 0;
+    if (flight_add(flight, (union flight_item){.execution = run->execution})) {
+        step = take_step(s, rollout);
+        count = 1;
+    }
+    rollout_steps_encode(&step, count, &s->arena);
+    flight_end(s, flight);
+    s->commands[s->command_count - 1].ignores_full_disk = true;
+}
+
 void rollouts_propose(struct scheduler *s, int64_t now_ms)
 {
+    for (const struct run *run = s->exempt_runs; run != NULL; run = run->exempt_next)
+        propose_exempt_step(s, run, now_ms);
+
     struct rollout_step items[STEP_ITEMS_MAX];
     struct due_rollout *rollout;
     uint32_t count = 0;
@@ -195,12 +233,7 @@ void rollouts_propose(struct scheduler *s, int64_t now_ms)
     while (count < STEP_ITEMS_MAX && (rollout = next_due(s, now_ms)) != NULL) {
         if (!flight_add(flight, (union flight_item){.execution = rollout->execution}))
             break;
-        heap_remove(&s->fleet->steps, &rollout->due);
-        rollout->in_flight = true;
-        if (rollout->seeks_host)
-            rollout->hosts_version = s->fleet->seen_version;
-        rollout->must_be_held = must_be_held(s, scheduler_find_run(s, &rollout->execution));
-        items[count++] = (struct rollout_step){rollout->execution, next_time(s, rollout), rollout->must_be_held};
+        items[count++] = take_step(s, rollout);
     }
     qsort(items, count, sizeof items[0], by_id); /* older rounds get free places first */
     rollout_steps_encode(items, count, &s->arena);

@@ -173,6 +173,8 @@ void run_unlink(struct scheduler *s, struct run *run)
     run_unlist(s, run);
     heap_remove(&s->retries, &run->retry);
     node_vacate(s, run);
+    if (run->on_full_disk)
+        exempt_run_remove(s, run);
     if (run->job != NULL) {
         *(run->job_previous != NULL ? &run->job_previous->job_next : &run->job->runs) = run->job_next;
         if (run->job_next != NULL)
@@ -221,6 +223,7 @@ struct assigning {
     struct flight *flight;
     struct assignment items[DECISIONS_PER_ENTRY_MAX];
     uint32_t count;
+    bool is_exempt; /* its only item may start on a full disk */
 };
 
 static void flush_assignments(struct scheduler *s, struct assigning *assigning)
@@ -229,8 +232,11 @@ static void flush_assignments(struct scheduler *s, struct assigning *assigning)
     if (assigning->flight == NULL)
         return;
     nodes_encode(s, nodes);
+    if (assigning->is_exempt) /* a full node has no session for other runs */
+        nodes[assigning->items[0].node].session = s->nodes[assigning->items[0].node].session;
     assign_encode(nodes, s->node_count, assigning->items, assigning->count, &s->arena);
     flight_end(s, assigning->flight);
+    s->commands[s->command_count - 1].ignores_full_disk = assigning->is_exempt;
     assigning->flight = NULL;
     assigning->count = 0;
 }
@@ -259,6 +265,19 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
     if (assigning->count == DECISIONS_PER_ENTRY_MAX)
         flush_assignments(s, assigning);
     return true;
+}
+
+/* The run gets a command of its own, because a full disk refuses the assignments of all other runs. */
+static void assign_exempt(struct scheduler *s, struct assigning *assigning)
+{
+    int node = -1;
+    struct run *run = exempt_run_choose(s, &node);
+    if (run == NULL)
+        return;
+
+    assigning->is_exempt = assign(s, assigning, run, node);
+    flush_assignments(s, assigning);
+    assigning->is_exempt = false;
 }
 
 /* Until run_pass_turn. */
@@ -521,6 +540,7 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     struct assigning assigning; /* most turns use none of its items, so they are not cleared */
     assigning.flight = NULL;
     assigning.count = 0;
+    assigning.is_exempt = false;
     pause_pass_continue(s);
     propose_closes(s);
     pause_propose_recalls(s);
@@ -535,6 +555,8 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     enqueue_retries(s, &assigning, now_ms);
     flush_assignments(s, &assigning); /* attend_jobs begins other commands */
     attend_jobs(s);
+    if (s->exempt_runs != NULL)
+        assign_exempt(s, &assigning);
     if (assign_gated(s, &assigning) && assign_waiting(s, &assigning, false, INT64_MAX))
         (void)assign_waiting(s, &assigning, true, INT64_MAX); /* nothing follows, so the result does not matter */
     flush_assignments(s, &assigning);

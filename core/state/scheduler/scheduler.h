@@ -50,6 +50,7 @@ struct scheduler_config {
 struct scheduler_command {
     struct bytes command; /* valid until the next call of scheduler_run */
     uint64_t token;
+    bool ignores_full_disk; /* nodes/full_disk.h */
 };
 
 must_use enum status scheduler_new(const struct scheduler_config *config, struct scheduler **ret, struct error *err);

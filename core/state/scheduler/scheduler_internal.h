@@ -218,6 +218,7 @@ struct run {
     struct run *job_next, *job_previous;
     struct run *newer, *older;   /* of all open runs */
     struct run *next, *previous; /* in its list */
+    struct run *exempt_next;     /* in scheduler.exempt_runs */
     struct run_list *list;
     /* The executor of the job version with which the run was created, and the job's current placement, or the run's
      * own node. */
@@ -248,6 +249,7 @@ struct run {
     bool lacks_place : 1;     /* in the last pass of the gate its locks were free, but no place was */
     bool is_step : 1;         /* another run has begun its round */
     bool is_bound : 1;        /* state/runs/binding.h */
+    bool on_full_disk : 1;    /* nodes/full_disk.h */
     bool is_guest : 1;        /* a job outside of its team has, so it uses no share */
     /* nodes/waits.c */
     bool takes_turns : 1; /* as in struct run_wait */
@@ -329,9 +331,10 @@ struct node {
     char name[NODE_TEXT_SIZE];
     uint64_t session;
     enum node_health health;
-    bool is_held;    /* is to leave: no new runs, in any session */
-    bool is_drained; /* state/nodes/maintenance.h */
-    bool is_watched; /* heard_ms is valid */
+    bool is_held;     /* is to leave: no new runs, in any session */
+    bool is_drained;  /* state/nodes/maintenance.h */
+    bool still_beats; /* if it is NODE_SILENT, then only because its disk is full or it lags */
+    bool is_watched;  /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;
     int64_t lost_ms;  /* wall clock since when it is NODE_LOST; 0: it is not */
@@ -466,6 +469,7 @@ struct scheduler {
     struct map ruled;  /* by execution */
     /* gate.c: runs that a pause or a lock keeps from waiting for a node; the latter by age */
     struct run_list paused, gated;
+    struct run *exempt_runs; /* the open runs with `on_full_disk`, oldest first */
     uint64_t gate_passes;
     int64_t wall_ms;         /* of the newest scheduler_run */
     int64_t delays_ahead_ms; /* stamp_ahead_ms by which delayed runs wait */
@@ -599,6 +603,7 @@ struct lock {
 /* gate.c */
 bool gate_holds(struct scheduler *s, struct run *run); /* a run that needs a node has to wait here */
 void gate_push(struct scheduler *s, struct run *run);
+void gate_choose_node(struct scheduler *s, struct run *run, int *ret_node); /* -1: it keeps waiting */
 bool run_is_paused(struct scheduler *s, const struct run *run);
 bool job_needs_locks(const struct job *job);
 bool job_has_gate(const struct job *job); /* job_rules_have_gate; accepts NULL */
@@ -939,6 +944,16 @@ bool node_is_absent(const struct node *node);  /* down or stopped, also by the w
 int64_t absence_begin_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
 /* Until when they wait for it; 0: they do not; INT64_MAX: without an end. */
 int64_t absence_wait_end_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand);
+
+/* nodes/full_disk.c */
+void exempt_run_add(struct scheduler *s, struct run *run);
+void exempt_run_remove(struct scheduler *s, const struct run *run);
+struct run *exempt_run_choose(struct scheduler *s, int *ret_node); /* NULL: no such run can start now */
+/* Whether the run's next attempt may start on a full disk. */
+static inline bool run_is_exempt(const struct run *run)
+{
+    return run->on_full_disk && run->attempt == 0;
+}
 
 /* nodes/waits.c */
 void wait_follow_row(struct run *run, const struct open_run *row);

@@ -291,6 +291,13 @@ def calm(world):
 def trigger(world, job):
     if "ping" in job.fields:
         raise NothingToDo
+    if world.step % 4 == 0:  # with free space, the flag must break no law
+        try:
+            world.api("POST", f"/jobs/{job.id}/trigger", {"on_full_disk": True})
+            return
+        except Refused as refusal:
+            if refusal.answer.status != 409:  # another run is in the way
+                raise
     world.api("POST", f"/jobs/{job.id}/trigger")
 
 

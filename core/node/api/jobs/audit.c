@@ -182,6 +182,8 @@ static struct audit_side side_of_run(const struct api *api, const struct run_req
         (void)cJSON_AddItemToArray(hosts, cJSON_CreateString(pattern)); /* see above */
     if (request->force)
         (void)cJSON_AddTrueToObject(json, "force"); /* see above */
+    if (request->on_full_disk)
+        (void)cJSON_AddTrueToObject(json, "on_full_disk"); /* see above */
     if (request->no_dependents)
         (void)cJSON_AddFalseToObject(json, "dependents"); /* see above */
     return audit_side_masked(api, json);

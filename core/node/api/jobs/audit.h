@@ -34,7 +34,7 @@ struct run_request {
     struct bytes params, outputs; /* lists of values that it gives */
     struct bytes only_hosts;      /* texts */
     const struct id *replay_of;   /* NULL: it is no replay */
-    bool force, no_dependents;
+    bool force, on_full_disk, no_dependents;
 };
 struct audit_entry job_audit_run(const struct job_change *change, const struct id *execution,
                                  const struct run_request *request);

@@ -8,6 +8,7 @@
 #include "lib/options/value_places.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/edit.h"
+#include "node/api/jobs/full_disk.h"
 #include "node/api/jobs/replay.h"
 #include "node/api/jobs/waiting_run.h"
 #include "node/api/request/file_rights.h"
@@ -81,6 +82,7 @@ static struct audit_entry describe_run(const struct edit *edit, const char *job_
                                                .only_hosts = buffer_bytes(&edit->only_hosts),
                                                .replay_of = edit->kind == EDIT_REPLAY ? &edit->old_run : NULL,
                                                .force = edit->force,
+                                               .on_full_disk = edit->change.ignores_full_disk,
                                                .no_dependents = edit->no_dependents});
 }
 
@@ -213,6 +215,7 @@ static enum status read_trigger(struct change *change, const struct http_request
 {
     struct edit *edit = edit_of(change);
     const cJSON *config = field_get(&change->body, "config");
+    change->ignores_full_disk = field_bool(&change->body, "on_full_disk", false);
     enum status status = read_choices(change, request, err);
     if (status == STATUS_OK)
         status = run_wait_read(change->api, request, &edit->wait, err);
@@ -332,6 +335,7 @@ static void encode_trigger(struct edit *edit, const struct job_current *present)
                                   .execution = edit->execution,
                                   .force = edit->force,
                                   .overrides = buffer_bytes(&edit->overrides),
+                                  .on_full_disk = change->ignores_full_disk,
                                   .reason = scheduler_waits_for(scheduler, present->row.serial)};
     /* This state may be old, so apply compares the version that was allowed. */
     if (change->if_match[0] != '\0' || !scope_is_all(&change->caller->scope) || runs_own_config(edit))
@@ -439,7 +443,9 @@ static enum status check_trigger(struct edit *edit, const struct job_current *pr
         warnings_add(&edit->warnings, "no_set_matches", "/params",
                      "no set in \"each\" has these values, so the job runs once with them");
     }
-    if (status == STATUS_OK && !edit->force)
+    if (status == STATUS_OK && edit->change.ignores_full_disk)
+        status = full_disk_check_trigger(&edit->change, &present->spec, edit->force, err);
+    else if (status == STATUS_OK && !edit->force)
         status =
             waiting_run_warn(edit->change.api->config.cluster, edit_state(edit), &present->spec, &edit->warnings, err);
     if (status == STATUS_OK && edit->overrides.size > 0)
@@ -649,7 +655,8 @@ static const struct change_type triggering = {
     EDIT_TYPE(EDIT_TRIGGER),
     .action = "job.trigger",
     .query = CHANGE_NAMES("wait"),
-    .fields = CHANGE_NAMES("params", "outputs", "config", "hosts", "force", "dependents"),
+    .fields = CHANGE_NAMES("params", "outputs", "config", "hosts", "force", "dependents", "on_full_disk"),
+    .full_disk_advice = "to start a job that frees space, trigger it with on_full_disk (--on-full-disk)",
     .http_status = 202,
     .read = read_trigger,
     .build = build_trigger,

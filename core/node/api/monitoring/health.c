@@ -5,9 +5,11 @@
 
 enum { HEALTH_MAX = 4096 };
 
-static const char *disk_name(enum disk_state disk)
+static const char *disk_name(const struct cluster_status *status)
 {
-    return disk == DISK_OK ? "ok" : disk == DISK_LOW ? "low" : "critical";
+    if (status->disk == DISK_CRITICAL)
+        return "critical";
+    return status->disk == DISK_LOW || status->lacks_inodes ? "low" : "ok";
 }
 
 static void handle_health(void *arg, const struct http_request *request, const struct route_match *match)
@@ -25,7 +27,7 @@ static void handle_health(void *arg, const struct http_request *request, const s
     if (!status.is_leader)
         json_member_string(&w, "leader_address", status.leader_address);
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
-    json_member_string(&w, "disk", disk_name(status.disk));
+    json_member_string(&w, "disk", disk_name(&status));
     json_member_bool(&w, "removed", status.is_removed);
     json_member_bool(&w, "quorum", status.is_ready && !status.is_removed);
     json_object_end(&w);

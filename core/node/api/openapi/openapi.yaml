@@ -1688,6 +1688,7 @@ types:
     config?: map of any - changes to the job's config for this run, as a merge patch
     hosts?: text or list 1..HOST_PATTERNS_MAX of text - names and patterns; only these of the job's hosts get the run
     force?: boolean - true ignores concurrency
+    on_full_disk?: boolean - true starts the run even if a disk is nearly full, and only on the job's home; one such run at a time
     dependents?: boolean - false starts no dependent jobs after this run
   Upcoming:
     job_id: JobId

@@ -293,20 +293,29 @@ static enum status judge_result(struct change *change, struct error *err)
     return change_check_result(change, err);
 }
 
-/* True: the change is a removal, and is built again in a form that this refusal does not meet. It does not begin as a
+/* True: the change may free space, and is built again in a form that this refusal does not meet. It does not begin as a
  * report, because a report has no deadline. */
 static bool insist(struct change *change, enum status refusal)
 {
-    if (!change_is_removal(change))
+    const bool is_removal = change_is_removal(change);
+    if (!is_removal && !change->ignores_full_disk)
         return false;
     if (refusal == STATUS_DISK_FULL && !change->has_met_full_disk)
         change->has_met_full_disk = true;
-    else if (refusal == STATUS_IDEMPOTENCY_KEYS_FULL && change->has_key)
+    else if (refusal == STATUS_IDEMPOTENCY_KEYS_FULL && change->has_key && is_removal)
         change->has_key = change->owes_key = false;
     else
         return false;
     attempt(change);
     return true;
+}
+
+/* Responds that the cluster has not accepted the command. */
+static void refuse_proposal(struct change *change, struct error *err)
+{
+    if (err->code == STATUS_DISK_FULL && change->type->full_disk_advice != NULL)
+        (void)error_advise(err, "%s", change->type->full_disk_advice);
+    operation_refuse(change->operation, err);
 }
 
 static void on_applied(struct operation *operation, const struct outcome *outcome)
@@ -318,7 +327,8 @@ static void on_applied(struct operation *operation, const struct outcome *outcom
     if (insist(change, refusal))
         return;
     if (outcome->status != STATUS_OK) {
-        operation_refuse_as(operation, outcome->status, outcome->message);
+        (void)error_set(&err, outcome->status, "%s", outcome->message);
+        refuse_proposal(change, &err);
         return;
     }
     if (outcome->result.replayed_status != 0) {
@@ -435,7 +445,7 @@ static void build_and_propose(struct change *change)
     } else if (change->command->size == 0 && !change->command->failed) {
         finish(change);
     } else if (propose(change, on_applied, &err) != STATUS_OK && !insist(change, err.code)) {
-        operation_refuse(operation, &err);
+        refuse_proposal(change, &err);
     }
     buffer_deinit(&preview);
 }

@@ -71,6 +71,7 @@ struct change_type {
     bool has_no_key;       /* `build` makes no command: it defers, and goes on as `perform` does */
     bool may_list_dropped; /* it obeys `Prefer: return=representation`, which turns a 204 into a 200 */
     bool is_removal; /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
+    const char *full_disk_advice; /* follows the refusal by a full disk; may be NULL */
 };
 
 struct change {
@@ -86,6 +87,8 @@ struct change {
     bool lists_dropped;     /* the client has asked for the warnings of node/views/dropped_work.h */
     struct plan_part *part; /* NULL: the request is no part of a plan */
     bool is_confirmed;      /* the state has everything that was committed before the request */
+    bool ignores_full_disk; /* `read` may set it: if a full disk refuses the command, it is built and proposed again */
+    bool has_met_full_disk; /* that has happened */
     bool has_key;
     struct idempotency key;
     const char *action; /* this and the next start as in the type */
@@ -109,7 +112,7 @@ struct change {
     char *secret;               /* see change_keep_secret; NULL in a replay */
 
     /* Private to the driver: */
-    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, has_met_full_disk, only_disables;
+    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, only_disables;
     struct share_hold body_hold, uses[CHANGE_USES_MAX];
     uint32_t use_count;
     uint64_t shares_index; /* see share_take_stored; 0: not set yet */

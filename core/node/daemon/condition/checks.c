@@ -214,13 +214,23 @@ static void check_progress(const struct condition_facts *facts, const struct clu
 
 static void check_disk(const struct cluster_member *member, struct findings *findings)
 {
-    if (member->has_report && member->disk == DISK_OK)
+    if (member->has_report && member->disk == DISK_OK && !member->lacks_inodes)
         return;
 
     struct finding *finding = add(findings, SYSTEM_NODE_DISK, member->name);
     finding->patience = LOOKS_BRIEFLY;
-    if (member->has_report)
-        say(finding, "its disk has less free space than storage.min_free; below a quarter of that, it starts no runs");
+    if (!member->has_report)
+        return;
+
+    if (member->disk == DISK_OK)
+        say(finding,
+            "its disk has few free inodes (df -i); delete files there, because without inodes it loses output, "
+            "cannot restart, and stops starting runs");
+    else if (member->lacks_inodes)
+        say(finding, "its disk is nearly full, and has few free inodes (df -i); " FULL_DISK_ADVICE);
+    else
+        say(finding,
+            "its disk has less free space than storage.min_free; below a quarter of that, it starts no runs; " FULL_DISK_ADVICE);
 }
 
 static void check_clock(const struct condition_facts *facts, const struct cluster_member *member,

@@ -56,4 +56,7 @@ must_use enum status condition_check(const struct condition_facts *facts, struct
 /* Whether this node opens and ends such a problem. */
 bool condition_is_judged(const struct condition_facts *facts, enum system_kind kind, const char *subject);
 
+#define FULL_DISK_ADVICE                                                                                               \
+    "delete files there, or start a job that does so with `chronosctl job trigger JOB --on-full-disk`"
+
 #endif

@@ -142,7 +142,9 @@ static void follow_full_disk(struct condition_watch *watch, const struct conditi
 
     alert->cause[0] = '\0';
     if (watch->looks_with_full_disk > LOOKS_PER_MINUTE)
-        (void)stpcpy(alert->cause, "it is the leader, so the cluster starts no runs; free some space");
+        (void)snprintf(alert->cause, sizeof alert->cause,
+                       "it is the leader, so the cluster starts no runs; %s" FULL_DISK_ADVICE,
+                       facts->cluster->lacks_inodes ? "its disk has few free inodes (df -i); " : "");
     local_alert_follow(alert, facts, watch->node->runner);
 }
 

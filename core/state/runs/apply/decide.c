@@ -618,6 +618,7 @@ static enum status take_cause(struct apply *a, struct triggering *t)
         status = t->cause.trigger == TRIGGER_NOTIFICATION ? take_message(a, &t->cause, t->spec, &t->extras)
                                                           : take_starts(a, t);
     t->extras.no_dependents = t->cause.no_dependents;
+    t->extras.on_full_disk = t->command->on_full_disk;
     t->extras.link = t->cause.link;
     const struct bytes call = a->own.values[COMMAND_FIELD_CALL - COMMAND_FIELD_OWN];
     if (has_rule(a, RULE_CALLS) && t->cause.trigger == TRIGGER_REPLAY && call.size == ID_SIZE)
@@ -809,6 +810,8 @@ enum status apply_trigger(struct apply *a)
     struct trigger_run command;
     take_trigger_run(&a->body, &command);
     if (!reader_done(&a->body))
+        return apply_malformed(a);
+    if (command.on_full_disk && !has_rule(a, RULE_ON_FULL_DISK))
         return apply_malformed(a);
     return trigger_job(a, &command);
 }

@@ -114,6 +114,7 @@ void index_init(struct scheduler *s)
     calls_init(s);
     s->events_ms = INT64_MAX;
     s->orphans = s->recalls = s->gated = s->paused = (struct run_list){.count = 0};
+    s->exempt_runs = NULL;
 }
 
 static void clear(struct scheduler *s)

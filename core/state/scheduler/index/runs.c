@@ -48,6 +48,8 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run_join_team(s, run);
     run_count(s, run, +1);
     pause_pass_add(s, run);
+    if (row->extras.on_full_disk)
+        exempt_run_add(s, run);
     if (run->job != NULL) {
         run->job_next = run->job->runs;
         if (run->job_next != NULL)
