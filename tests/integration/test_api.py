@@ -697,7 +697,7 @@ class PageTest(ApiCase):
 
     def test_a_path_that_is_not_there(self):
         for path, detail in (("/api/v1/job", "there is no /api/v1/job; did you mean /api/v1/jobs?"),
-                             ("/healthz", "there is no /healthz; did you mean /health?"), ("/", "there is no /; paths are ")):
+                             ("/healthz", "there is no /healthz; did you mean /health?"), ("/x", "there is no /x; paths are ")):
             with self.subTest(path=path):
                 answer = self.node.get(path)
                 self.problem(answer, 404, "NOT_FOUND")
@@ -762,7 +762,7 @@ class PageTest(ApiCase):
         self.assertNotEqual(other, self.problem(self.node.get("/nowhere"), 404, "NOT_FOUND")["request_id"])
 
     def test_unknown_paths_and_methods(self):
-        for path in ("/", "/api", "/api/v1", "/api/v2/jobs", "/api/v1/jobs/", "/api/v1/jobs/x/y", "//health", "/health/",
+        for path in ("///", "//web/app.js", "/api", "/api/v1", "/api/v2/jobs", "/api/v1/jobs/", "/api/v1/jobs/x/y", "//health", "/health/",
                      "/api/v1/openapi.yaml", "/api/v1/cluster/statuses", f"{JOBS}/x/explanation"):
             with self.subTest(path=path):
                 self.problem(self.node.get(path), 404, "NOT_FOUND")

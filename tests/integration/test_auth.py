@@ -89,7 +89,7 @@ class Requests(AuthCase):
                              (f"Bearer {token(1)} {token(1)}", "is not a token")):
             with self.subTest(header=header):
                 self.refused(node.get("/api/v1/jobs", headers={"Authorization": header}), says)
-        for method, path in (("GET", "/metrics"), ("GET", "/api/v1/nothing"), ("GET", "/"), ("POST", "/api/v1/jobs"), ("GET", "/health/"),
+        for method, path in (("GET", "/metrics"), ("GET", "/api/v1/nothing"), ("POST", "/"), ("POST", "/api/v1/jobs"), ("GET", "/health/"),
                              ("DELETE", "/api/v1/cluster/nodes/node-1"), ("OPTIONS", "/api/v1/jobs"), ("GET", "/%6detrics"),
                              ("POST", "/api/v1/cluster/join"), ("GET", "/api/v1/jobs?consistent=true")):
             with self.subTest(method=method, path=path):

@@ -45,14 +45,16 @@ class Files(TestCase):
                 self.assertEqual((again.status, again.body), (304, b""), path)
                 total += len(file.body)
             self.assertLess(total, 100_000, "the first load")
-            self.problem(node.get("/"), 404, "NOT_FOUND")  # other clients
+            self.assertEqual(node.get("//", headers=BROWSER).body, page.body)
+            for link in ("jobs", "openapi"):  # other clients
+                self.assertEqual(node.get(node.get("/").json[link]).status, 200)
             self.problem(node.post("/", {}, headers=BROWSER), 404, "NOT_FOUND")
 
     def test_without_a_token(self):
         with Guarded() as node:
             self.assertEqual(node.get("/", headers=BROWSER).status, 200)
             self.assertEqual(node.get("/web/app.js").status, 200)
-            self.problem(node.get("/"), 401, "UNAUTHENTICATED")
+            self.assertIn("browser", node.get("/").json["page"])
             self.problem(node.get("/web/other.js"), 401, "UNAUTHENTICATED")
 
     def test_yaml(self):

@@ -66,14 +66,39 @@ static void answer_file(struct api *api, const struct http_request *request, con
     respond(api, request, &response);
 }
 
+/* Tells a client such as curl where the API and the page are. */
+static void answer_index(struct api *api, const struct http_request *request)
+{
+    static const char headers[] = "Vary: Accept\r\n";
+    static const char text[] = "{\"name\":\"Chronos\",\"api\":\"/api/v1\",\"jobs\":\"/api/v1/jobs\","
+                               "\"openapi\":\"/api/v1/openapi.json\",\"page\":\"open this URL in a browser\"}\n";
+    const struct http_response response = {.status = 200,
+                                           .content_type = "application/json",
+                                           .headers = {headers, sizeof headers - 1},
+                                           .body = {text, sizeof text - 1}};
+    respond(api, request, &response);
+}
+
+static bool has_path(const struct http_request *request, const char *path)
+{
+    return request->path.size == strlen(path) && memcmp(request->path.data, path, request->path.size) == 0;
+}
+
 bool web_page_answer(struct api *api, const struct http_request *request)
 {
-    const char *metrics = api->config.config->metrics.path;
-    bool is_root = request->path.size == 1; /* also the API's: only browsers ask there for HTML */
-    if (request->method != METHOD_GET || (is_root && !header_has(request, "Accept", "text/html")) ||
-        (request->path.size == strlen(metrics) && memcmp(request->path.data, metrics, request->path.size) == 0))
+    const bool is_read = request->method == METHOD_GET || request->method == METHOD_HEAD;
+    if (!is_read || has_path(request, api->config.config->metrics.path))
         return false;
-    const struct web_file *file = web_find(request->path);
+
+    /* A proxy that strips a prefix can leave "//". Other paths are not normalised, because the proxy's access rules
+     * would not match their second spelling. */
+    const bool is_root = has_path(request, "/") || has_path(request, "//");
+    if (is_root && !header_has(request, "Accept", "text/html")) {
+        answer_index(api, request);
+        return true;
+    }
+
+    const struct web_file *file = web_find(is_root ? (struct bytes){"/", 1} : request->path);
     if (file == NULL && !is_root)
         return false;
     if (file != NULL)
