@@ -186,7 +186,8 @@ enum status edit_judge(struct change *change, struct state_view *view, struct er
     const bool loses_again = is_raced(edit->kind, status) && change->tries > 0;
     if (loses_again && edit->request.size > 0)
         return change_defer(change, pass_to_leader);
-    if (is_raced(edit->kind, status))
+    const bool can_replace = edit->upserts && status == STATUS_NAME_TAKEN;
+    if (is_raced(edit->kind, status) || can_replace)
         return change_retry(change, err);
     if (status == STATUS_CONFLICT && edit->kind == EDIT_REPLAY)
         return error_set(err, status, "retention has deleted the version of the job that this run had");

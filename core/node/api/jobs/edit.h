@@ -48,6 +48,7 @@ struct edit {
     char saved_name[JOB_NAME_TEXT_SIZE]; /* with `instead`: the job that the query names */
     struct bytes reference;              /* id or name from the path, with a NUL; empty: the path has none */
     bool cancel, force;
+    bool upserts;           /* of a PUT: each build chooses between EDIT_CREATE and EDIT_PUT */
     bool is_brief;          /* see subrequest_set_brief */
     bool is_same;           /* the job would stay as it is */
     bool keeps_cron_line;   /* of a deletion */

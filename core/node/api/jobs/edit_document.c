@@ -17,6 +17,7 @@
 #include "node/api/jobs/protection.h"
 #include "node/api/request/file_rights.h"
 #include "node/api/request/job_rights.h"
+#include "node/api/request/job_scope.h"
 #include "node/api/request/planned_stop.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -64,6 +65,21 @@ static enum status read_copy(struct edit *edit, const struct http_request *reque
     return STATUS_OK;
 }
 
+static enum status read_upsert(struct edit *edit, const struct http_request *request, struct error *err)
+{
+    enum status status;
+    (void)query_bool(request, "upsert", &edit->upserts, &status, err);
+    if (status || !edit->upserts)
+        return status;
+
+    struct id id;
+    if (id_parse(JOB_ID_PREFIX, edit->reference.data, edit->reference.size, &id))
+        return error_set(err, STATUS_MALFORMED, "upsert=true needs the job's name in the path, not its id");
+    if (edit->change.only_creates || edit->change.if_match[0] != '\0')
+        return error_set(err, STATUS_MALFORMED, "upsert=true cannot be combined with If-Match or If-None-Match");
+    return STATUS_OK;
+}
+
 /* The executor of the job after this change, as far as the request or this node's state tells it. */
 static void find_executor(const struct edit *edit, char out[EXECUTOR_TEXT_SIZE])
 {
@@ -105,6 +121,8 @@ static enum status read_request(struct change *change, const struct http_request
         (void)query_bool(request, "allow_past", &edit->allows_past, &status, err);
     if (status == STATUS_OK)
         status = read_copy(edit, request, err);
+    if (status == STATUS_OK)
+        status = read_upsert(edit, request, err);
     if (status || change->body.errors->count > 0)
         return status;
     if (change->only_creates) {
@@ -558,15 +576,26 @@ static enum status take_id_of_copy(struct edit *edit, struct error *err)
     return STATUS_OK;
 }
 
+/* The document of a PUT that may create a job has the name in the path, and gets it if it has no name. */
+static enum status use_name_of_path(const struct edit *edit, struct error *err)
+{
+    const char *wanted = edit->reference.data;
+    cJSON *name = json_get(edit->change.json, "name");
+    if (name == NULL)
+        name = cJSON_AddStringToObject(edit->change.json, "name", wanted);
+    if (name == NULL || !scalar_make_text(name)) /* a name such as 2024, which is a number in JSON */
+        return error_no_memory(err);
+
+    if (cJSON_IsString(name) && strcmp(name->valuestring, wanted) != 0)
+        return error_set_field(err, STATUS_INVALID, "/name", "must be the one in the path, \"%s\"", wanted);
+    return STATUS_OK;
+}
+
 /* Checks the path of a PUT that creates a job: the job must not exist, and its document must have this name. */
 static enum status check_path(const struct edit *edit, struct error *err)
 {
-    cJSON *name = json_get(edit->change.json, "name");
-    const char *wanted = edit->reference.data;
     struct state_view view;
     struct id ignored;
-    if (name != NULL && !scalar_make_text(name)) /* a name such as 2024, which is a number in JSON */
-        return error_no_memory(err);
     enum status status = state_view_begin(edit_state(edit), &view, err);
     if (status)
         return status;
@@ -576,9 +605,7 @@ static enum status check_path(const struct edit *edit, struct error *err)
         return edit_set_exists(edit, err);
     if (status != STATUS_NOT_FOUND)
         return status;
-    if (cJSON_IsString(name) && strcmp(name->valuestring, wanted) != 0)
-        return error_set_field(err, STATUS_INVALID, "/name", "must be the one in the path, \"%s\"", wanted);
-    return STATUS_OK;
+    return use_name_of_path(edit, err);
 }
 
 /* The job only borrows its parts. */
@@ -810,13 +837,23 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
 {
     struct job_current present;
     enum status status = edit_read_present(edit, NULL, &present, err);
+    if (status == STATUS_NOT_FOUND && edit->upserts) /* deleted a moment ago */
+        return change_wait(&edit->change, err);
+    if (status == STATUS_NOT_FOUND && edit->change.request.method == METHOD_PUT && edit->change.part == NULL)
+        return job_missing_for_put(edit->reference, err);
     if (status)
         return status;
     cJSON *depends = present.depends.size > 0 ? depends_list(NULL, buffer_bytes(&present.depends)) : NULL;
     const struct patched_job patched = {present.document, depends, present.spec.executor, present.row.enabled};
     cJSON *input = edit->kind == EDIT_PATCH ? job_patch_apply(edit->change.api->config.registry, &patched, given)
                                             : cJSON_Duplicate(given, true);
-    if (input == NULL || (edit->kind == EDIT_ROLLBACK && !keep_present(input, &patched)))
+    bool is_complete = input != NULL;
+    if (is_complete && edit->kind == EDIT_ROLLBACK)
+        is_complete = keep_present(input, &patched);
+    const bool omits_name = edit->change.request.method == METHOD_PUT && json_get(input, "name") == NULL;
+    if (is_complete && omits_name)
+        is_complete = cJSON_AddStringToObject(input, "name", present.spec.name) != NULL;
+    if (!is_complete)
         status = error_no_memory(err);
     else
         status = replace(edit, &present, input, err);
@@ -832,6 +869,52 @@ static enum status build_update(struct change *change, struct state_view *view, 
         return build_create(change, view, err);
     forget_outdated_depends(edit_of(change));
     return build_version(edit_of(change), change->json, err);
+}
+
+/* Finds out whether an upsert creates or replaces. A job outside the scope takes the name, as it does for a POST. */
+static enum status choose_upsert_kind(struct edit *edit, enum edit_kind *ret, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+
+    struct id id;
+    enum status status = state_find_job(&view, edit->reference.data, edit->reference.size, &id, err);
+    if (status == STATUS_OK)
+        status = job_lookup(&view, edit->reference, &id, err); /* refuses the hidden job of a notifier */
+    *ret = status == STATUS_OK ? EDIT_PUT : EDIT_CREATE;
+    if (status)
+        return or_absent(status);
+
+    status = scope_lookup(&view, edit->reference, &edit->change.caller->scope, &id, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    (void)snprintf(edit->name, sizeof edit->name, "%s", (const char *)edit->reference.data);
+    return edit_set_name_taken(edit, err);
+}
+
+static enum status build_put(struct change *change, struct state_view *view, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    if (!edit->upserts)
+        return build_update(change, view, err);
+    if (!change->is_confirmed) /* The refusal of a new job is final, so the state must not lag. */
+        return change_defer(change, change_confirm);
+
+    enum edit_kind kind;
+    TRY(use_name_of_path(edit, err));
+    TRY(choose_upsert_kind(edit, &kind, err));
+    if (kind != edit->kind) { /* Drops what an earlier build has found out. */
+        edit->kind = kind;
+        edit->check.agreed = false;
+        edit->is_same = false;
+    }
+
+    const bool creates = kind == EDIT_CREATE;
+    change->action = creates ? change->type->new_action : change->type->action;
+    change->http_status = creates ? 201 : 200;
+    if (creates)
+        return build_create(change, view, err);
+    return build_update(change, view, err);
 }
 
 static enum status read_old_version(const struct edit *edit, cJSON **ret, struct error *err)
@@ -924,9 +1007,9 @@ static const struct change_type replacement = {
     WITH_DOCUMENT,
     .action = "job.update",
     .new_action = "job.create",
-    .query = CHANGE_NAMES("dry_run", "allow_past", "copy"),
+    .query = CHANGE_NAMES("dry_run", "allow_past", "copy", "upsert"),
     .http_status = 200,
-    .build = build_update,
+    .build = build_put,
     .answer = edit_answer_job,
     .takes_if_match = true,
 };

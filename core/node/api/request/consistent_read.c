@@ -229,7 +229,9 @@ void api_dispatch(struct api *api, const struct http_request *request, const str
     struct route_match checked = *match;
     char id_text[ID_TEXT_SIZE];
     struct error err;
-    enum status status = scope_check_path(api, &checked, id_text, &err);
+    enum status status = STATUS_OK;
+    if (!request_is_upsert(request, match))
+        status = scope_check_path(api, &checked, id_text, &err);
     if (status == STATUS_NOT_FOUND && method_is_write(request->method) && api_confirm(api, request))
         return;
     if (status == STATUS_OK && method_is_write(request->method))

@@ -1,8 +1,10 @@
 #include "node/api/request/job_scope.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "node/api/request/context.h"
+#include "node/api/request/query.h"
 #include "node/views/run_json.h"
 
 /* In "/jobs/:job/executions/:execution" it is the second parameter. */
@@ -16,6 +18,35 @@ enum status execution_parse(const struct route_match *match, struct id *ret, str
 }
 
 /* --- paths --- */
+
+static bool is_put_of_job(const struct route *route)
+{
+    return route->method == METHOD_PUT && strcmp(route->pattern, "/api/v1/jobs/:job") == 0;
+}
+
+bool request_is_upsert(const struct http_request *request, const struct route_match *match)
+{
+    bool upserts = false;
+    enum status status;
+    struct error ignored; /* the handler reports it */
+    if (is_put_of_job(match->route))
+        (void)query_bool(request, "upsert", &upserts, &status, &ignored);
+    return upserts;
+}
+
+enum status job_missing_for_put(struct bytes reference, struct error *err)
+{
+    struct id id;
+    const enum status status = job_missing(reference, err);
+    if (id_parse(JOB_ID_PREFIX, reference.data, reference.size, &id))
+        return status;
+
+    /* A similar name replaces the last clause (name_hints.h). */
+    (void)snprintf(err->message, sizeof err->message,
+                   "there is no job \"%s\"; to create it, add ?upsert=true; GET /api/v1/jobs lists the jobs",
+                   err->cause.name);
+    return status;
+}
 
 static enum status check_run(struct state_view *view, const struct route_match *match, const struct scope *scope,
                              struct error *err)
@@ -47,6 +78,8 @@ enum status scope_check_path(const struct api *api, struct route_match *match, c
     else if (!has_job)
         status = check_run(&view, match, scope, err);
     state_view_end(&view);
+    if (status == STATUS_NOT_FOUND && is_put_of_job(match->route))
+        return job_missing_for_put(match->params[0], err);
     if (status == STATUS_OK && is_there) {
         id_format(JOB_ID_PREFIX, &job, id_text);
         match->params[0] = (struct bytes){id_text, strlen(id_text)};

@@ -12,5 +12,10 @@ must_use enum status execution_parse(const struct route_match *match, struct id 
  * Changes check the scope again, because this state may lag. */
 must_use enum status scope_check_path(const struct api *api, struct route_match *match, char id_text[ID_TEXT_SIZE],
                                       struct error *err);
+/* Whether the request is a PUT of a job with upsert=true. Its handler needs the name in the path, and checks the scope
+ * itself. */
+bool request_is_upsert(const struct http_request *request, const struct route_match *match);
+/* Returns NOT_FOUND for the PUT of a job that is missing or outside the scope. For a name, it advises an upsert. */
+enum status job_missing_for_put(struct bytes reference, struct error *err);
 
 #endif
