@@ -255,7 +255,7 @@ def reads_of_jobs(c, admin):
     for name in ("hard-0", "join-0", "large-0", "busy-0", "stuck", plain_name(900)):
         c.get(*(f"jobs/{name}{rest}" for rest in ("", "?overview=true", "/upcoming?count=1000", "/missed?limit=1000", "/trends?since=2000-01-01", "/attention", "/versions",
                                                   "/versions/1", "/params", "/file", f"/explain?at={rfc3339(NOW - 5)}", "/backfills")))
-    c.get("job-fields")
+    c.get("job-fields", "jobs/busy-0/logs")
     c.ask("POST", "jobs:format", large_job("draft"))
     c.ask("POST", "files:read", {"text": "- {name: a, schedule: '@daily', command: ls}\n" * 10000})
     c.ask("POST", "schedules/validate", {"schedule": large_job("")["schedule"], "timezone": "Europe/Berlin", "count": 100})
@@ -470,6 +470,8 @@ def pauses(c, admin):
         if "jobs" in document:
             c.ask("DELETE", f"pauses/{made}/jobs/{document['jobs'][-1]}")
         c.ask("DELETE", f"pauses/{made}")
+    c.ask("POST", "jobs/stuck/pause")
+    c.ask("POST", "jobs/stuck/resume")
 
 
 def tokens_and_sessions(c, admin):

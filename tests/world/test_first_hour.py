@@ -128,9 +128,9 @@ class FirstHour(CtlCase):
                 self.assertIn(hint, said)
 
     def test_hints_of_the_api(self):
-        for path, hint in (("jobs/a/run", "mean /api/v1/jobs/{job}/trigger?"), ("jobs/a/suspend", "mean POST /api/v1/pauses "),
+        for path, hint in (("jobs/a/execute", "mean /api/v1/jobs/{job}/trigger?"), ("jobs/a/suspend", "mean /api/v1/jobs/{job}/pause?"),
                            ("cronjobs", "mean /api/v1/jobs?"), ("jobs/a/history", "mean GET /api/v1/jobs/{job}/executions?"),
-                           ("nodes", "/cluster/nodes?"), ("jobs/a/frobnicate", "openapi.json")):
+                           ("members", "/cluster/nodes?"), ("jobs/a/frobnicate", "openapi.json")):
             self.assertIn(hint, self.node.post("/api/v1/" + path, {}).json["detail"])
         for field, meant in (("concurrencyPolicy", "concurrency"), ("WorkingDirectory", "cwd"), ("labels", "tags")):
             errors = self.node.post("/api/v1/jobs", {"name": "a", "schedule": "@daily", "command": "true", field: "x"}).json["errors"]

@@ -285,6 +285,13 @@ class Samples:
     def createPause(self):
         return "pauses", {"jobs": [self.job()]}
 
+    def pauseJob(self):
+        return f"jobs/{self.job()}/pause", None
+
+    def resumeJob(self):
+        job = self.takeJobOutOfPause()[0].rpartition("/")[2]
+        return f"jobs/{job}/resume", None
+
     def endPause(self):
         return f"pauses/{self.done('POST', *self.createPause())['id']}", None
 

@@ -19,7 +19,7 @@ CREATING = {
     **dict.fromkeys(("triggerJob", "replayRun", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
     "backfillJob": ("backfills",),
     "addCalls": ("call_bytes",),
-    "createPause": ("max_pauses",),
+    **dict.fromkeys(("createPause", "pauseJob"), ("max_pauses",)),
     "putCalendar": ("calendars", "document_bytes"),
     "putLock": ("locks",),
     "createMute": ("mutes",),
@@ -27,7 +27,7 @@ CREATING = {
     "putVariable": ("variables", "document_bytes"),
 }
 REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelRun", "cancelJobRun", "cancelRound", "endPause",
-            "refuseRun", "createPause", "takeJobOutOfPause", "pauseRollout",
+            "refuseRun", "createPause", "takeJobOutOfPause", "pauseJob", "resumeJob", "pauseRollout",
             "deleteCalendar", "deleteLock", "deleteMute", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
 OTHERS = ("enableJob", "renewPingUrl", "renewHookUrl", "repeatCalls", "approveRun", "dismissProblem", "resumeRollout",

@@ -10,6 +10,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "state/rows/members.h"
+#include "state/scheduler/named_pauses.h"
 
 struct pause_table {
     atomic_uint references;
@@ -398,6 +399,21 @@ static const struct pause *last_in_force(struct pause_sweep *sweep, int index, i
     for (uint32_t i = list->count; i > 0; i--)
         if (pause_is_in_force(list->items[i - 1], at_ms) && chooses(sweep, list->items[i - 1]))
             return list->items[i - 1];
+    return NULL;
+}
+
+const struct pause *named_pauses_next(const struct pause_table *table, const struct job_label *job, int64_t at_ms,
+                                      uint32_t *cursor)
+{
+    struct pause_sweep sweep; /* borrows the label, so it is not ended */
+    pause_sweep_begin(&sweep, table, job);
+
+    const struct pause_list *named = sweep.lists[1];
+    while (*cursor < named->count) {
+        const struct pause *pause = named->items[(*cursor)++];
+        if (pause_is_in_force(pause, at_ms) && chooses(&sweep, pause))
+            return pause;
+    }
     return NULL;
 }
 

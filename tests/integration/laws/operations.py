@@ -138,7 +138,7 @@ def change(world, job, name, fields):
 @operation(3, 3, draw_edit)
 def edit(world, job, name, value):
     change(world, job, job.name, {**job.fields, name: value})
-    world.api("PUT", f"/jobs/{job.id}", world.document(job))
+    world.api("PUT", f"/jobs/{job.name}?upsert=true" if world.step % 2 else f"/jobs/{job.id}", world.document(job))
 
 
 @operation(2, 1, draw_edit)
@@ -193,7 +193,8 @@ def enable(world):
 def pause(world, job):
     if job.is_paused:
         raise NothingToDo
-    world.pauses[job.id], job.is_paused = world.api("POST", "/pauses", {"jobs": [job.name]})["id"], True
+    request = (f"/jobs/{job.id}/pause", {}) if world.step % 2 else ("/pauses", {"jobs": [job.name]})
+    world.pauses[job.id], job.is_paused = world.api("POST", *request)["id"], True
 
 
 @operation(1.5)
@@ -201,7 +202,11 @@ def resume(world):
     for job in world.jobs.values():
         if job.is_paused:
             job.is_paused = False
-            world.api("DELETE", f"/pauses/{world.pauses.pop(job.id)}")
+            pause_id = world.pauses.pop(job.id)
+            if world.step % 2 and world.get(f"/jobs/{job.id}")["enabled"]:
+                world.api("POST", f"/jobs/{job.id}/resume")
+            else:
+                world.api("DELETE", f"/pauses/{pause_id}")
 
 
 @operation(1.5, 2, a_job())

@@ -199,7 +199,9 @@ static const struct synonym synonyms[] = {
     {SYNONYM_SETTING_HINT, "node-selector", "placement", ""},
     {SYNONYM_SETTING_HINT, "parallelism", "max-concurrent", ""},
     {SYNONYM_SETTING_HINT, "expires", "end-at", ""},
-    {SYNONYM_SETTING_HINT, "expires", "until", ""},
+    {SYNONYM_SETTING_HINT, "expires for duration", "until", ""},
+    {SYNONYM_SETTING_HINT, "comment", "reason", ""},
+    {SYNONYM_SETTING_HINT, "executor-config", "config", ""},
     {SYNONYM_SETTING_HINT, "success-exit-code", "skip-exit-code", ""},
     {SYNONYM_SETTING_HINT, "filter namespace", "tag", ""},
 
@@ -275,17 +277,18 @@ static const struct synonym synonyms[] = {
     {SYNONYM_CONFIG_HINT, "path dir", "plugins.directory", "plugins"},
     {SYNONYM_CONFIG_HINT, "prometheus", "metrics.enabled", "top metrics"},
 
-    {SYNONYM_ROUTE_HINT, "pause", "POST /api/v1/pauses with {\"jobs\": [\"NAME\"]}, or POST /api/v1/jobs/{job}/disable",
-     ""},
-    {SYNONYM_ROUTE_HINT, "resume", "DELETE /api/v1/pauses/{pause}/jobs/{job}, or POST /api/v1/jobs/{job}/enable", ""},
     {SYNONYM_ROUTE_HINT, "start restart replay", "POST /api/v1/jobs/{job}/trigger", ""},
     {SYNONYM_ROUTE_HINT, "cancel", "POST /api/v1/executions/{execution}/cancel, or POST /api/v1/jobs/{job}/disable",
      ""},
-    {SYNONYM_ROUTE_HINT, "logs",
-     "GET /api/v1/jobs/{job}/executions, and then GET /api/v1/executions/{execution}/output", ""},
     {SYNONYM_ROUTE_HINT, "get", "GET /api/v1/jobs/{job}", ""},
     {SYNONYM_ROUTE_HINT, "update edit rename schedule", "PATCH /api/v1/jobs/{job}", ""},
     {SYNONYM_ROUTE_HINT, "delete", "DELETE /api/v1/jobs/{job}", ""},
+    {SYNONYM_ROUTE_HINT, "ui dashboard admin web console login index.html", "the web page (open / in a browser)",
+     "top"},
+    {SYNONYM_ROUTE_HINT, "cluster leader", "GET /api/v1/cluster/status", "top"},
+    {SYNONYM_ROUTE_HINT, "retry", "POST /api/v1/executions/{execution}/replay, or POST /api/v1/jobs/{job}/retry",
+     "run"},
+    {SYNONYM_ROUTE_HINT, "docs swagger swagger.json openapi.yaml", "/api/v1/openapi.json", "top"},
 };
 static const struct synonym *const synonyms_end = synonyms + sizeof synonyms / sizeof *synonyms;
 

@@ -22,7 +22,9 @@ enum { PATH_SIZE = 128, KEY_SIZE = PATH_SIZE + 8 };
 static const char about[] =
     "Every node answers every request. Errors are `application/problem+json`; their `code` is stable. Roles in `security` "
     "are the least ones that may use the route; each may do what those before it may: viewer, operator, editor, "
-    "administrator. `HEAD` works wherever `GET` does. In every path, `runs` may stand for `executions`.";
+    "administrator. `HEAD` works wherever `GET` does. In every path, `runs` may stand for `executions`. "
+    "A job's `/run` stands for its `/trigger`, a run's `/logs` for its `/output`, and "
+    "`/api/v1/nodes` for `/api/v1/cluster/nodes`.";
 
 static struct bytes bytes_of(const char *text)
 {

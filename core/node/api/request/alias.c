@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+/* Each row applies to the result of the rows above it. */
 static const struct alias {
     const char *beginning; /* of a path, in whole segments; "*" stands for one */
     const char *segment;   /* replaces its last segment */
@@ -10,6 +11,10 @@ static const struct alias {
     {"/api/v1/runs", "executions"},
     {"/api/v1/jobs/*/runs", "executions"},
     {"/api/v1/notifiers/*/runs", "executions"},
+    {"/api/v1/jobs/*/run", "trigger"},
+    {"/api/v1/executions/*/logs", "output"},
+    {"/api/v1/jobs/*/executions/*/logs", "output"},
+    {"/api/v1/nodes", "cluster/nodes"},
 };
 
 /* The number of bytes of the path that `beginning` matches; 0: it does not match. */
@@ -30,7 +35,6 @@ static size_t match_beginning(const char *beginning, struct bytes path)
 
 static const struct http_request *resolve_path(const struct http_request *request, struct aliased_request *copy)
 {
-    const char *path = request->path.data;
     for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++) {
         const size_t end = match_beginning(aliases[i].beginning, request->path);
         if (end == 0)
@@ -39,12 +43,13 @@ static const struct http_request *resolve_path(const struct http_request *reques
         const size_t middle = strlen(aliases[i].segment), rest = request->path.size - end;
         if (front + middle + rest > sizeof copy->path)
             break;
-        memcpy(copy->path, path, front);
+        const char *path = request->path.data; /* may be copy->path */
+        memmove(copy->path + front + middle, path + end, rest);
+        memmove(copy->path, path, front);
         memcpy(copy->path + front, aliases[i].segment, middle);
-        memcpy(copy->path + front + middle, path + end, rest);
         copy->request = *request;
         copy->request.path = (struct bytes){copy->path, front + middle + rest};
-        return &copy->request;
+        request = &copy->request;
     }
     return request;
 }

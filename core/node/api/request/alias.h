@@ -1,4 +1,4 @@
-/* Other spellings of requests: `runs` in a path stands for `executions`, and tag=KEY=VALUE in a query for
+/* Other spellings of requests: a word in a path, such as `runs` for `executions`, and tag=KEY=VALUE in a query for
  * tag.KEY=VALUE, which OpenAPI cannot describe. */
 #ifndef CHRONOS_NODE_API_REQUEST_ALIAS_H
 #define CHRONOS_NODE_API_REQUEST_ALIAS_H

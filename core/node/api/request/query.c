@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/api/request/context.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/messages/cause.h"
 #include "lib/base/text/synonyms.h"
 
@@ -31,6 +32,20 @@ static enum status bad_query(enum status status, const char *name, struct error 
                            "query parameter %s: bad percent-encoding", name);
 }
 
+/* Refuses a parameter that resembles no known parameter, and lists those of the route. */
+static enum status refuse_with_list(const char *name, const char *const *known, struct error *err)
+{
+    auto_buffer struct buffer list = {.limit = VALUE_SIZE};
+    for (; *known != NULL; known++) {
+        const bool is_prefix = (*known)[strlen(*known) - 1] == '.';
+        buffer_appendf(&list, "%s%s%s", list.size > 0 ? ", " : "", *known, is_prefix ? "KEY" : "");
+    }
+
+    return error_set_cause(err, STATUS_MALFORMED, "unknown_query", SUBJECT("parameter", name),
+                           "unknown query parameter \"%s\"; this request takes %s", name,
+                           list.size > 0 ? list.data : "no parameters");
+}
+
 enum status query_check(const struct http_request *request, const char *const *known, struct error *err)
 {
     char name[NAME_SIZE] = "", value[VALUE_SIZE];
@@ -44,6 +59,10 @@ enum status query_check(const struct http_request *request, const char *const *k
         if (strcmp(name, "tag") == 0 && is_known("tag.key", known))
             return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "tag"),
                                    "query parameter tag is KEY=VALUE, such as tag=team=backend");
+        if (strcmp(name, "tail") == 0 && is_known("offset", known)) /* `limit` would give the first bytes */
+            return error_set_cause(
+                err, STATUS_MALFORMED, "unknown_query", SUBJECT("parameter", name),
+                "unknown query parameter \"tail\"; offset skips bytes, and the header X-Chronos-Output-Total has the size");
         const char *near = synonym_find_setting(name, known);
         if (near == NULL)
             near = synonym_find_misspelt(name, known);
@@ -52,8 +71,7 @@ enum status query_check(const struct http_request *request, const char *const *k
             return error_set_cause(err, STATUS_MALFORMED, "unknown_query", SUBJECT("parameter", name),
                                    "unknown query parameter \"%s\"; did you mean \"%s\"?%s", name, near,
                                    searches_jobs ? " With in_command=true, it also searches commands and URLs" : "");
-        return error_set_cause(err, STATUS_MALFORMED, "unknown_query", SUBJECT("parameter", name),
-                               "unknown query parameter \"%s\"", name);
+        return refuse_with_list(name, known, err);
     }
     return STATUS_OK;
 }

@@ -85,12 +85,25 @@ static const struct synonym *find_job_hint(const struct segments *asked)
     return synonym_next(SYNONYM_ROUTE_HINT, "", verb->meant, NULL);
 }
 
+/* Finds the fixed hint for a path of one word, such as /dashboard, or for an action on a run or a job. */
+static const struct synonym *find_hint(const struct segments *asked)
+{
+    const bool is_of_run = asked->count == 3 && strcmp(asked->items[0], "executions") == 0;
+    if (asked->count != 1 && !is_of_run)
+        return find_job_hint(asked);
+
+    const char *word = asked->items[asked->count - 1];
+    const struct synonym *hint = synonym_next(SYNONYM_ROUTE_HINT, is_of_run ? "run" : "top", word, NULL);
+    const bool is_about_job = hint != NULL && hint->places[0] == '\0';
+    return is_about_job ? NULL : hint;
+}
+
 void route_hint_append(const struct route *routes, size_t count, enum http_method method, const char *path,
                        struct buffer *out)
 {
     struct segments asked;
     split(path, &asked);
-    const struct synonym *hint = find_job_hint(&asked);
+    const struct synonym *hint = find_hint(&asked);
     if (hint != NULL) {
         buffer_append_string(out, hint->meant);
         return;

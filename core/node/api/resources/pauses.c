@@ -9,6 +9,7 @@
 #include "node/api/request/pause_reach.h"
 #include "node/api/request/planned_stop.h"
 #include "node/api/request/route.h"
+#include "node/api/resources/job_pauses.h"
 #include "node/api/resources/resource.h"
 #include "model/resource_document.h"
 #include "model/resource_scope.h"
@@ -228,7 +229,8 @@ static enum status take_job_out(struct resource_edit *edit, struct state_view *v
 {
     struct id id;
     struct job_spec spec;
-    TRY(scope_lookup(view, edit->change.match.params[1], &edit->change.caller->scope, &id, err));
+    const struct route_match *match = &edit->change.match;
+    TRY(scope_lookup(view, match->params[match->param_count - 1], &edit->change.caller->scope, &id, err));
     TRY(state_get_spec_by_id(view, &id, &spec, err));
 
     auto_json cJSON *pause = NULL;
@@ -250,7 +252,7 @@ static enum status take_job_out(struct resource_edit *edit, struct state_view *v
     return put_past_of_job(edit, document, spec.name, err);
 }
 
-static const struct change_type taking_out;
+static const struct change_type taking_out, resuming;
 
 /* DELETE ends a pause. Its row stays, because a due time that is decided late goes by the pauses of its own time. One
  * that has not begun goes at once. */
@@ -265,7 +267,7 @@ static enum status build_pause(struct resource_edit *edit, struct state_view *vi
         return status;
 
     bool ends = true;
-    if (edit->change.type == &taking_out)
+    if (edit->change.type == &taking_out || edit->change.type == &resuming)
         TRY(take_job_out(edit, view, present->row.document, &ends, err));
     if (!ends)
         return STATUS_OK;
@@ -307,11 +309,41 @@ static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .ha
 static const struct change_type taking_out = {RESOURCE_STEPS_AT(LEVEL_REPAIRS, &pauses, "pause", RESOURCE_REMOVE),
                                               .action = "pause.update", .http_status = 204};
 
+/* Neither request is optimistic, because each chooses its pause from the state. */
+#define OF_JOB                                                                                                         \
+    .noun = "pause", .read = resource_read, .size = sizeof(struct resource_edit), .deinit = resource_deinit,           \
+    .data = &pauses, .is_removal = true
+
+static const struct change_type pausing = {
+    OF_JOB,
+    .variant = RESOURCE_CREATE,
+    .action = "pause.create",
+    .query = CHANGE_NAMES("dry_run"),
+    .fields = CHANGE_NAMES("from", "until", "reason"),
+    .http_status = 201,
+    .level = COMMAND_FORMAT_TAGGED,
+    .build = job_pause_build,
+    .applied = resource_judge,
+    .answer = job_pause_answer,
+};
+static const struct change_type resuming = {
+    OF_JOB,
+    .variant = RESOURCE_REMOVE,
+    .action = "pause.update",
+    .http_status = 200,
+    .level = LEVEL_REPAIRS,
+    .build = job_resume_build,
+    .applied = job_resume_applied,
+    .answer = job_resume_answer,
+};
+
 const struct route pause_routes[] = {
     {METHOD_GET, "/api/v1/pauses", resource_list, ROLE_VIEWER, &pauses},
     {METHOD_POST, "/api/v1/pauses", change_handle, ROLE_OPERATOR, &creation},
     {METHOD_GET, "/api/v1/pauses/:pause", resource_get, ROLE_VIEWER, &pauses},
     {METHOD_DELETE, "/api/v1/pauses/:pause", change_handle, ROLE_OPERATOR, RESOURCE_DELETE_TYPE(&pauses, "pause")},
     {METHOD_DELETE, "/api/v1/pauses/:pause/jobs/:job", change_handle, ROLE_OPERATOR, &taking_out},
+    {METHOD_POST, "/api/v1/jobs/:job/pause", change_handle, ROLE_OPERATOR, &pausing},
+    {METHOD_POST, "/api/v1/jobs/:job/resume", change_handle, ROLE_OPERATOR, &resuming},
     {.pattern = NULL},
 };

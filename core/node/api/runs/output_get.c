@@ -10,6 +10,7 @@
 #include "node/api/request/operation.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/api/runs/newest.h"
 #include "node/api/runs/runs.h"
 #include "lib/base/messages/cause.h"
 
@@ -131,18 +132,20 @@ static void settle_recent(struct reading *reading)
 
 static void answer_output(struct api *api, struct http_token token, struct reading *reading)
 {
-    char headers[256];
+    char headers[320], id[ID_TEXT_SIZE];
     struct buffer *out = &reading->out;
+    id_format(EXECUTION_ID_PREFIX, &reading->execution, id);
+    const size_t used = (size_t)snprintf(headers, sizeof headers, "X-Chronos-Execution: %s\r\n", id);
     if (reading->has_lines) {
         struct buffer lines;
         buffer_init(&lines, API_ANSWER_MAX);
         (reading->has_only_marks ? output_write_marks : output_write_lines)(reading, &lines);
-        answer_json(api, token, 200, &lines, NULL);
+        answer_json(api, token, 200, &lines, headers);
         return;
     }
     if (reading->is_recent)
         settle_recent(reading);
-    (void)snprintf(headers, sizeof headers,
+    (void)snprintf(headers + used, sizeof headers - used,
                    "X-Chronos-Output-Total: %llu\r\nX-Chronos-Output-Complete: %s\r\n"
                    "Content-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff\r\n",
                    (unsigned long long)reading->total, reading->is_complete ? "true" : "false");
@@ -256,8 +259,11 @@ static enum status begin(struct api *api, const struct http_request *request, co
 {
     reading_init(reading);
     enum status status = parse_query(request, reading, ret_follow, err);
-    if (status == STATUS_OK)
+    const bool names_run = strstr(match->route->pattern, "/:execution/") != NULL;
+    if (status == STATUS_OK && names_run)
         status = execution_read_path(api, match, &reading->execution, err);
+    else if (status == STATUS_OK)
+        status = newest_run_find(api, match->params[0], &reading->execution, err);
     uint32_t asked = reading->attempt;
     if (status == STATUS_OK)
         status = output_find(api, reading, err);
@@ -310,5 +316,6 @@ static void handle_execution_output(void *arg, const struct http_request *reques
 const struct route output_routes[] = {
     {METHOD_GET, "/api/v1/jobs/:job/executions/:execution/output", handle_execution_output, ROLE_VIEWER, NULL},
     {METHOD_GET, "/api/v1/executions/:execution/output", handle_execution_output, ROLE_VIEWER, NULL},
+    {METHOD_GET, "/api/v1/jobs/:job/logs", handle_execution_output, ROLE_VIEWER, NULL},
     {.pattern = NULL},
 };

@@ -173,6 +173,8 @@ static const struct sample {
     /* world/test_routes.py for these */
     {"/api/v1/jobs:check", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs:try", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/pause", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/resume", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/pauses/:pause/jobs/:job", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/mutes", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/mutes/:mute", METHOD_DELETE, NULL, NULL, NULL},
