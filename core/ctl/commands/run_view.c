@@ -116,9 +116,8 @@ void run_view_change(struct invocation *invocation, const cJSON *run, const char
 /* --- the list --- */
 
 struct list_context {
-    cJSON *zone_names; /* by the id of the job */
-    struct when_zone zones;
-    bool has_one_zone, shows_values, shows_seconds;
+    struct when_zone zone;
+    bool shows_values, shows_seconds;
 };
 
 static bool are_of_one_job(const cJSON *runs)
@@ -145,7 +144,7 @@ static bool need_seconds(const cJSON *runs)
     return false;
 }
 
-/* It sends one request. The runs of deleted jobs, and of jobs beyond the first page, are shown in UTC. */
+/* Maps the ids of jobs to their time zones. It sends one request, so it lacks the jobs beyond the first page. */
 static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
 {
     const bool is_one = are_of_one_job(runs);
@@ -162,28 +161,25 @@ static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
     return names;
 }
 
-/* NULL: UTC. */
-static const struct zone *zone_of(const struct list_context *context, const cJSON *run)
+/* Returns the time zone that the known jobs of the runs share, or NULL. It borrows from `zone_names`. */
+static const char *find_shared_zone(const cJSON *zone_names, const cJSON *runs)
 {
-    const char *name = json_get_string(context->zone_names, json_get_text(run, "job_id"));
-    if (name == NULL || context->zones.table == NULL)
-        return NULL;
-
-    const struct zone *zone = NULL;
-    struct error ignored;
-    const enum status status = zone_table_get(context->zones.table, name, &zone, &ignored);
-    return status == STATUS_OK ? zone : NULL;
-}
-
-static const char *name_of(const struct zone *zone)
-{
-    return zone != NULL ? zone_name(zone) : "UTC";
+    const char *shared = NULL;
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs) {
+        const char *name = json_get_string(zone_names, json_get_text(run, "job_id"));
+        if (shared == NULL)
+            shared = name;
+        else if (name != NULL && strcmp(name, shared) != 0)
+            return NULL;
+    }
+    return shared;
 }
 
 static void cell_due(struct cell *cell)
 {
     const struct list_context *context = cell->arg;
-    const struct zone *zone = zone_of(context, cell->object);
+    const struct zone *zone = context->zone.zone;
     int64_t due_ms, began_ms;
     if (!json_get_time(cell->object, "scheduled_time", &due_ms))
         return;
@@ -192,9 +188,6 @@ static void cell_due(struct cell *cell)
         people_append_seconds(cell->text, due_ms, cell->invocation->now_ms, zone);
     else
         people_append_clock(cell->text, due_ms, cell->invocation->now_ms, zone);
-    const char *slash = strrchr(name_of(zone), '/');
-    if (!context->has_one_zone)
-        buffer_appendf(cell->text, " %s", slash != NULL ? slash + 1 : name_of(zone));
 
     if (json_get_time(cell->object, "started_at", &began_ms) && began_ms - due_ms >= MUCH_LATER_MS) {
         buffer_append_string(cell->text, ", began ");
@@ -253,18 +246,16 @@ static void cell_long_result(struct cell *cell)
 
 int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_values)
 {
-    struct list_context context = {
-        .has_one_zone = true, .shows_values = shows_values, .shows_seconds = need_seconds(runs)};
-    context.zone_names = read_zone_names(invocation, runs);
-    when_zone_open("UTC", &context.zones);
+    struct list_context context = {.shows_values = shows_values, .shows_seconds = need_seconds(runs)};
 
-    const char *first = name_of(zone_of(&context, cJSON_GetArrayItem(runs, 0)));
-    const cJSON *run;
-    cJSON_ArrayForEach(run, runs)
-        context.has_one_zone &= strcmp(name_of(zone_of(&context, run)), first) == 0;
-    char due[HEADER_SIZE] = "TIME (job's zone)";
-    if (context.has_one_zone)
-        (void)snprintf(due, sizeof due, "TIME (%s)", first);
+    /* Jobs of several zones get the zone of this machine, which --since and --until use, too. */
+    auto_json cJSON *zone_names = read_zone_names(invocation, runs);
+    const char *zone = find_shared_zone(zone_names, runs);
+    when_zone_open(zone, &context.zone);
+    if (context.zone.zone == NULL)
+        zone = "UTC";
+    char due[HEADER_SIZE];
+    (void)snprintf(due, sizeof due, "TIME (%s)", zone != NULL ? zone : "local");
 
     const struct column columns[] = {
         {"JOB", .member = "job_name", .write = cell_job},
@@ -277,8 +268,7 @@ int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_v
         END_OF_COLUMNS,
     };
     const int code = listing_show(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
-    when_zone_close(&context.zones);
-    cJSON_Delete(context.zone_names);
+    when_zone_close(&context.zone);
     return code;
 }
 

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <termios.h>
@@ -12,6 +13,7 @@
 enum {
     ROWS_DEFAULT = 24,
     COLUMNS_DEFAULT = 80,
+    COLUMNS_MAX = 10000,
     TAB_COLUMNS = 8,
     SCREEN_BYTES_MAX = 1 << 20,
     SEQUENCE_MS = 50 /* between the bytes of one key */
@@ -87,12 +89,29 @@ bool screen_has_new_size(void)
     return has_new_size != 0;
 }
 
+unsigned screen_known_columns(void)
+{
+    /* POSIX puts this variable before the size of the terminal. */
+    const char *text = getenv("COLUMNS");
+    if (text != NULL && text[strspn(text, "0123456789")] == '\0') {
+        const unsigned long columns = strtoul(text, NULL, 10);
+        if (columns > 0 && columns <= COLUMNS_MAX)
+            return (unsigned)columns;
+    }
+
+    struct winsize size;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0)
+        return 0;
+    return size.ws_col;
+}
+
 void screen_measure(unsigned *ret_rows, unsigned *ret_columns)
 {
     struct winsize size;
     bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0;
+    const unsigned columns = screen_known_columns();
     *ret_rows = is_known ? size.ws_row : ROWS_DEFAULT;
-    *ret_columns = is_known ? size.ws_col : COLUMNS_DEFAULT;
+    *ret_columns = columns > 0 ? columns : COLUMNS_DEFAULT;
 }
 
 /* Size of the colour sequence at `at`; 0: there is none. */

@@ -29,6 +29,7 @@ bool screen_has_new_size(void); /* since the last screen_draw */
 /* Replaces everything, cut to the size that the terminal has now. `text` has lines, perhaps with colours. */
 void screen_draw(const struct buffer *text);
 void screen_measure(unsigned *ret_rows, unsigned *ret_columns);
+unsigned screen_known_columns(void); /* from $COLUMNS, or else from the terminal; 0: unknown */
 /* Appends `columns` columns of a line, from column `left`, with all its colours, and with spaces for tabs. */
 void screen_append_cut(struct buffer *out, struct bytes line, unsigned left, unsigned columns);
 /* Waits for a key, for `other` (-1: none) to become readable, for a new size, or for that time. */

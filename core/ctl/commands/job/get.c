@@ -313,6 +313,12 @@ static bool add_to_card(const struct invocation *invocation, const cJSON *member
     if (strcmp(member->string, "retry_policy") == 0)
         return add_retries(invocation, member, non_default);
 
+    const bool has_limits = json_has_string(overview, "concurrency", "forbid") &&
+                            json_get_given(overview, "ping") == NULL &&
+                            cJSON_GetArraySize(json_get(overview, "summary")) > 2;
+    if (strcmp(member->string, "timeout") == 0)
+        return has_limits; /* The summary has the line "Timeout". */
+
     const bool is_one_node = strcmp(member->string, "placement") == 0 && cJSON_GetArraySize(member) == 1 &&
                              json_get_string(member, "node") != NULL;
     return is_one_node && json_get(overview, "summary") != NULL; /* The summary names the node. */

@@ -17,6 +17,16 @@ enum { LATER_TIMES_SHOWN = 2, PLACES_SHOWN = 3, MINUTE_MS = 60000 };
 
 /* --- the list --- */
 
+enum { COLUMN_GAP = 2, SCHEDULE_COLUMN = 2, SCHEDULE_WIDTH_MIN = 12, JOBS_MEASURED_MAX = 1000 };
+
+/* How the cells of the list are shortened, so that each job has one line. */
+struct list_form {
+    const cJSON *overviews; /* the first jobs of the list, with their recent runs */
+    const char *usual_zone; /* stands below the table instead of in each row; may be NULL */
+    bool is_brief;          /* LAST RUN has only the time of a success, and only the result of another run */
+    size_t schedule_width;  /* longer schedules are cut; 0: no limit */
+};
+
 static void cell_state(struct cell *cell)
 {
     const struct shown_health shown = shown_health_of(json_get(cell->object, "health"), true);
@@ -33,6 +43,25 @@ static void cell_schedule(struct cell *cell)
     cell_causes(cell);
     if (has_clock(cell->object))
         buffer_appendf(cell->text, " (%s)", json_get_text(cell->object, "timezone"));
+}
+
+static void cell_short_schedule(struct cell *cell)
+{
+    const struct list_form *form = cell->arg;
+    const char *zone = json_get_text(cell->object, "timezone"), *slash = strrchr(zone, '/');
+    if (form->usual_zone == NULL) {
+        cell_schedule(cell);
+    } else {
+        cell_causes(cell);
+        const bool has_city = slash != NULL && strncmp(zone, "Etc/", strlen("Etc/")) != 0;
+        if (has_clock(cell->object) && strcmp(zone, form->usual_zone) != 0)
+            buffer_appendf(cell->text, " (%s)", has_city ? slash + 1 : zone);
+    }
+
+    if (form->schedule_width > 0 && cell->text->size > form->schedule_width) {
+        cell->text->size = utf8_cut(cell->text->data, cell->text->size, form->schedule_width - 1);
+        buffer_append_string(cell->text, "…");
+    }
 }
 
 static void append_last_result(const cJSON *job, struct buffer *out)
@@ -62,11 +91,11 @@ static bool find_last_end(const cJSON *job, int64_t *ret_ms)
     return false;
 }
 
-/* `arg` has the first jobs of the list with their recent runs. */
 static const cJSON *find_overview(const struct cell *cell)
 {
-    const cJSON *overviews = cell->arg, *job;
-    cJSON_ArrayForEach(job, overviews)
+    const struct list_form *form = cell->arg;
+    const cJSON *job;
+    cJSON_ArrayForEach(job, form->overviews)
         if (json_has_string(job, "id", json_get_text(cell->object, "id")))
             return cJSON_Compare(json_get(job, "last_run"), json_get(cell->object, "last_run"), true) ? job : NULL;
     return NULL;
@@ -85,10 +114,34 @@ static bool waits_for(const struct cell *cell, const char *reason)
     return false;
 }
 
+static void cell_brief_last(struct cell *cell)
+{
+    const cJSON *job = cell->object;
+    if (shown_activity_of(job) != NULL) {
+        cell_put(cell, CELL_BUSY, shown_activity_of(job));
+        return;
+    }
+
+    int64_t at_ms;
+    if (!json_get_time(job, "last_run", &at_ms))
+        return;
+    if (!json_has_string(job, "last_status", "success") || json_has_true(json_get(job, "health"), "declined")) {
+        append_last_result(job, cell->text);
+        return;
+    }
+
+    if (!find_last_end(find_overview(cell), &at_ms))
+        buffer_append_string(cell->text, "due ");
+    people_append_distance(cell->text, at_ms, cell->invocation->now_ms);
+}
+
 static void cell_last(struct cell *cell)
 {
+    const struct list_form *form = cell->arg;
     int64_t at_ms;
-    if (waits_for(cell, "retry")) {
+    if (form->is_brief) {
+        cell_brief_last(cell);
+    } else if (waits_for(cell, "retry")) {
         cell_put(cell, CELL_BUSY, "waits to retry");
     } else if (waits_for(cell, "no_node")) {
         cell_put(cell, CELL_BUSY, "waits for a node");
@@ -111,17 +164,74 @@ static void cell_next(struct cell *cell)
         cell_time(cell);
 }
 
-int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path)
+static struct layout layout_of(const struct list_form *form)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
         {"HEALTH", .write = cell_state},
-        {"SCHEDULE", .write = cell_schedule},
+        {"SCHEDULE", .write = cell_short_schedule},
         {"LAST RUN", .write = cell_last, .if_empty = "none yet"},
         {"NEXT RUN", .member = "next_run", .write = cell_next},
         END_OF_COLUMNS,
     };
+    return (struct layout){.columns = columns, .cell_width_max = 60, .arg = form};
+}
 
+/* Returns the time zone of most schedules (Boyer-Moore majority vote), or any of their zones if there is no majority.
+ * NULL: no job has a schedule. */
+static const char *find_usual_zone(const cJSON *jobs)
+{
+    const char *zone = NULL;
+    int lead = 0;
+    const cJSON *job;
+    cJSON_ArrayForEach(job, jobs) {
+        if (!has_clock(job))
+            continue;
+        if (lead == 0)
+            zone = json_get_text(job, "timezone");
+        lead += json_has_string(job, "timezone", zone) ? 1 : -1;
+    }
+    return zone;
+}
+
+/* Returns the width to which the schedules must be cut in this form, or 0 if the table fits the terminal. */
+static size_t measure_cut(const struct invocation *invocation, const cJSON *jobs, const struct list_form *form)
+{
+    struct listing listing;
+    listing_init(&listing, invocation, layout_of(form));
+    const cJSON *job = cJSON_GetArrayItem(jobs, 0);
+    for (int i = 0; job != NULL && i < JOBS_MEASURED_MAX; job = job->next, i++)
+        listing_add(&listing, job);
+
+    const size_t schedules = listing.table.widths[SCHEDULE_COLUMN];
+    size_t others = 0;
+    for (size_t column = 0; column < listing.table.column_count; column++)
+        if (column != SCHEDULE_COLUMN)
+            others += listing.table.widths[column] + COLUMN_GAP;
+    table_deinit(&listing.table);
+
+    const size_t width = people_width();
+    if (others + schedules <= width)
+        return 0;
+    return others + SCHEDULE_WIDTH_MIN < width ? width - others : SCHEDULE_WIDTH_MIN;
+}
+
+/* Shortens the form step by step, until the table fits. */
+static void choose_form(const struct invocation *invocation, const cJSON *jobs, struct list_form *form)
+{
+    if (measure_cut(invocation, jobs, form) == 0)
+        return;
+
+    form->usual_zone = find_usual_zone(jobs);
+    if (measure_cut(invocation, jobs, form) == 0)
+        return;
+
+    form->is_brief = true;
+    form->schedule_width = measure_cut(invocation, jobs, form);
+}
+
+int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path)
+{
     auto_buffer struct buffer query = {.limit = CELL_TEXT_MAX};
     buffer_append_string(&query, path);
     query_append(&query, "overview", "true");
@@ -130,8 +240,16 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *
         return complain_no_memory();
 
     auto_json cJSON *page = rest_try(invocation, &(struct request){.method = "GET", .path = query.data});
-    const struct layout layout = {.columns = columns, .cell_width_max = 60, .arg = json_get(page, "jobs")};
-    return listing_show(invocation, layout, jobs);
+    struct list_form form = {.overviews = json_get(page, "jobs")};
+    choose_form(invocation, jobs, &form);
+    const int code = listing_show(invocation, layout_of(&form), jobs);
+
+    if (form.usual_zone != NULL)
+        say_line(invocation, "Schedules are in %s unless they name a time zone%s.", form.usual_zone,
+                 form.schedule_width > 0 ? " or are cut" : "");
+    if (form.schedule_width > 0)
+        say_line(invocation, "For whole schedules, add --wide.");
+    return code;
 }
 
 /* --- lines of a card --- */

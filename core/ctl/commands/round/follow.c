@@ -1,6 +1,5 @@
 /* Shows a round, and follows it to its end. */
 #include <stdio.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "ctl/client/resolve.h"
@@ -36,9 +35,8 @@ static void draw(const struct invocation *invocation, const cJSON *round, bool i
                                 .colour = invocation->colour,
                                 .for_people = invocation->for_people,
                                 .is_whole = is_whole};
-    struct winsize size;
-    if (invocation->out_is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
-        how.columns = size.ws_col;
+    if (invocation->out_is_terminal)
+        how.columns = screen_known_columns();
 
     auto_buffer struct buffer due = {.limit = CELL_TEXT_MAX};
     int64_t due_ms;
