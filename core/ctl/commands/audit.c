@@ -6,6 +6,7 @@
 #include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -224,6 +225,7 @@ static int run_audit_list(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "entries",
                          arguments_number(&invocation->arguments, "limit", SHOWN_DEFAULT), &answer);
+    const bool is_cut = default_limit_has_cut(invocation, path.data, "entries", json_get_string(answer, "next_cursor"));
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
@@ -234,6 +236,8 @@ static int run_audit_list(struct invocation *invocation)
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE &&
         cJSON_GetArraySize(json_get(answer, "entries")) == 0)
         say_nothing_found(&invocation->arguments);
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, SHOWN_DEFAULT);
     cJSON_Delete(answer);
     return code;
 }

@@ -7,6 +7,7 @@
 
 #include "ctl/arguments/when.h"
 #include "ctl/client/listing.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -311,8 +312,9 @@ static void hint_at_others(struct invocation *invocation)
     cJSON_Delete(job);
 }
 
-/* Appends the calls of one status (NULL: the default) to those of *answer, which may be NULL. */
-static int read_calls(struct invocation *invocation, const char *status, cJSON **answer)
+/* Appends the calls of one status (NULL: the default) to those of *answer, which may be NULL. Sets *is_cut if the
+ * default limit leaves calls out. */
+static int read_calls(struct invocation *invocation, const char *status, cJSON **answer, bool *is_cut)
 {
     const struct arguments *arguments = &invocation->arguments;
     cJSON *calls = json_get(*answer, "calls"), *more = NULL, *call;
@@ -325,6 +327,8 @@ static int read_calls(struct invocation *invocation, const char *status, cJSON *
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT),
                          calls != NULL ? &more : answer);
+    *is_cut |= default_limit_has_cut(invocation, path.data, "calls",
+                                     json_get_string(calls != NULL ? more : *answer, "next_cursor"));
     while ((call = cJSON_DetachItemFromArray(json_get(more, "calls"), 0)) != NULL)
         (void)cJSON_AddItemToArray(calls, call); /* allocates nothing */
     if (calls != NULL)
@@ -339,17 +343,20 @@ static int run_call_list(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     struct buffer statuses;
     cJSON *answer = NULL;
+    bool is_cut = false;
     int code;
     buffer_init(&statuses, PATH_BYTES_MAX);
     selection_join(arguments, "status", &statuses);
     char *rest = statuses.data;
     do
-        code = read_calls(invocation, strsep(&rest, ","), &answer);
+        code = read_calls(invocation, strsep(&rest, ","), &answer, &is_cut);
     while (code == EXIT_CODE_OK && rest != NULL);
     if (code == EXIT_CODE_OK)
         code = show_calls(invocation, answer, cJSON_GetArrayItem(json_get(answer, "calls"), 0));
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && !arguments_has(arguments, "status"))
         hint_at_others(invocation);
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, SHOWN_DEFAULT);
     cJSON_Delete(answer);
     buffer_deinit(&statuses);
     return code;

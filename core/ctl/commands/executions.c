@@ -13,6 +13,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "ctl/arguments/when.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -386,6 +387,8 @@ static int export_csv(struct invocation *invocation, const char *path, int64_t l
         is_first = false;
         left -= rows;
     } while (code == EXIT_CODE_OK && left > 0 && cursor[0] != '\0');
+    if (code == EXIT_CODE_OK && default_limit_has_cut(invocation, path, "executions", cursor))
+        code = default_limit_report(invocation, LIST_DEFAULT);
     return code;
 }
 
@@ -409,7 +412,6 @@ static int run_execution_list(struct invocation *invocation)
     struct buffer path;
     cJSON *answer = NULL;
     const cJSON *row;
-    bool limited = arguments_has(&invocation->arguments, "limit");
     int code = list_path(invocation, &path);
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_CSV) {
         code = export_csv(invocation, path.data, arguments_number(&invocation->arguments, "limit", LIST_DEFAULT));
@@ -419,6 +421,8 @@ static int run_execution_list(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "executions",
                          arguments_number(&invocation->arguments, "limit", LIST_DEFAULT), &answer);
+    const bool is_cut =
+        default_limit_has_cut(invocation, path.data, "executions", json_get_string(answer, "next_cursor"));
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
@@ -430,9 +434,8 @@ static int run_execution_list(struct invocation *invocation)
     else
         cJSON_ArrayForEach(row, rows)
             append_id(invocation, row);
-    if (!limited && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
-        json_get_string(answer, "next_cursor") != NULL)
-        inform("these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, LIST_DEFAULT);
     if (invocation->format == FORMAT_TABLE)
         note_deleted_runs(answer);
     if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "ctl/client/listing.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -39,9 +40,9 @@ static void insert_run(cJSON *runs, cJSON *run, int64_t limit)
 }
 
 /* Such a time has a run in the history instead of a row in `missed`: a skipped one, or a success that some hosts
- * missed. Adds it to the member `skipped`. */
+ * missed. Adds it to the member `skipped`, and sets *is_cut if the default limit leaves a run out. */
 static int add_skipped(struct invocation *invocation, const char *reference, const char *status, int64_t limit,
-                       cJSON *answer)
+                       cJSON *answer, bool *is_cut)
 {
     struct buffer path;
     cJSON *list = NULL, *skipped = json_get(answer, "skipped");
@@ -54,6 +55,7 @@ static int add_skipped(struct invocation *invocation, const char *reference, con
         next = run->next;
         if (!is_missed(run) && !rollout_was_missed(run))
             continue;
+        *is_cut |= cJSON_GetArraySize(skipped) == limit && !arguments_has(&invocation->arguments, "limit");
         if (skipped != NULL || (skipped = cJSON_AddArrayToObject(answer, "skipped")) != NULL)
             insert_run(skipped, cJSON_DetachItemViaPointer(runs, run), limit);
     }
@@ -167,18 +169,21 @@ static int run_job_missed(struct invocation *invocation)
         return code;
     api_path(&path, "jobs", reference, "/missed");
     code = rest_list(invocation, path.data, "missed", limit, &answer);
+    bool is_cut = default_limit_has_cut(invocation, path.data, "missed", json_get_string(answer, "next_cursor"));
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    code = add_skipped(invocation, reference, "skipped", limit, answer);
+    code = add_skipped(invocation, reference, "skipped", limit, answer, &is_cut);
     if (code == EXIT_CODE_OK && rollout_is_used(invocation, reference))
-        code = add_skipped(invocation, reference, "success", limit, answer);
+        code = add_skipped(invocation, reference, "success", limit, answer, &is_cut);
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML))
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK && invocation->for_people)
         code = say_all_missed(invocation, reference, answer);
     else if (code == EXIT_CODE_OK)
         code = show_missed(invocation, json_get(answer, "missed"), json_get(answer, "skipped"));
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, SHOWN_DEFAULT);
     cJSON_Delete(answer);
     return code;
 }

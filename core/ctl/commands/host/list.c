@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "ctl/client/listing.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -158,6 +159,9 @@ static int run_host_runs(struct invocation *invocation)
         code = rest_list(invocation, path.data, "runs", arguments_number(arguments, "limit", RUNS_DEFAULT), &answer);
     if (code == EXIT_CODE_OK)
         code = host_show_runs(invocation, answer, "runs", false);
+    const bool is_cut = default_limit_has_cut(invocation, path.data, "runs", json_get_string(answer, "next_cursor"));
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, RUNS_DEFAULT);
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/default_limit.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -38,13 +39,15 @@ static bool fold_series(cJSON *runs, cJSON *run)
     return cJSON_AddStringToObject(run, "error", text) != NULL;
 }
 
-static int show_folded(struct invocation *invocation, cJSON *runs, int64_t limit)
+/* Sets *is_cut if the default limit leaves runs out. */
+static int show_folded(struct invocation *invocation, cJSON *runs, int64_t limit, bool *is_cut)
 {
     cJSON *run = cJSON_GetArrayItem(runs, 0);
     for (int64_t rows = 0; run != NULL && rows < limit; run = run->next, rows++)
         if (!fold_series(runs, run))
             return complain_no_memory();
 
+    *is_cut |= run != NULL && !arguments_has(&invocation->arguments, "limit");
     while (run != NULL) {
         cJSON *older = run->next;
         cJSON_Delete(cJSON_DetachItemViaPointer(runs, run));
@@ -81,11 +84,17 @@ static int run_job_history(struct invocation *invocation)
         return code;
 
     cJSON *runs = cJSON_GetObjectItemCaseSensitive(response, "executions");
+    bool is_cut = default_limit_has_cut(invocation, path.data, "executions", json_get_string(response, "next_cursor"));
     if (is_table)
-        return show_folded(invocation, runs, limit);
-    if (invocation->format == FORMAT_NAME)
-        return show_ids(invocation, runs);
-    return invocation_show(invocation, response);
+        code = show_folded(invocation, runs, limit, &is_cut);
+    else if (invocation->format == FORMAT_NAME)
+        code = show_ids(invocation, runs);
+    else
+        code = invocation_show(invocation, response);
+
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, ROWS_DEFAULT);
+    return code;
 }
 
 static const struct flag history_flags[] = {

@@ -1,5 +1,6 @@
 /* round list, get and cancel. */
 #include "ctl/client/listing.h"
+#include "ctl/client/default_limit.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -13,7 +14,9 @@
 
 enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
-static int list_rounds(struct invocation *invocation, const char *job, bool has_filters, int64_t limit, cJSON **ret)
+/* `ret_is_cut` may be NULL. */
+static int list_rounds(struct invocation *invocation, const char *job, bool has_filters, int64_t limit, cJSON **ret,
+                       bool *ret_is_cut)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -29,6 +32,8 @@ static int list_rounds(struct invocation *invocation, const char *job, bool has_
     }
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "rounds", limit, ret);
+    if (code == EXIT_CODE_OK && ret_is_cut != NULL)
+        *ret_is_cut = default_limit_has_cut(invocation, path.data, "rounds", json_get_string(*ret, "next_cursor"));
     buffer_deinit(&path);
     return code;
 }
@@ -37,7 +42,7 @@ static int list_rounds(struct invocation *invocation, const char *job, bool has_
 static int choose_round(struct invocation *invocation, const char *job, enum run_choice choice, cJSON **answer,
                         const char **ret)
 {
-    int code = list_rounds(invocation, job, false, 1, answer);
+    int code = list_rounds(invocation, job, false, 1, answer, NULL);
     const cJSON *round = cJSON_GetArrayItem(json_get(*answer, "rounds"), 0);
     *ret = json_get_string(round, "id");
     if (code != EXIT_CODE_OK || round == NULL || choice == RUN_CHOICE_OPEN)
@@ -55,7 +60,7 @@ static int choose_round(struct invocation *invocation, const char *job, enum run
         return EXIT_CODE_OK;
     cJSON_Delete(*answer);
     *answer = NULL;
-    code = list_rounds(invocation, job, false, LATEST_DUE_READ_MAX, answer);
+    code = list_rounds(invocation, job, false, LATEST_DUE_READ_MAX, answer, NULL);
     *ret = json_get_string(run_latest_due(json_get(*answer, "rounds")), "id");
     return code;
 }
@@ -125,8 +130,9 @@ static int run_round_list(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     const cJSON *round;
     cJSON *answer;
+    bool is_cut = false;
     int code = list_rounds(invocation, arguments_text(arguments, "job"), true,
-                           arguments_number(arguments, "limit", LIST_DEFAULT), &answer);
+                           arguments_number(arguments, "limit", LIST_DEFAULT), &answer, &is_cut);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *rounds = json_get(answer, "rounds");
@@ -137,9 +143,8 @@ static int run_round_list(struct invocation *invocation)
     else
         cJSON_ArrayForEach(round, rounds)
             code = round_show(invocation, round, false);
-    if (!arguments_has(arguments, "limit") && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
-        json_get_string(answer, "next_cursor") != NULL)
-        complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rounds));
+    if (code == EXIT_CODE_OK && is_cut)
+        code = default_limit_report(invocation, LIST_DEFAULT);
     cJSON_Delete(answer);
     return code;
 }
