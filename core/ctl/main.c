@@ -120,7 +120,7 @@ static const char *server_list(const struct arguments *arguments)
     if (variable != NULL && *variable != '\0')
         return variable;
     if (getenv("CHRONOS_SERVER") != NULL)
-        complain(NULL, "warning: CHRONOS_SERVER is ignored; the variable is CHRONOSCTL_SERVER");
+        warn_user(NULL, "CHRONOS_SERVER is ignored; the variable is CHRONOSCTL_SERVER");
 
     /* A session belongs to the address at which the user has signed in. */
     const char *local = session_file_has_any() ? NULL : server_find_local_socket();

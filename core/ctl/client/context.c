@@ -283,8 +283,8 @@ static enum status take_whole(const struct command_set *set, struct arguments *a
         if (check_file(context, i, err) != STATUS_OK)
             return err->code;
         if (has_variable(files[i].variable))
-            complain(NULL, "warning: %s is not used, because --context %s has a %s; --%s overrides both",
-                     files[i].variable, context->name, files[i].key, files[i].flag);
+            warn_user(NULL, "%s is not used, because --context %s has a %s; --%s overrides both", files[i].variable,
+                      context->name, files[i].key, files[i].flag);
         arguments_add(set, arguments, files[i].flag, context->files[i]);
     }
     return STATUS_OK;
@@ -462,7 +462,7 @@ static int run_context_use(struct invocation *invocation)
     buffer_appendf(&invocation->out, "context \"%s\" is in use: %s\n", context.name, servers.data);
     buffer_deinit(&servers);
     if (has_variable("CHRONOSCTL_SERVER") && !context_has_servers(&context, getenv("CHRONOSCTL_SERVER")))
-        complain(NULL, "warning: the variable CHRONOSCTL_SERVER is set, and overrides it");
+        warn_user(NULL, "the variable CHRONOSCTL_SERVER is set, and overrides it");
     return EXIT_CODE_OK;
 }
 

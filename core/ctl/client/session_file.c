@@ -30,7 +30,7 @@ static cJSON *read_sessions(void)
     if (status == STATUS_OK)
         status = json_parse(text.size > 0 ? text.data : "", text.size, &sessions, &err);
     if (status != STATUS_OK && !has_warned)
-        complain(NULL, "warning: %s is damaged; chronosctl login rewrites it: %s", path, err.message);
+        warn_user(NULL, "%s is damaged; chronosctl login rewrites it: %s", path, err.message);
     has_warned = has_warned || status != STATUS_OK;
     if (text.data != NULL)
         explicit_bzero(text.data, text.size);

@@ -52,7 +52,7 @@ static enum status read_token_file(const char *path, struct buffer *ret, struct 
     if (status != STATUS_OK)
         (void)error_wrap(err, "--token-file");
     else if (file_is_open_to_others(path))
-        complain(NULL, "warning: others can read or change the token in %s; chmod 600 it", path);
+        warn_user(NULL, "others can read or change the token in %s; chmod 600 it", path);
     if (status == STATUS_OK)
         status = token_from_text(path, text.size > 0 ? buffer_bytes(&text) : (struct bytes){"", 0}, ret, err);
     if (text.data != NULL)
@@ -105,7 +105,7 @@ void token_of_installation(struct buffer *ret, uid_t *ret_owner)
     buffer_init(&text, TOKEN_FILE_MAX);
     if (file_read(installed, &text, &err) != STATUS_OK ||
         token_from_text(installed, text.size > 0 ? buffer_bytes(&text) : (struct bytes){"", 0}, ret, &err) != STATUS_OK)
-        complain(NULL, "warning: %s", err.message);
+        warn_user(NULL, "%s", err.message);
     if (text.data != NULL)
         explicit_bzero(text.data, text.size);
     buffer_deinit(&text);

@@ -59,7 +59,7 @@ static int store_list(struct invocation *invocation, const char *etag, cJSON *ca
     const int code = store_words(invocation, etag, calendar, list, count);
     free(list);
     if (code == EXIT_CODE_OK && calendar_last_date(calendar, invocation->now_ms, last))
-        complain(NULL, "warning: the last date of the calendar is %s; import a newer file", last);
+        warn_user(NULL, "the last date of the calendar is %s; import a newer file", last);
     return code;
 }
 
@@ -94,7 +94,7 @@ static int read_words(const struct file *file, struct icalendar_options options,
     const enum status status = calendar_file_read(buffer_bytes(&file->text), &options, words, &notes, &err);
     ics_rule_stop_timer();
     for (const char *at = notes.data, *end; at != NULL && (end = strchr(at, '\n')) != NULL; at = end + 1)
-        complain(NULL, "warning: %.*s", (int)(end - at), at);
+        warn_user(NULL, "%.*s", (int)(end - at), at);
     buffer_deinit(&notes);
     return status == STATUS_OK ? EXIT_CODE_OK : complain_of_file(&err);
 }

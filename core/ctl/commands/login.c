@@ -74,9 +74,9 @@ static int keep(struct invocation *invocation, cJSON *answer)
         return EXIT_CODE_REFUSED;
     }
     if (arguments_has(&invocation->arguments, "token-file") || (variable != NULL && *variable != '\0'))
-        complain(NULL, "warning: the token of %s overrides the session",
-                 arguments_has(&invocation->arguments, "token-file") ? "--token-file or of the context"
-                                                                     : "the variable CHRONOS_TOKEN");
+        warn_user(NULL, "the token of %s overrides the session",
+                  arguments_has(&invocation->arguments, "token-file") ? "--token-file or of the context"
+                                                                      : "the variable CHRONOS_TOKEN");
     cJSON_DeleteItemFromObjectCaseSensitive(answer, "token");
     return show_session(invocation, answer);
 }
@@ -90,7 +90,7 @@ static int run_login(struct invocation *invocation)
     if (name == NULL)
         return complain_usage("login needs a name: chronosctl login NAME");
     if (open != NULL)
-        complain(NULL, "warning: the network can read the password, because %s has no HTTPS", open);
+        warn_user(NULL, "the network can read the password, because %s has no HTTPS", open);
     (void)snprintf(prompt, sizeof prompt, "Password of %.200s at %s: ", name, client_server_at(invocation->client, 0));
     if (prompt_password(prompt, password))
         code = sign_in(invocation, name, password, &answer);

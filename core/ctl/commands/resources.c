@@ -166,8 +166,8 @@ static void warn_of_failed_delivery(const struct invocation *invocation, const c
 
     const cJSON *health = json_get(resource, "health"), *shown = json_get(health, "shown");
     if (json_has_string(health, "state", "ok") && json_has_string(shown, "state", "failing"))
-        complain(NULL, "warning: the notifier %s is failing: %s", json_get_text(resource, "name"),
-                 json_get_text(shown, "reason"));
+        warn_user(NULL, "the notifier %s is failing: %s", json_get_text(resource, "name"),
+                  json_get_text(shown, "reason"));
 }
 
 static const struct column notifier_columns[] = {

@@ -5,16 +5,18 @@
 #include <stdbool.h>
 
 #include "ctl/terminal/problem.h"
+#include "lib/base/cleanup.h"
 
 static cJSON *list;
 static bool is_quiet;
 
 static void print(const struct file_warning *warning)
 {
-    if (warning->line == 0)
-        complain(warning->file, "warning: %s", warning->message);
-    else
-        complain(NULL, "%s:%u:%u: warning: %s", warning->file, warning->line, warning->column, warning->message);
+    auto_buffer struct buffer place = {.limit = SIZE_MAX};
+    buffer_append_string(&place, warning->file);
+    if (warning->line != 0)
+        buffer_appendf(&place, ":%u:%u", warning->line, warning->column);
+    warn_user(place.data, "%s", warning->message);
 }
 
 static bool keep(const struct file_warning *warning)

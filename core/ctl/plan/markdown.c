@@ -11,7 +11,7 @@ enum {
     COMMENT_BYTES_MAX = 60000, /* GitHub refuses a comment of more than 65,536 characters */
     ENTRY_BYTES_MAX = 8000,    /* of its fields */
     PIECE_BYTES_MAX = 64 << 20,
-    LISTED_MAX = 10,      /* messages, or names of documents with secrets */
+    LISTED_MAX = 10,      /* names of documents with secrets */
     SAID_BYTES_MAX = 200, /* of one warning beside the plan */
 };
 
@@ -214,33 +214,30 @@ void plan_append_markdown(const struct plan *plan)
 
 /* --- messages before the plan --- */
 
-void plan_append_said(struct buffer *out, struct buffer *said, bool are_errors)
+void plan_append_said(struct buffer *out, struct complaints *said, bool are_errors)
 {
-    static const char front[] = "chronosctl: ";
-    char *rest = said->size > 0 ? said->data : NULL, *line;
-    buffer_append_string(out, rest != NULL ? "\n" : "");
-    for (int count = 0; count < LISTED_MAX && (line = strsep(&rest, "\n")) != NULL && *line != '\0'; count++) {
-        line += strncmp(line, front, sizeof front - 1) == 0 ? sizeof front - 1 : 0;
-        line[utf8_cut(line, strlen(line), are_errors ? ENTRY_BYTES_MAX / 8 : SAID_BYTES_MAX)] = '\0';
-        append_item(out, are_errors && strstr(line, ": warning: ") == NULL ? error_mark : warning_mark, "", line);
+    if (said->count > 0)
+        buffer_append_char(out, '\n');
+    for (struct complaint *line = said->items; line < said->items + said->count; line++) {
+        if (!are_errors)
+            line->text[utf8_cut(line->text, strlen(line->text), SAID_BYTES_MAX)] = '\0';
+        append_item(out, are_errors && !line->is_warning ? error_mark : warning_mark, "", line->text);
     }
-    buffer_clear(said);
+    said->count = 0;
 }
 
-void plan_listen(const struct invocation *invocation, struct buffer *said)
+void plan_listen(const struct invocation *invocation, struct complaints *said)
 {
-    buffer_init(said, PIECE_BYTES_MAX);
+    said->count = 0;
     if (invocation->format == FORMAT_MARKDOWN)
-        complain_into(said);
+        complain_record(said);
 }
 
-int plan_stop_listening(struct invocation *invocation, struct buffer *said, int code)
+int plan_stop_listening(struct invocation *invocation, struct complaints *said, int code)
 {
     if (invocation->format != FORMAT_MARKDOWN)
         return code;
-    complain_into(NULL);
-    if (said->size > 0)
-        (void)fwrite(said->data, 1, said->size, stderr);
+    complain_record(NULL);
     if (code == EXIT_CODE_OK)
         return code;
     buffer_append_string(&invocation->out, "### Chronos: no plan, because of an error\n");

@@ -90,11 +90,10 @@ void plan_append_text(const struct plan *plan);
 void plan_append_markdown(const struct plan *plan);
 
 /* With -o markdown, a comment must have all that went wrong before the plan. plan_listen collects messages in `said`.
- * plan_stop_listening writes them to standard error; if `code` is an error, it prints them as the comment. It returns
- * `code`. Deinitialise `said` afterwards. */
-void plan_listen(const struct invocation *invocation, struct buffer *said);
-int plan_stop_listening(struct invocation *invocation, struct buffer *said, int code);
-void plan_append_said(struct buffer *out, struct buffer *said, bool are_errors); /* empties `said` */
+ * If `code` is an error, plan_stop_listening prints them as the comment. It returns `code`. */
+void plan_listen(const struct invocation *invocation, struct complaints *said);
+int plan_stop_listening(struct invocation *invocation, struct complaints *said, int code);
+void plan_append_said(struct buffer *out, struct complaints *said, bool are_errors); /* empties `said` */
 
 #define PLAN_NEEDS_ADMINISTRATOR "Only an administrator may apply this change."
 /* For both. "2 to create, 1 to delete, 40 unchanged", or what an apply has done. */

@@ -308,8 +308,8 @@ void plan_report_warnings(const struct plan_entry *entry)
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         cJSON_ArrayForEach(one, json_get(entry->json, lists[i]))
             if (cJSON_IsString(one))
-                complain(plan_entry_label(entry, label), "warning: %s", one->valuestring);
+                warn_user(plan_entry_label(entry, label), "%s", one->valuestring);
     cJSON_ArrayForEach(one, json_get(entry->json, "effects"))
         if (plan_effect_is_warning(one))
-            complain(plan_entry_label(entry, label), "warning: %s", json_get_text(one, "text"));
+            warn_user(plan_entry_label(entry, label), "%s", json_get_text(one, "text"));
 }

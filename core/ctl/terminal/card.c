@@ -54,7 +54,7 @@ int say_if_outdated(struct invocation *invocation)
         return EXIT_CODE_OK;
 
     const int code = invocation_print(invocation);
-    complain(NULL, "warning: this node has no leader, so the list may be outdated; see chronosctl cluster status");
+    warn_user(NULL, "this node has no leader, so the list may be outdated; see chronosctl cluster status");
     return code;
 }
 

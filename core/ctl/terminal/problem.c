@@ -21,11 +21,12 @@
 
 enum { PROBLEM_TEXT_MAX = 1 << 20, USAGE_TEXT_MAX = 16384, BODY_SHOWN = 200 };
 
+static const char program_prefix[] = "chronosctl: ";
 static const char session_ended[] = "your session has ended; run chronosctl login again";
 
 static void begin(struct buffer *out, const char *prefix)
 {
-    buffer_append_string(out, "chronosctl: ");
+    buffer_append_string(out, program_prefix);
     if (prefix == NULL)
         return;
     text_append_safe(out, prefix, strlen(prefix), TEXT_ONE_LINE);
@@ -33,6 +34,7 @@ static void begin(struct buffer *out, const char *prefix)
 }
 
 static struct buffer *captured;
+static struct complaints *recorded;
 static bool is_for_people;
 
 void complain_for_people(bool is_wanted)
@@ -50,8 +52,31 @@ void complain_into(struct buffer *sink)
     captured = sink;
 }
 
-static void print(struct buffer *out)
+void complain_record(struct complaints *list)
 {
+    recorded = list;
+}
+
+/* Keeps the lines of a message. `out` begins as begin() writes it, and further lines may do so too. */
+static void record(const struct buffer *out, bool is_warning)
+{
+    const char *line = out->data;
+    while (line != NULL && *line != '\0' && recorded->count < COMPLAINTS_MAX) {
+        if (strncmp(line, program_prefix, strlen(program_prefix)) == 0)
+            line += strlen(program_prefix);
+
+        const size_t size = strcspn(line, "\n");
+        struct complaint *item = &recorded->items[recorded->count++];
+        item->is_warning = is_warning;
+        (void)snprintf(item->text, sizeof item->text, "%.*s", (int)utf8_cut(line, size, sizeof item->text - 1), line);
+        line += size + (line[size] == '\n');
+    }
+}
+
+static void print(struct buffer *out, bool is_warning)
+{
+    if (recorded != NULL)
+        record(out, is_warning);
     (void)fflush(stdout); /* keeps the order of standard output and standard error */
     if (is_for_people)
         wrap_lines(out, 0, people_width());
@@ -63,7 +88,7 @@ static void print(struct buffer *out)
 }
 
 /* `out` begins as begin() writes it for `prefix`. */
-static void print_unless_repeated(const char *prefix, struct buffer *out)
+static void print_unless_repeated(const char *prefix, struct buffer *out, bool is_warning)
 {
     struct buffer front;
     buffer_init(&front, 4 * PROBLEM_TEXT_MAX);
@@ -72,30 +97,41 @@ static void print_unless_repeated(const char *prefix, struct buffer *out)
         repeats_hide((struct bytes){out->data + front.size, out->size - front.size}))
         buffer_deinit(out);
     else
-        print(out);
+        print(out, is_warning);
     buffer_deinit(&front);
 }
 
-static void vcomplain(const char *prefix, const char *format, va_list args) __attribute__((format(printf, 2, 0)));
+static void vcomplain(const char *prefix, bool is_warning, const char *format, va_list args)
+    __attribute__((format(printf, 3, 0)));
 
-static void vcomplain(const char *prefix, const char *format, va_list args)
+static void vcomplain(const char *prefix, bool is_warning, const char *format, va_list args)
 {
     struct buffer text, out;
     buffer_init(&text, PROBLEM_TEXT_MAX);
     buffer_init(&out, 4 * PROBLEM_TEXT_MAX);
     buffer_vappendf(&text, format, args);
     begin(&out, prefix);
+    if (is_warning)
+        buffer_append_string(&out, "warning: ");
     text_append_safe(&out, text.data, text.size, TEXT_ONE_LINE);
     buffer_append_char(&out, '\n');
     buffer_deinit(&text);
-    print_unless_repeated(prefix, &out);
+    print_unless_repeated(prefix, &out, is_warning);
 }
 
 void complain(const char *prefix, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vcomplain(prefix, format, args);
+    vcomplain(prefix, false, format, args);
+    va_end(args);
+}
+
+void warn_user(const char *prefix, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vcomplain(prefix, true, format, args);
     va_end(args);
 }
 
@@ -114,7 +150,7 @@ void inform(const char *format, ...)
         text.data[0] = (char)toupper((unsigned char)text.data[0]);
     text_append_safe(&out, text.data, text.size, TEXT_ONE_LINE);
     buffer_append_char(&out, '\n');
-    print(&out);
+    print(&out, false);
 }
 
 void complain_lines(const struct buffer *lines)
@@ -125,7 +161,7 @@ void complain_lines(const struct buffer *lines)
         begin(&out, NULL);
         buffer_append(&out, at, (size_t)(end + 1 - at));
         if (out.size > PROBLEM_TEXT_MAX || end[1] == '\0')
-            print(&out); /* leaves it empty */
+            print(&out, false); /* leaves it empty */
     }
     buffer_deinit(&out);
 }
@@ -391,7 +427,7 @@ int problem_report(const struct arguments *arguments, const char *prefix, const 
     struct buffer out;
     buffer_init(&out, 8 * PROBLEM_TEXT_MAX);
     problem_text(arguments, prefix, server, response, &out);
-    print_unless_repeated(prefix, &out);
+    print_unless_repeated(prefix, &out, false);
     return response->status == 404    ? EXIT_CODE_NOT_FOUND
            : is_about_query(response) ? EXIT_CODE_USAGE
                                       : EXIT_CODE_REFUSED;

@@ -18,6 +18,8 @@ enum exit_code {
 
 /* `prefix` (NULL: none) names the object: "jobs.yaml:3: job \"x\"". Escapes control characters. */
 void complain(const char *prefix, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a warning, which gets that word before its text. */
+void warn_user(const char *prefix, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void complain_lines(const struct buffer *lines); /* as complain for each line; they must be escaped already */
 /* A remark that is neither an error nor a warning. People get it without "chronosctl:". */
 void inform(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -26,6 +28,18 @@ void complain_for_people(bool is_wanted);
 bool complain_is_for_people(void);
 /* Until it gets NULL, all messages are appended to `sink` instead. */
 void complain_into(struct buffer *sink);
+
+enum { COMPLAINTS_MAX = 10, COMPLAINT_TEXT_MAX = 1000 };
+struct complaints {
+    size_t count;
+    struct complaint {
+        bool is_warning;
+        char text[COMPLAINT_TEXT_MAX + 1];
+    } items[COMPLAINTS_MAX];
+};
+/* Until it gets NULL, the first lines of messages are also added to `list`, without the program's name. */
+void complain_record(struct complaints *list);
+
 int complain_error(const char *prefix, const struct error *err); /* returns the matching exit code */
 int complain_no_memory(void);                                    /* returns EXIT_CODE_REFUSED */
 int complain_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));

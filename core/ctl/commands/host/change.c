@@ -230,7 +230,7 @@ static int warn_of_lines(struct invocation *invocation, const char *name, const 
     cJSON_Delete(answer);
     agent_warn_of_lines(version, count, warning);
     if (count > 0)
-        complain(name, "warning: %s", warning);
+        warn_user(name, "%s", warning);
     return code;
 }
 
@@ -241,12 +241,11 @@ static int warn_of_open_runs(struct invocation *invocation, const char *name, bo
     const int64_t running = json_get_int(host, "running", 0);
     const bool has_copies = json_get_int(host, "autonomous_jobs", 0) > 0;
     if (has_copies && json_get_string(host, "node_id") == NULL)
-        complain(name, "warning: the host goes on running its autonomous jobs until its agent calls a node");
+        warn_user(name, "the host goes on running its autonomous jobs until its agent calls a node");
     if (running > 0)
-        complain(name,
-                 "warning: %" PRId64
-                 " open %s will get no result, and a command may go on; host drain --wait waits for runs",
-                 running, running == 1 ? "run" : "runs");
+        warn_user(name,
+                  "%" PRId64 " open %s will get no result, and a command may go on; host drain --wait waits for runs",
+                  running, running == 1 ? "run" : "runs");
     *is_busy = *is_busy || running > 0;
     if (has_copies)
         code = warn_of_lines(invocation, name, json_get_text(host, "version"));

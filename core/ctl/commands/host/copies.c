@@ -66,7 +66,7 @@ static void warn_of_hosts(const cJSON *copies, const char *job)
     if (cJSON_GetArraySize(names) > 0)
         name_ranges_fold(names, &text);
     if (text.size > 0)
-        complain(job, "warning: offline hosts continue to run the job until they are back: %s", text.data);
+        warn_user(job, "offline hosts continue to run the job until they are back: %s", text.data);
     buffer_deinit(&text);
     cJSON_Delete(names);
 }

@@ -265,8 +265,8 @@ void rollout_warn_of_left_out(struct invocation *invocation, const char *old, co
         name_ranges_fold(names, &text);
     }
     if (text.size > 0)
-        complain(NULL, "warning: the replay left out %.*s, where the old run did not succeed either", LINE_BYTES_MAX,
-                 text.data);
+        warn_user(NULL, "the replay left out %.*s, where the old run did not succeed either", LINE_BYTES_MAX,
+                  text.data);
     buffer_deinit(&text);
     cJSON_Delete(names);
     cJSON_Delete(before);

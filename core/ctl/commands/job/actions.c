@@ -44,9 +44,8 @@ static bool tell_of_loss(const char *reference, const struct warning *warning, c
     if (id == NULL)
         return false;
     if (strcmp(warning->code, "closes_problem") == 0) {
-        complain(NULL,
-                 "warning: you can no longer retry failed or missed runs of %s; the deletion closes its problem %s",
-                 reference, id);
+        warn_user(NULL, "you can no longer retry failed or missed runs of %s; the deletion closes its problem %s",
+                  reference, id);
         return true;
     }
     if (strcmp(warning->code, "deletes_open_runs") != 0)
@@ -55,7 +54,7 @@ static bool tell_of_loss(const char *reference, const struct warning *warning, c
     const cJSON *run;
     cJSON_ArrayForEach(run, runs) {
         if (json_has_string(run, "id", id) && rollout_counts(run) == NULL) {
-            complain(NULL, "warning: deleting %s cancels its unfinished run %s", reference, people_short_id(id));
+            warn_user(NULL, "deleting %s cancels its unfinished run %s", reference, people_short_id(id));
             return true;
         }
     }
@@ -74,7 +73,7 @@ static void warn_of_deletion(const struct invocation *invocation, const char *re
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
         if (!tell_of_loss(reference, &reader.warning, runs))
-            complain(reference, "warning: %s", sentence_reword(invocation, reader.text, zone, &room));
+            warn_user(reference, "%s", sentence_reword(invocation, reader.text, zone, &room));
 }
 
 /* False: it has printed nothing, because the caller cannot see all the jobs that depend on this one. */

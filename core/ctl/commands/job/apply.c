@@ -254,10 +254,9 @@ static int run_job_apply(struct invocation *invocation)
     arguments_take_operands(arguments, "file");
     int code = check_flags(arguments);
     if (code == EXIT_CODE_OK && saved == NULL) {
-        struct buffer said;
+        struct complaints said;
         plan_listen(invocation, &said);
         code = plan_stop_listening(invocation, &said, read_manifest(invocation, KIND_JOB, true, &manifest));
-        buffer_deinit(&said);
     }
     if (code != EXIT_CODE_OK)
         return code;

@@ -25,7 +25,7 @@ static void append_names(const struct plan *plan)
 }
 
 /* Errors come last, where a terminal shows them. */
-static int show_plan(const struct plan *plan, struct buffer *said)
+static int show_plan(const struct plan *plan, struct complaints *said)
 {
     struct invocation *invocation = plan->invocation;
     const enum format format = invocation->format;
@@ -88,7 +88,7 @@ static int diff_files(struct invocation *invocation)
                *saved = arguments_text(&invocation->arguments, "save");
     struct manifest manifest = {.plain = KIND_JOB};
     struct plan plan = {.request = NULL};
-    struct buffer said;
+    struct complaints said;
     if (fail_on_level(&invocation->arguments) == FAIL_ON_UNKNOWN)
         return complain_usage("--fail-on %s: use error, warning or advice", fail_on);
     plan_listen(invocation, &said);
@@ -100,7 +100,6 @@ static int diff_files(struct invocation *invocation)
         code = plan_check_directories(&plan);
     if (plan_stop_listening(invocation, &said, code) == EXIT_CODE_OK)
         code = show_plan(&plan, &said);
-    buffer_deinit(&said);
     if (code == EXIT_CODE_OK && saved != NULL && plan_count(&plan, "refuse") == 0)
         code = save(&plan, saved);
     if (code == EXIT_CODE_OK)

@@ -160,7 +160,7 @@ static int place_at(struct invocation *invocation, const char *reference, const 
     if (time_parse(text, strlen(text), &when.at_ms, &ignored) == STATUS_OK)
         return EXIT_CODE_OK;
     if (strcmp(text, "now") == 0)
-        complain(NULL, "warning: \"now\" has passed when the node gets the job; write --schedule '@at in 1m'");
+        warn_user(NULL, "\"now\" has passed when the node gets the job; write --schedule '@at in 1m'");
     int code = open_zone(invocation, reference, job, &zone);
     if (code != EXIT_CODE_OK)
         return code;

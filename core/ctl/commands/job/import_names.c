@@ -151,9 +151,9 @@ static void warn_of_earlier_version(struct naming *naming, const struct named *j
         if (!is_alike || !share_machine(naming, job, stored))
             continue;
 
-        complain(
+        warn_user(
             label,
-            "warning: the job \"%s\" stays, with the same user and schedule; if it is an earlier version of this job, run `chronosctl job delete %s`",
+            "the job \"%s\" stays, with the same user and schedule; if it is an earlier version of this job, run `chronosctl job delete %s`",
             stored->name, stored->name);
         return;
     }

@@ -39,7 +39,7 @@ bool job_flags_have_items(const struct arguments *arguments)
 
 static void warn_of_absent(const struct item_change *change, const char *text)
 {
-    complain(NULL, "warning: --%s: the job has no \"%s\" in %s", change->flag, text, change->key);
+    warn_user(NULL, "--%s: the job has no \"%s\" in %s", change->flag, text, change->key);
 }
 
 /* --- maps --- */

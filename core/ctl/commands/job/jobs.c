@@ -152,5 +152,5 @@ void show_warnings(const char *prefix, const cJSON *warnings)
     const cJSON *warning;
     cJSON_ArrayForEach(warning, warnings)
         if (cJSON_IsString(warning))
-            complain(prefix, "warning: %s", warning->valuestring);
+            warn_user(prefix, "%s", warning->valuestring);
 }

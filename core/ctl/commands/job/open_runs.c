@@ -53,9 +53,9 @@ static bool tell_of_rollout(const struct telling *t, const cJSON *run)
     else if (pending > 0 && t->action == ACTION_PAUSE && !rollout_is_asked_for(run))
         complain(job, "the pause holds a rollout: no further host starts, and those that have started finish");
     else if (pending > 0 && !json_has_true(counts, "paused") && !json_has_true(counts, "stopped"))
-        complain(
+        warn_user(
             job,
-            "warning: a rollout goes on unchanged, and %" PRId64
+            "a rollout goes on unchanged, and %" PRId64
             " more %s start, unless the job no longer names %s; to stop that: chronosctl run pause %s (or run cancel)",
             pending, pending == 1 ? "host can" : "hosts can", pending == 1 ? "it" : "them", id);
     else

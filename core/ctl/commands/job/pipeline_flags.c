@@ -101,8 +101,8 @@ void job_flag_warn_of_commas(const char *flag, const char *text)
     const cJSON *value;
     cJSON_ArrayForEach(value, set)
         if (strchr(value->valuestring, ',') != NULL)
-            complain(NULL, "warning: --%s gives %s the one value \"%s\"; for several sets, repeat --%s", flag,
-                     value->string, value->valuestring, flag);
+            warn_user(NULL, "--%s gives %s the one value \"%s\"; for several sets, repeat --%s", flag, value->string,
+                      value->valuestring, flag);
     cJSON_Delete(set);
 }
 

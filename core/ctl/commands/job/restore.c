@@ -124,8 +124,8 @@ static int run_job_restore(struct invocation *invocation)
     code = invocation_print(invocation);
     const bool has_hook = json_get_given(job, "hook") != NULL;
     if (has_hook || json_get_given(job, "ping") != NULL)
-        complain(NULL, "warning: a restored job has a new %s URL; give it to each sender, because the old URL fails",
-                 has_hook ? "hook" : "ping");
+        warn_user(NULL, "a restored job has a new %s URL; give it to each sender, because the old URL fails",
+                  has_hook ? "hook" : "ping");
     inform("a restored job has none of its earlier runs, versions or pauses");
     if (cJSON_IsFalse(json_get(job, "enabled")))
         inform("the job is disabled, %s; to start it: chronosctl job enable %s",

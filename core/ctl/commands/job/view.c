@@ -530,14 +530,14 @@ void job_view_check_start(struct invocation *invocation, const cJSON *job)
     int count = 0;
     cJSON_ArrayForEach(place, json_get(check, "places")) {
         if (json_has_true(place, "rewritable"))
-            complain(NULL, "warning: %s is unsafe on %s: %s", name, json_get_text(place, "name"),
-                     json_get_text(place, "message"));
+            warn_user(NULL, "%s is unsafe on %s: %s", name, json_get_text(place, "name"),
+                      json_get_text(place, "message"));
         if (!json_has_string(place, "result", "cannot_start") || json_has_true(place, "avoided"))
             continue;
         if (count++ < PLACES_SHOWN)
-            complain(NULL, "warning: %s cannot start on %s: %s", name, json_get_text(place, "name"),
-                     json_get_text(place, "message"));
+            warn_user(NULL, "%s cannot start on %s: %s", name, json_get_text(place, "name"),
+                      json_get_text(place, "message"));
     }
     if (count > PLACES_SHOWN)
-        complain(NULL, "warning: it cannot start on further machines; see chronosctl job check %s", name);
+        warn_user(NULL, "it cannot start on further machines; see chronosctl job check %s", name);
 }

@@ -167,7 +167,7 @@ static int look(struct invocation *invocation, struct waiting *waiting)
     const bool awaits_handover = some_node_takes_runs(page) && !has_successor(page);
     waiting->is_over = running + local == 0 && (!awaits_handover || waiting->waited_ms >= HANDOVER_WAIT_MS);
     if (waiting->is_over && awaits_handover)
-        complain(NULL, "warning: no other node has become the leader; see chronosctl status");
+        warn_user(NULL, "no other node has become the leader; see chronosctl status");
     if (running == 0 || running == waiting->shown)
         return EXIT_CODE_OK;
 
@@ -245,15 +245,13 @@ static int show_result(struct invocation *invocation, const char *name, const cJ
     const cJSON *node = find_node(page, name);
     const bool is_drained = json_get_string(node, "drained_at") != NULL;
     if (is_drained && !some_node_takes_runs(page))
-        complain(NULL, "warning: no other node takes runs, so they wait until node drain --undo");
+        warn_user(NULL, "no other node takes runs, so they wait until node drain --undo");
     else if (is_drained && strands_jobs_file(page, node))
-        complain(NULL,
-                 "warning: no other node with --jobs takes runs, so the file's jobs wait until node drain --undo");
+        warn_user(NULL, "no other node with --jobs takes runs, so the file's jobs wait until node drain --undo");
     if (is_drained && is_needed_for_quorum(page, node))
-        complain(
-            NULL,
-            "warning: if you stop node \"%s\" now, the cluster has no quorum and starts no runs; see chronosctl node list",
-            name);
+        warn_user(NULL,
+                  "if you stop node \"%s\" now, the cluster has no quorum and starts no runs; see chronosctl node list",
+                  name);
 
     int64_t local = 0;
     const int local_code = count_local_runs(invocation, local_hosts, &local);
