@@ -7,12 +7,14 @@
 #include "ctl/terminal/problem.h"
 #include "lib/base/cleanup.h"
 
+enum { PLACE_BYTES_MAX = 1 << 16 };
+
 static cJSON *list;
 static bool is_quiet;
 
 static void print(const struct file_warning *warning)
 {
-    auto_buffer struct buffer place = {.limit = SIZE_MAX};
+    auto_buffer struct buffer place = {.limit = PLACE_BYTES_MAX};
     buffer_append_string(&place, warning->file);
     if (warning->line != 0)
         buffer_appendf(&place, ":%u:%u", warning->line, warning->column);
