@@ -3181,7 +3181,7 @@ types:
     cannot_start: integer - jobs with this shown state
     running?: integer - in the list of jobs, those whose activity is running
   ShownState:
-    state: text - a HealthState, or cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs; later versions may add states
+    state: text - a HealthState, or cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs, or untested for a notifier; later versions may add states
     reason: text - text for people to read; it can be empty
     tone: good|busy|neutral|warning|bad - chooses the colour
     needs_attention?: boolean
@@ -3205,7 +3205,7 @@ types:
     parent?: text - for a blocked job, the upstream job that blocks it
     declined?: boolean - true if a guard has declined the newest run of this watched line
     pause?: PauseId
-    shown?: ShownState - in a job, the state to show to people
+    shown?: ShownState - in a job or a notifier, the state to show to people
   Join:
     round: RunId or null - null if the join collects results from several rounds
     has: list of JoinedEnd - at most 100
