@@ -48,6 +48,7 @@ class Api(TestCase):
         self.call(400, put, JOB, **{"If-Match": '"2"'})
         self.call(400, f"PUT jobs/{first['id']}?upsert=true", JOB)
         self.call(404, "PUT jobs/new?upsert=false", JOB)
+        self.assertNotIn("upsert", self.call(404, "PUT jobs/new", JOB, **{"If-Match": '"1"'}).json["detail"])
 
     def test_roles_and_scopes(self):
         tags = {"tags": {"team": "a"}}

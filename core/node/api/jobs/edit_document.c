@@ -839,7 +839,10 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
     enum status status = edit_read_present(edit, NULL, &present, err);
     if (status == STATUS_NOT_FOUND && edit->upserts) /* deleted a moment ago */
         return change_wait(&edit->change, err);
-    if (status == STATUS_NOT_FOUND && edit->change.request.method == METHOD_PUT && edit->change.part == NULL)
+    const struct change *change = &edit->change;
+    const bool is_plain_put =
+        change->request.method == METHOD_PUT && change->if_match[0] == '\0' && change->part == NULL;
+    if (status == STATUS_NOT_FOUND && is_plain_put)
         return job_missing_for_put(edit->reference, err);
     if (status)
         return status;

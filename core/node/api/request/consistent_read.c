@@ -232,6 +232,8 @@ void api_dispatch(struct api *api, const struct http_request *request, const str
     enum status status = STATUS_OK;
     if (!request_is_upsert(request, match))
         status = scope_check_path(api, &checked, id_text, &err);
+    if (status == STATUS_NOT_FOUND && request_is_plain_put(request, match))
+        status = job_missing_for_put(match->params[0], &err);
     if (status == STATUS_NOT_FOUND && method_is_write(request->method) && api_confirm(api, request))
         return;
     if (status == STATUS_OK && method_is_write(request->method))

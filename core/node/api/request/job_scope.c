@@ -34,6 +34,13 @@ bool request_is_upsert(const struct http_request *request, const struct route_ma
     return upserts;
 }
 
+bool request_is_plain_put(const struct http_request *request, const struct route_match *match)
+{
+    const bool has_condition =
+        http_header_get(request, "If-Match").data != NULL || http_header_get(request, "If-None-Match").data != NULL;
+    return is_put_of_job(match->route) && !has_condition;
+}
+
 enum status job_missing_for_put(struct bytes reference, struct error *err)
 {
     struct id id;
@@ -78,8 +85,6 @@ enum status scope_check_path(const struct api *api, struct route_match *match, c
     else if (!has_job)
         status = check_run(&view, match, scope, err);
     state_view_end(&view);
-    if (status == STATUS_NOT_FOUND && is_put_of_job(match->route))
-        return job_missing_for_put(match->params[0], err);
     if (status == STATUS_OK && is_there) {
         id_format(JOB_ID_PREFIX, &job, id_text);
         match->params[0] = (struct bytes){id_text, strlen(id_text)};

@@ -15,7 +15,9 @@ must_use enum status scope_check_path(const struct api *api, struct route_match 
 /* Whether the request is a PUT of a job with upsert=true. Its handler needs the name in the path, and checks the scope
  * itself. */
 bool request_is_upsert(const struct http_request *request, const struct route_match *match);
-/* Returns NOT_FOUND for the PUT of a job that is missing or outside the scope. For a name, it advises an upsert. */
+/* Whether the request is a PUT of a job without If-Match and If-None-Match, so that it could be an upsert. */
+bool request_is_plain_put(const struct http_request *request, const struct route_match *match);
+/* Returns NOT_FOUND for such a PUT if its job is missing or outside the scope. For a name, it advises an upsert. */
 enum status job_missing_for_put(struct bytes reference, struct error *err);
 
 #endif
