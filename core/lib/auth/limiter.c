@@ -1,5 +1,6 @@
 #include "lib/auth/limiter.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +22,9 @@ struct client {
     /* of limiter_take_wrong */
     uint64_t window_ns, wait_until_ns, wait_ns; /* the minute began then; wait 0: he has not waited yet */
     uint32_t wrong;
+    /* of limiter_assign_sign_in */
+    bool is_shared;     /* it also counts for names that found no free counter */
+    uint64_t name_hash; /* of the name that has the counter */
 };
 
 struct limiter {
@@ -47,13 +51,6 @@ struct limiter_key limiter_key_address(const uint8_t *address)
     return key;
 }
 
-struct limiter_key limiter_key_sign_in(const uint8_t *address, const char *name)
-{
-    struct limiter_key key = limiter_key_address(address);
-    key.bytes[SIGN_IN_AT] = (uint8_t)(1 + hash64(0, name, strlen(name)) % SIGN_IN_KEYS);
-    return key;
-}
-
 struct limiter *limiter_new(void)
 {
     struct limiter *limiter = calloc(1, sizeof *limiter); /* memory of unused places stays untouched */
@@ -67,18 +64,84 @@ void limiter_free(struct limiter *limiter)
     free(limiter);
 }
 
-static struct client *find(struct limiter *limiter, const struct limiter_key *key, uint64_t now_ns)
+static bool has_key(const struct client *client, const struct limiter_key *key)
+{
+    return client->heard_ns != 0 && memcmp(&client->key, key, sizeof *key) == 0;
+}
+
+/* Returns the client with this key, or else the client that it would replace. */
+static struct client *find_place(struct limiter *limiter, const struct limiter_key *key)
 {
     uint64_t set = hash64(limiter->seed, key->bytes, sizeof key->bytes) % (LIMITED_CLIENTS_MAX / LIMITER_WAYS);
     struct client *clients = &limiter->clients[set * LIMITER_WAYS], *oldest = clients;
     for (uint32_t i = 0; i < LIMITER_WAYS; i++) {
-        if (clients[i].heard_ns != 0 && memcmp(&clients[i].key, key, sizeof *key) == 0)
+        if (has_key(&clients[i], key))
             return &clients[i];
         if (clients[i].heard_ns < oldest->heard_ns)
             oldest = &clients[i];
     }
-    *oldest = (struct client){.key = *key, .heard_ns = now_ns, .window_ns = now_ns};
     return oldest;
+}
+
+static struct client *find(struct limiter *limiter, const struct limiter_key *key, uint64_t now_ns)
+{
+    struct client *client = find_place(limiter, key);
+    if (!has_key(client, key))
+        *client = (struct client){.key = *key, .heard_ns = now_ns, .window_ns = now_ns};
+    return client;
+}
+
+/* Whether the client's wrong tokens are too old to count. */
+static bool has_lapsed(const struct client *client, uint64_t now_ns)
+{
+    if (client->wait_ns > 0)
+        return now_ns - client->heard_ns >= FORGET_NS;
+    return now_ns - client->window_ns >= WINDOW_NS;
+}
+
+/* Returns the client with this key if it has wrong tokens that still count, otherwise NULL. */
+static const struct client *find_counting(struct limiter *limiter, const struct limiter_key *key, uint64_t now_ns)
+{
+    const struct client *client = find_place(limiter, key);
+    if (!has_key(client, key) || has_lapsed(client, now_ns))
+        return NULL;
+    return client->wrong > 0 ? client : NULL;
+}
+
+static struct limiter_key sign_in_key(const uint8_t *address, uint64_t number)
+{
+    struct limiter_key key = limiter_key_address(address);
+    key.bytes[SIGN_IN_AT] = (uint8_t)(1 + number % SIGN_IN_KEYS);
+    return key;
+}
+
+struct limiter_key limiter_assign_sign_in(struct limiter *limiter, const uint8_t *address, const char *name,
+                                          uint64_t now_ns)
+{
+    const uint64_t name_hash = hash64(limiter->seed, name, strlen(name));
+    uint32_t unused = SIGN_IN_KEYS;
+    for (uint32_t i = 0; i < SIGN_IN_KEYS; i++) {
+        const struct limiter_key key = sign_in_key(address, i);
+        const struct client *client = find_counting(limiter, &key, now_ns);
+        if (client == NULL)
+            unused = i;
+        else if (client->name_hash == name_hash)
+            return key;
+    }
+
+    /* A name stays with a shared counter even if another counter is free, because a move would reset its wait. */
+    const struct limiter_key fallback = sign_in_key(address, hash64(0, name, strlen(name)));
+    const struct client *shared = find_counting(limiter, &fallback, now_ns);
+    const bool may_have_shared = shared != NULL && shared->is_shared;
+    if (may_have_shared || unused == SIGN_IN_KEYS) {
+        find(limiter, &fallback, now_ns)->is_shared = true;
+        return fallback;
+    }
+
+    const struct limiter_key key = sign_in_key(address, unused);
+    *find_place(limiter, &key) =
+        (struct client){.key = key, .heard_ns = now_ns, .window_ns = now_ns, .name_hash = name_hash};
+    return key;
 }
 
 uint64_t limiter_take(struct limiter *limiter, const struct limiter_key *key, uint32_t per_second, uint64_t now_ns)
@@ -98,9 +161,7 @@ uint64_t limiter_take_wrong(struct limiter *limiter, const struct limiter_key *k
     struct client *client = find(limiter, key, now_ns);
     if (client->wait_until_ns > now_ns)
         return client->wait_until_ns - now_ns;
-    bool is_over =
-        client->wait_ns > 0 ? now_ns - client->heard_ns >= FORGET_NS : now_ns - client->window_ns >= WINDOW_NS;
-    if (is_over) {
+    if (has_lapsed(client, now_ns)) {
         client->wrong = 0;
         client->wait_ns = 0;
         client->window_ns = now_ns;

@@ -18,13 +18,14 @@ struct limiter_key limiter_key_name(const char *name);
  * client can have any number of them. */
 struct limiter_key limiter_key_address(const uint8_t *address);
 
-/* An address that signs in as `name`. There are few keys for each address, so that its guesses are limited whatever
- * names it sends, and do not keep most others behind the same proxy from signing in. */
-struct limiter_key limiter_key_sign_in(const uint8_t *address, const char *name);
-
 struct limiter;
 struct limiter *limiter_new(void); /* NULL: out of memory */
 void limiter_free(struct limiter *limiter);
+
+/* Returns the key that counts the wrong passwords for `name` from this address. An address has 16 counters, so that its
+ * guesses are limited whatever names it sends. Names share a counter only after all 16 were in use at once. */
+struct limiter_key limiter_assign_sign_in(struct limiter *limiter, const uint8_t *address, const char *name,
+                                          uint64_t now_ns);
 
 /* A request: 0 if it may proceed, otherwise the time to wait. After an idle second, a burst of `per_second` requests is
  * allowed. */

@@ -86,27 +86,53 @@ static void addresses_of_one_client_are_one(void **state)
     assert_int_equal(limiter_take_wrong(*state, &key, START), 0);
 }
 
-/* Guesses for one name do not keep all others of the address from signing in, and new names do not help. */
+/* Returns how many of `count` wrong passwords for this person are checked. */
+static int guess(struct limiter *limiter, int person, int count, uint64_t now_ns)
+{
+    char name[32];
+    int checked = 0;
+    (void)snprintf(name, sizeof name, "%d", person);
+    for (int i = 0; i < count; i++) {
+        const struct limiter_key key = limiter_assign_sign_in(limiter, NULL, name, now_ns);
+        checked += limiter_take_wrong(limiter, &key, now_ns) == 0;
+    }
+    return checked;
+}
+
+static void wrong_passwords_lock_out_nobody_else(void **state)
+{
+    char name[32];
+    for (int person = 0; person < 15; person++)
+        assert_int_equal(guess(*state, person, 100, START), WRONG_TOKENS_MAX);
+    for (int i = 0; i < 1000; i++) {
+        (void)snprintf(name, sizeof name, "other-%d", i);
+        const struct limiter_key key = limiter_assign_sign_in(*state, NULL, name, START);
+        assert_int_equal(limiter_take_wrong(*state, &key, START), 0);
+        limiter_forgive(*state, &key, START);
+    }
+    for (int person = 0; person < 15; person++)
+        assert_int_equal(guess(*state, person, 1, START), 0);
+}
+
 static void names_share_few_keys(void **state)
 {
-    const struct limiter_key ana = limiter_key_sign_in(NULL, "ana"), eve = limiter_key_sign_in(NULL, "eve");
-    char name[32];
-    int allowed = 0;
-    for (int i = 0; i < WRONG_TOKENS_MAX; i++)
-        assert_int_equal(limiter_take_wrong(*state, &ana, START), 0);
-    assert_int_equal(limiter_take_wrong(*state, &ana, START), SECOND);
-    assert_int_equal(limiter_take_wrong(*state, &eve, START), 0);
-    for (int i = 0; i < 1000; i++) {
-        (void)snprintf(name, sizeof name, "%d", i);
-        const struct limiter_key key = limiter_key_sign_in(NULL, name);
-        allowed += limiter_take_wrong(*state, &key, START) == 0;
-    }
-    assert_in_range(allowed, 100, 16 * WRONG_TOKENS_MAX);
+    int checked = 0;
+    for (int person = 0; person < 1000; person++)
+        checked += guess(*state, person, 1, START);
+    assert_int_equal(checked, 16 * WRONG_TOKENS_MAX);
+}
+
+static void a_free_counter_resets_no_wait(void **state)
+{
+    for (int person = 0; person < 16; person++)
+        assert_int_equal(guess(*state, person, 1, START), 1);
+    assert_int_equal(guess(*state, 16, 100, START), WRONG_TOKENS_MAX - 1);
+    assert_int_equal(guess(*state, 16, 100, START + 61 * SECOND), 1);
 }
 
 static void right_ones_do_not_count(void **state)
 {
-    const struct limiter_key key = limiter_key_sign_in(NULL, "ana");
+    const struct limiter_key key = limiter_assign_sign_in(*state, NULL, "ana", START);
     for (int i = 0; i < 3 * WRONG_TOKENS_MAX; i++) {
         assert_int_equal(limiter_take_wrong(*state, &key, START), 0);
         limiter_forgive(*state, &key, START);
@@ -136,6 +162,8 @@ int main(void)
         TEST(wrong_tokens_make_him_wait),
         TEST(few_mistakes_are_free),
         TEST(names_share_few_keys),
+        TEST(wrong_passwords_lock_out_nobody_else),
+        TEST(a_free_counter_resets_no_wait),
         TEST(right_ones_do_not_count),
         TEST(addresses_of_one_client_are_one),
         TEST(a_full_table_forgets_the_oldest),

@@ -67,7 +67,8 @@ static void sign_in_with_password(struct api *api, const struct http_request *re
 {
     struct error err;
     bool is_known;
-    const struct limiter_key guesses = limiter_key_sign_in(request->peer, name);
+    const struct limiter_key guesses =
+        limiter_assign_sign_in(api->wrong_tokens, request->peer, name, api_monotonic_ns(api));
     if (users_config(api)->auth.user_count == 0) {
         answer_problem(api, request->token, request->request_id, STATUS_UNAUTHENTICATED,
                        "nobody signs in with a password on this node: auth.users is empty", NULL);
