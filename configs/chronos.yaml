@@ -58,6 +58,8 @@ server:
     #max_body_bytes: 1MiB
     # Requests per second for each token, or address without one. 0: no limit.
     #rate_limit: 0
+    # Reverse proxies whose X-Forwarded-For names the client, such as [127.0.0.1, 10.0.0.0/24].
+    #trusted_proxies: []
   # Where people reach the web page. Messages link to it, and ping URLs begin with it.
   #public_url: https://chronos.example.com
   # When the node stops, runs get this time to end. Then they are cancelled, and start again later.

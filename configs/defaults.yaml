@@ -37,6 +37,7 @@ server:
     idle_timeout: 60s
     max_connections: 10000
     rate_limit: 0             # no limit
+    trusted_proxies: []
     max_body_bytes: 1MiB
   shutdown_timeout: 30s
 

@@ -227,12 +227,13 @@ static void answer_asterisk(struct http_server *server, struct http_token token)
     http_respond(server, token, &response);
 }
 
-static void describe_peer(const struct connection *connection, struct http_request *request)
+static void describe_peer(struct connection *connection, struct http_request *request)
 {
     request->is_loopback_peer = connection->is_loopback;
     request->has_user = connection->has_user;
     request->user = connection->user;
     request->peer = connection->is_pipe ? NULL : connection->address;
+    request->peer = trusted_proxies_find_client(&connection->server->proxies, request, connection->forwarded_for);
 }
 
 static void dispatch(struct connection *connection, struct request_head *head, struct bytes body)

@@ -13,6 +13,7 @@
 #include "lib/base/id.h"
 #include "lib/base/map.h"
 #include "lib/http/http.h"
+#include "lib/http/proxies.h"
 #include "lib/http/request.h"
 
 enum {
@@ -107,7 +108,8 @@ struct connection {
     char request_id[40];
     bool has_user; /* as in struct http_request */
     uint32_t user;
-    uint8_t address[16]; /* IPv4 as ::ffff:a.b.c.d */
+    uint8_t address[16];            /* IPv4 as ::ffff:a.b.c.d */
+    uint8_t forwarded_for[IP_SIZE]; /* the client of the current request, if `address` is a trusted proxy */
 };
 
 /* A token is valid while its generation equals that of the slot. Every request and every close increments it. */
@@ -143,6 +145,7 @@ struct http_server {
     struct slot *slots;
     uint32_t slot_count, slot_free; /* slot_free == slot_count: none is free */
     uint32_t admitted_count, files_open;
+    struct trusted_proxies proxies;
     struct map addresses; /* struct address_count for each address, without loopback */
 
     struct list deadlines[CONNECTION_STATE_COUNT];

@@ -60,7 +60,9 @@ struct config {
         char *public_url;
         int64_t read_timeout_ms, write_timeout_ms, idle_timeout_ms, shutdown_timeout_ms;
         uint32_t max_connections;
-        uint32_t rate_limit; /* requests a second of one client; 0: no limit */
+        uint32_t rate_limit;    /* requests a second of one client; 0: no limit */
+        char **trusted_proxies; /* trusted_proxy_count addresses, networks or "unix" */
+        uint32_t trusted_proxy_count;
         int64_t max_body_bytes;
         char *tls_cert_file, *tls_key_file; /* both or none */
         char *tls_client_ca_file;           /* needs the two above; NULL: clients need no certificate */

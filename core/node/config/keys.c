@@ -250,6 +250,14 @@ const struct config_key config_keys[] = {
      .maximum = 1000000,
      .help = "Rate limit: requests per second for each token, or for each address without a token. `0` means no "
              "limit. Further requests get status 429."},
+    {.path = "server.http.trusted_proxies",
+     .owner = OWNER_MACHINE,
+     .type = &config_type_proxies,
+     AT(server.trusted_proxies),
+     COUNTED_BY(server.trusted_proxy_count),
+     .maximum = CONFIG_LIST_MAX,
+     .help = "Reverse proxies whose `X-Forwarded-For` names the client for rate limits, the log and the audit log: "
+             "IP addresses, networks such as `10.0.0.0/24`, or `unix` for the Unix socket."},
     {.path = "server.http.max_body_bytes",
      .owner = OWNER_MACHINE,
      .type = &config_type_size,

@@ -22,7 +22,7 @@ extern const struct config_type config_type_name, config_type_path, config_type_
     config_type_choice, config_type_addresses, config_type_url_path, config_type_output, config_type_plugins,
     config_type_backend_options, config_type_executor_options, config_type_tags, config_type_zone, config_type_schedule,
     config_type_command, config_type_url, config_type_text, config_type_secret, config_type_provider_url,
-    config_type_references, config_type_some_addresses, config_type_users, config_type_group_roles;
+    config_type_references, config_type_some_addresses, config_type_users, config_type_group_roles, config_type_proxies;
 
 enum config_key_flags {
     KEY_OPTIONAL = 1,      /* "" is allowed and means not set (NULL) */

@@ -88,7 +88,7 @@ static void show_value(struct json_writer *w, const struct config *config, const
     else if (type == &config_type_choice)
         json_string(w, key->choices[*(const int *)member]);
     else if (type == &config_type_addresses || type == &config_type_some_addresses || type == &config_type_references ||
-             type == &config_type_tags)
+             type == &config_type_tags || type == &config_type_proxies)
         show_texts(w, *(char **const *)member, *count);
     else if (type == &config_type_plugins)
         show_plugins(w, *(struct config_plugin *const *)member, *count);

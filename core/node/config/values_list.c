@@ -1,9 +1,10 @@
-/* Lists: addresses, targets of references, and plugins. */
+/* Lists: addresses, proxies, targets of references, and plugins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/limits.h"
+#include "lib/base/text/network.h"
 #include "node/config/values.h"
 
 static uint32_t *count_member(struct config *config, const struct config_key *key)
@@ -111,6 +112,27 @@ static bool set_some_addresses(struct loader *loader, const struct config_key *k
 }
 const struct config_type config_type_some_addresses = {"address, or list of addresses", set_some_addresses,
                                                        clear_strings};
+
+static char *read_proxy(struct loader *loader, const char *path, const struct tree *element, const char *text,
+                        uint32_t flags)
+{
+    struct ip_network network;
+    const bool is_network = ip_network_parse(text, &network);
+    char *copy = NULL;
+    (void)flags;
+    if (is_network || strcmp(text, "unix") == 0)
+        (void)value_take_string(loader, &copy, text); /* reports a failure, and leaves NULL */
+    else
+        (void)loader_refuse(loader, path, element->line,
+                            "must be an IP address without a port, a network such as 10.0.0.0/24 (not /0), or unix");
+    return copy;
+}
+
+static bool set_proxies(struct loader *loader, const struct config_key *key, const struct tree *value)
+{
+    return set_strings(loader, key, value, read_proxy);
+}
+const struct config_type config_type_proxies = {"list of networks", set_proxies, clear_strings};
 
 static char *read_reference(struct loader *loader, const char *path, const struct tree *element, const char *text,
                             uint32_t flags)

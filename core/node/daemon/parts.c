@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/zoneinfo.h"
+#include "lib/http/proxies.h"
 #include "node/config/defaults.h"
 #include "node/daemon/backend_change.h"
 #include "node/daemon/jobs_file/process.h"
@@ -337,9 +338,10 @@ static enum status open_server(struct node *node, struct error *err)
         .common_headers = api_common_headers,
         .common_headers_arg = node->api,
     };
-    status = http_server_new(&server, &node->server, err);
-    if (status == STATUS_OK)
-        status = load_http_tls(node, err);
+    TRY(http_server_new(&server, &node->server, err));
+    for (uint32_t i = 0; i < config->server.trusted_proxy_count; i++)
+        http_server_trust_proxy(node->server, config->server.trusted_proxies[i]);
+    status = load_http_tls(node, err);
     if (status == STATUS_OK)
         api_set_server(node->api, node->server);
     return status;

@@ -1,4 +1,4 @@
-foreach(name router query)
+foreach(name router query proxies)
   chronos_unit_test(http_${name} SOURCES test_${name}.c USES chronos_http)
 endforeach()
 foreach(name table server limits listen file stream compress)
