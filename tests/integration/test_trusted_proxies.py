@@ -37,7 +37,7 @@ class Proxies(TestCase):
         self.addCleanup(node.close)
         done = subprocess.run(node.command(), env=node.full_environment(), capture_output=True, text=True, timeout=DEADLINE_S)
         self.assertEqual(done.returncode, 78)
-        self.assertIn("trusted_proxies[0]: must be an IP address", done.stderr)
+        self.assertIn("trusted_proxies.0: must be an IP address", done.stderr)
 
 
 if __name__ == "__main__":

@@ -156,6 +156,30 @@ int token_file_create(const char *path)
     return -1;
 }
 
+int token_file_reopen(const char *path)
+{
+    /* With O_CREAT, the kernel refuses a file that another user has put into /tmp (fs.protected_regular). */
+    const int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        complain(NULL, "--save %s: %s", path, strerror(errno));
+        return -1;
+    }
+
+    char text[2 * TOKEN_MAX];
+    const ssize_t size = pread(fd, text, sizeof text, 0);
+    const bool has_token = size > 0 && token_is_sound(trimmed((struct bytes){text, (size_t)size}));
+    explicit_bzero(text, sizeof text);
+    if (!has_token) {
+        complain(NULL, "--save %s: the file exists, and its content is not a token; choose another name", path);
+        (void)close(fd); /* nothing was written */
+        return -1;
+    }
+
+    if (file_is_open_to_others(path))
+        complain(NULL, "warning: others can read or change the token in %s; chmod 600 it", path);
+    return fd;
+}
+
 int token_file_finish(int fd, const char *path, const char *token)
 {
     size_t size = token != NULL ? strlen(token) : 0;

@@ -1,7 +1,8 @@
-/* token create, list and revoke: the tokens that the server keeps for all nodes. ctl/client/token_file.c has those of
- * files. */
+/* token create, renew, list and revoke: the tokens that the server keeps for all nodes. ctl/client/token_file.c has
+ * those of files. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/client/rest.h"
 #include "ctl/client/token_file.h"
@@ -9,6 +10,7 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -27,7 +29,7 @@ static void append_scope(struct buffer *out, const char *prefix, const cJSON *ta
                        cJSON_IsString(tag) ? tag->valuestring : "?");
 }
 
-/* --- create --- */
+/* --- create and renew --- */
 
 static int fill(const struct arguments *arguments, cJSON *token)
 {
@@ -49,15 +51,22 @@ static int fill(const struct arguments *arguments, cJSON *token)
 static void describe(struct invocation *invocation, const cJSON *token, struct buffer *out)
 {
     const char *end = json_get_string(token, "expires_at");
+    const char *overlap_end = json_get_string(token, "overlap_until");
+    const bool is_renewed = json_get(token, "renewed_at") != NULL;
     struct buffer scope;
     buffer_init(&scope, 4096);
     append_scope(&scope, json_get_string(token, "name_prefix"), json_get(token, "tags"));
-    buffer_appendf(out, "token \"%s\" created: role %s%s%s, %s", json_get_string(token, "name"),
-                   json_get_string(token, "role"), scope.size > 0 ? " for the jobs " : "",
-                   scope.size > 0 ? scope.data : "", end != NULL ? "ends " : "without end");
+    buffer_appendf(out, "token \"%s\" %s: role %s%s%s, %s", json_get_string(token, "name"),
+                   is_renewed ? "renewed" : "created", json_get_string(token, "role"),
+                   scope.size > 0 ? " for the jobs " : "", scope.size > 0 ? scope.data : "",
+                   end != NULL ? "ends " : "without end");
     buffer_deinit(&scope);
     if (end != NULL)
         append_exact_time(invocation, end, out);
+    if (is_renewed)
+        buffer_append_string(out, overlap_end != NULL ? "\nThe old secret ends " : "\nThe old secret has ended.");
+    if (overlap_end != NULL)
+        append_exact_time(invocation, overlap_end, out);
     buffer_append_char(out, '\n');
 }
 
@@ -86,29 +95,41 @@ static int show_created(struct invocation *invocation, const cJSON *token, const
     return EXIT_CODE_OK;
 }
 
-/* `file` -1: the token is printed. */
-static int create(struct invocation *invocation, const cJSON *token, int file, const char *path)
+/* Sends the request that creates or renews a token, and saves or prints the secret. */
+static int fetch_secret(struct invocation *invocation, const cJSON *body, bool is_renewal)
 {
+    const char *name = invocation->arguments.operands[0], *path = arguments_text(&invocation->arguments, "save");
+    const bool overwrites = is_renewal && path != NULL && access(path, F_OK) == 0;
+    int file = -1;
+    if (path != NULL) { /* first, because the server shows the token only once */
+        file = overwrites ? token_file_reopen(path) : token_file_create(path);
+        if (file < 0)
+            return EXIT_CODE_REFUSED;
+    }
+
     struct buffer where;
     cJSON *answer = NULL;
-    api_path(&where, collection, NULL, NULL);
-    int code =
-        send_job(invocation, NULL, &(struct request){.method = "POST", .path = where.data}, token, &answer, NULL);
+    api_path(&where, collection, is_renewal ? name : NULL, is_renewal ? "/renew" : NULL);
+    int code = send_job(invocation, NULL, &(struct request){.method = "POST", .path = where.data}, body, &answer, NULL);
     buffer_deinit(&where);
-    cJSON *secret = cJSON_DetachItemFromObjectCaseSensitive(answer, "token");
-    const char *text = code == EXIT_CODE_OK && cJSON_IsString(secret) ? secret->valuestring : NULL;
-    if (code == EXIT_CODE_OK &&
-        (text == NULL || json_get_string(answer, "name") == NULL || json_get_string(answer, "role") == NULL)) {
+    if (code == EXIT_CODE_OK && (json_get_string(answer, "name") == NULL || json_get_string(answer, "role") == NULL)) {
         complain(NULL, "the answer has no token; is it Chronos?");
         code = EXIT_CODE_REFUSED;
     }
-    if (file >= 0) {
-        int saved = token_file_finish(file, path, code == EXIT_CODE_OK ? text : NULL);
-        if (code == EXIT_CODE_OK && saved != EXIT_CODE_OK)
-            complain(NULL, "the new token is lost; revoke it: chronosctl token delete %s",
-                     invocation->arguments.operands[0]);
-        code = code == EXIT_CODE_OK ? saved : code;
+
+    /* The response to a repeated request has no secret. */
+    cJSON *secret = cJSON_DetachItemFromObjectCaseSensitive(answer, "token");
+    const char *text = code == EXIT_CODE_OK && cJSON_IsString(secret) ? secret->valuestring : NULL;
+    bool is_lost = text == NULL;
+    if (overwrites && is_lost)
+        (void)close(file); /* it keeps the old secret */
+    else if (file >= 0)
+        is_lost = token_file_finish(file, path, text) != EXIT_CODE_OK;
+    if (code == EXIT_CODE_OK && is_lost) {
+        complain(NULL, "the new token is lost; replace it: chronosctl token renew %s", name);
+        code = EXIT_CODE_REFUSED;
     }
+
     if (code == EXIT_CODE_OK && file < 0 && invocation->format != FORMAT_TABLE && invocation->format != FORMAT_NAME &&
         cJSON_AddStringToObject(answer, "token", text) == NULL)
         code = complain_no_memory();
@@ -122,17 +143,22 @@ static int create(struct invocation *invocation, const cJSON *token, int file, c
 
 static int run_token_create(struct invocation *invocation)
 {
-    const char *path = arguments_text(&invocation->arguments, "save");
-    cJSON *token = cJSON_CreateObject();
-    int file = -1, code = token != NULL ? fill(&invocation->arguments, token) : complain_no_memory();
-    if (code == EXIT_CODE_OK && path != NULL) { /* first, because the server shows the token only once */
-        file = token_file_create(path);
-        code = file >= 0 ? code : EXIT_CODE_REFUSED;
-    }
-    if (code == EXIT_CODE_OK)
-        code = create(invocation, token, file, path);
-    cJSON_Delete(token);
-    return code;
+    auto_json cJSON *token = cJSON_CreateObject();
+    if (token == NULL)
+        return complain_no_memory();
+    const int code = fill(&invocation->arguments, token);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return fetch_secret(invocation, token, false);
+}
+
+static int run_token_renew(struct invocation *invocation)
+{
+    const char *overlap = arguments_text(&invocation->arguments, "overlap");
+    auto_json cJSON *body = cJSON_CreateObject();
+    if (cJSON_AddStringToObject(body, "overlap", overlap != NULL ? overlap : "0s") == NULL)
+        return complain_no_memory();
+    return fetch_secret(invocation, body, true);
 }
 
 /* --- list --- */
@@ -177,7 +203,7 @@ static int run_token_list(struct invocation *invocation)
 
 /* --- revoke --- */
 
-static int revoke(struct invocation *invocation, const char *name)
+static int revoke_token(struct invocation *invocation, const char *name)
 {
     struct buffer path;
     struct response response;
@@ -198,7 +224,7 @@ static int run_token_delete(struct invocation *invocation)
 {
     int code = EXIT_CODE_OK;
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
-        int one = revoke(invocation, invocation->arguments.operands[i]);
+        int one = revoke_token(invocation, invocation->arguments.operands[i]);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;
@@ -230,6 +256,27 @@ const struct command command_token_create = {
     .details = "The token is shown once. If standard output is a file or a pipe, it gets only the token.\n",
 };
 
+static const struct flag token_renew_flags[] = {
+    {"overlap", 0, FLAG_DURATION, "DURATION", "keep the old secret valid for this long, but not beyond its end"},
+    {"save", 0, FLAG_TEXT, "FILE", "write the secret to a new file, or over the token in this file"},
+    END_OF_FLAGS,
+};
+
+const struct command command_token_renew = {
+    .group = "token",
+    .name = "renew",
+    .operands = "NAME",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = token_renew_flags,
+    .run = run_token_renew,
+    .summary = "Give a token a new secret and a new end",
+    .examples = "chronosctl token renew ci --save ci.token\n"
+                "chronosctl token renew grafana --overlap 1d\n",
+    .details = "The token keeps its name, role, scope and lifetime. Without --overlap, the old secret ends at once.\n"
+               "An expired token can be renewed while `token list` shows it. A revoked token cannot be renewed.\n",
+};
+
 const struct command command_token_list = {
     .group = "token",
     .name = "list",
@@ -238,7 +285,8 @@ const struct command command_token_list = {
     .run = run_token_list,
     .summary = "List the tokens that were created on the server",
     .examples = "chronosctl token list\n",
-    .details = "Tokens of auth.tokens_file are not among them. An expired or revoked token is listed for a day.\n",
+    .details = "Tokens of auth.tokens_file are not among them. An expired or revoked token is listed for a day.\n"
+               "A token that has expired after a warning is listed for 30 days.\n",
 };
 
 const struct command command_token_delete = {

@@ -15,6 +15,7 @@
 #include "state/scheduler/scheduler.h"
 
 struct api;
+struct token_table;
 
 struct api_config {
     uv_loop_t *loop;
@@ -58,7 +59,8 @@ void api_common_headers(void *api, struct buffer *out);
 void api_changes(void *api, const struct state_changes *changes, struct state_position applied);
 /* The whole state was replaced, as a snapshot does it. */
 void api_reloaded(struct api *api, struct state_position applied);
-/* Call these regularly on the leader: they delete tokens that ended a day ago, and sessions that have ended. */
+const struct token_table *api_issued_tokens(const struct api *api);
+/* Call these regularly on the leader: they delete tokens that are not kept any longer, and sessions that have ended. */
 void api_forget_tokens(struct api *api);
 void api_forget_sessions(struct api *api);
 /* Call it regularly on the leader. Once, it logs the link of auth.first_sign_in, if that is needed. */

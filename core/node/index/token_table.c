@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/crypto.h>
+
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/encoding.h"
 #include "lib/base/json.h"
@@ -21,6 +24,8 @@ static void remove_token(struct token_table *table, const char *name)
     struct issued_token *token = map_remove(&table->by_name, name, strlen(name));
     if (token != NULL && !token->is_withdrawn)
         (void)map_remove(&table->by_digest, token->digest, sizeof token->digest); /* the same token */
+    if (token != NULL && token->old.exists)
+        (void)map_remove(&table->by_digest, token->old.digest, sizeof token->old.digest);
     free(token);
 }
 
@@ -67,34 +72,66 @@ static bool read_document(const cJSON *document, struct issued_token *ret)
            (ret->is_withdrawn || token_digest_parse((struct bytes){digest, strlen(digest)}, ret->digest));
 }
 
+static void read_old_secret(const cJSON *document, struct issued_token *ret)
+{
+    ret->old.end_ms = time_of(document, "overlap_until", 0);
+    const char *digest = json_get_text(document, ret->old.end_ms != 0 ? "overlap_digest" : "replaced_digest");
+    ret->old.exists = token_digest_parse((struct bytes){digest, strlen(digest)}, ret->old.digest);
+}
+
+/* Returns the `expires_in` with which the token was created, or 0. It is rounded, because the node that took the
+ * request has set the end, and the leader has set `created_ms` a moment later. */
+static int64_t read_lifetime(const cJSON *document, int64_t created_ms)
+{
+    enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, DAY_MS = 24 * 60 * MINUTE_MS };
+    const int64_t end_ms = time_of(document, "expires_at", 0);
+    if (end_ms == 0)
+        return 0;
+
+    const int64_t ms = end_ms - time_of(document, "renewed_at", created_ms);
+    if (ms < MINUTE_MS)
+        return MINUTE_MS;
+    const int64_t unit_ms = ms < DAY_MS ? SECOND_MS : MINUTE_MS;
+    return (ms + unit_ms / 2) / unit_ms * unit_ms;
+}
+
+enum status token_read(const char *name, const struct resource_row *row, struct issued_token *ret, struct error *err)
+{
+    auto_json cJSON *document = NULL;
+    *ret = (struct issued_token){.version = row->version, .caller.is_issued = true};
+    if (json_parse(row->document.data, row->document.size, &document, err) != STATUS_OK)
+        return error_wrap(err, "the stored token \"%s\"", name);
+    const bool is_complete = read_document(document, ret);
+    if (!is_complete || strlen(name) >= sizeof ret->caller.name)
+        return error_set(err, STATUS_CORRUPT, "the stored token \"%s\" is damaged", name);
+
+    memcpy(ret->caller.name, name, strlen(name));
+    ret->lifetime_ms = read_lifetime(document, row->created_ms);
+    if (!ret->is_withdrawn)
+        read_old_secret(document, ret);
+    return STATUS_OK;
+}
+
 static enum status add_token(struct token_table *table, const char *name, struct bytes row, struct error *err)
 {
     struct resource_row resource;
-    cJSON *document = NULL;
     enum status status = row_decode(&resources_table, row, &resource, err);
-    if (status == STATUS_OK)
-        status = json_parse(resource.document.data, resource.document.size, &document, err);
     if (status != STATUS_OK)
         return error_wrap(err, "the stored token \"%s\"", name);
-    struct issued_token *token = calloc(1, sizeof *token);
+    struct issued_token stored;
+    TRY(token_read(name, &resource, &stored, err));
+
+    struct issued_token *token = malloc(sizeof *token);
     if (token == NULL)
-        status = error_no_memory(err);
-    else if (strlen(name) >= sizeof token->caller.name || !read_document(document, token))
-        status = error_set(err, STATUS_CORRUPT, "the stored token \"%s\" is damaged", name);
-    cJSON_Delete(document);
-    if (status != STATUS_OK) {
-        free(token);
-        return status;
-    }
-    memcpy(token->caller.name, name, strlen(name));
-    token->caller.is_issued = true;
-    memcpy(token->caller.digest, token->digest, sizeof token->digest);
-    token->version = resource.version;
+        return error_no_memory(err);
+    *token = stored;
     status = map_put(&table->by_name, token->caller.name, strlen(name), token, NULL);
     if (status != STATUS_OK) {
         free(token);
     } else if (!token->is_withdrawn) {
         status = map_put(&table->by_digest, token->digest, sizeof token->digest, token, NULL);
+        if (status == STATUS_OK && token->old.exists)
+            status = map_put(&table->by_digest, token->old.digest, sizeof token->old.digest, token, NULL);
         if (status != STATUS_OK)
             remove_token(table, name);
     }
@@ -134,6 +171,11 @@ enum status token_table_load(struct token_table *table, struct state_view *view,
 struct issued_token *token_table_find(const struct token_table *table, const uint8_t digest[TOKEN_DIGEST_SIZE])
 {
     return map_get(&table->by_digest, digest, TOKEN_DIGEST_SIZE);
+}
+
+int64_t token_secret_end_ms(const struct issued_token *token, const uint8_t digest[TOKEN_DIGEST_SIZE])
+{
+    return CRYPTO_memcmp(digest, token->digest, TOKEN_DIGEST_SIZE) == 0 ? token->end_ms : token->old.end_ms;
 }
 
 struct issued_token *token_table_get(const struct token_table *table, const char *name)

@@ -16,6 +16,17 @@ static bool has_digest(struct bytes document, const char *digest)
     return document.size >= size && memcmp((const char *)document.data + document.size - size, end, size) == 0;
 }
 
+/* After a renewal with an overlap, the old digest stands directly before the new one. As for each token, only the node
+ * that takes a request checks the end. */
+static bool has_overlap_digest(struct bytes document, const char *digest)
+{
+    char fields[DIGEST_TEXT_SIZE + sizeof "\"overlap_digest\":\"\",\"digest\":\""];
+    const size_t size = (size_t)snprintf(fields, sizeof fields, "\"overlap_digest\":\"%s\",\"digest\":\"", digest);
+    const size_t from_end = size + strlen(digest) + strlen("\"}");
+    return document.size >= from_end &&
+           memcmp((const char *)document.data + document.size - from_end, fields, size) == 0;
+}
+
 enum status check_credential(struct apply *a)
 {
     const struct command_credential *credential = &a->origin.credential;
@@ -32,5 +43,7 @@ enum status check_credential(struct apply *a)
     enum status status = apply_get(a, key, &resource);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, STATUS_UNAUTHENTICATED) : status;
+    if (has_rule(a, RULE_TOKEN_RENEWAL) && has_overlap_digest(resource.document, digest))
+        return STATUS_OK;
     return !is_token || has_digest(resource.document, digest) ? STATUS_OK : apply_refuse(a, STATUS_UNAUTHENTICATED);
 }

@@ -195,6 +195,7 @@ enum rule {
     RULE_PENDING_ROLLOUTS_REST = 8,
     RULE_JOIN_AWAITS_SCHEDULE = 8, /* a join takes a triggered result in place of a scheduled run that is further off */
     RULE_HOST_BACKLOG = 8,         /* under `forbid`, due times pile up behind a run that its host has not started */
+    RULE_TOKEN_RENEWAL = 8,        /* a token has one secret, and its expiry is no problem */
     RULE_JOBS_STAY = 8,            /* each command can leave its home, also one that runs outside the sandbox */
     RULE_OVERLAP_NOTICES = 8,      /* no row says which jobs have skipped a due time for overlap */
 };

@@ -36,7 +36,8 @@ enum system_end {
     X(SETTING,        "setting",        "differs between nodes",         ENDS_WITH_CAUSE) \
     X(NODE_CLONE,     "node_clone",     "has a clone",                   ENDS_WITH_CAUSE) \
     X(NODE_FLAPPING,  "node_flapping",  "keeps failing",                 ENDS_WITH_CAUSE) \
-    X(NODE_RETURNED,  "node_returned",  "runs an old cluster",           ENDS_WITH_CAUSE)
+    X(NODE_RETURNED,  "node_returned",  "runs an old cluster",           ENDS_WITH_CAUSE) \
+    X(TOKEN,          "token",          "needs renewal",                 ENDS_WITH_CAUSE) /* level 8 */
 /* clang-format on */
 #define X(symbol, ...) SYSTEM_##symbol,
 enum system_kind { SYSTEM_KIND_TABLE(X) SYSTEM_KIND_COUNT };

@@ -67,7 +67,7 @@ static void only_the_bits_of_the_prefix_count(void **state)
             uint8_t ip[IP_SIZE] = {[10] = 0xff, [11] = 0xff};
             char text[32];
             struct ip_network network;
-            store_be32(ip + 12, (uint32_t)random_next(&random));
+            store_le32(ip + 12, (uint32_t)random_next(&random));
             (void)snprintf(text, sizeof text, "%u.%u.%u.%u/%u", ip[12], ip[13], ip[14], ip[15], bits);
             assert_true(ip_network_parse(text, &network));
 

@@ -275,7 +275,8 @@ static void handle_session_get(void *arg, const struct http_request *request, co
     buffer_init(&body, API_ANSWER_MAX);
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
-    caller_write(api, &api->caller, session != NULL ? session->end_ms : token != NULL ? token->end_ms : INT64_MAX, &w);
+    const int64_t token_end_ms = token != NULL ? token_secret_end_ms(token, api->caller.digest) : INT64_MAX;
+    caller_write(api, &api->caller, session != NULL ? session->end_ms : token_end_ms, &w);
     json_object_end(&w);
     answer_json(api, request->token, 200, &body, "Cache-Control: no-store\r\n");
 }

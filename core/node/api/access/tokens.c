@@ -1,5 +1,5 @@
 /* Tokens over the API. The replicated state has their digests, with role, end, author and last use. A revoked or
- * expired token keeps its row for a day, because idempotency keys belong to its name. */
+ * expired token keeps its row for a while (node/index/token_expiry.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,18 +9,20 @@
 #include "lib/base/logging.h"
 #include "node/api/access/access.h"
 #include "node/api/access/access_internal.h"
+#include "node/api/access/token_renewal.h"
 #include "node/api/request/bearer.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
 #include "node/api/resources/resource.h"
+#include "node/index/token_expiry.h"
 #include "node/trust/trust.h"
 #include "lib/base/messages/field_errors.h"
 #include "model/resource_document.h"
 #include "model/tags.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 #define HOUR_MS INT64_C(3600000)
-#define NAME_KEPT_MS ((int64_t)IDEMPOTENCY_KEPT_HOURS * HOUR_MS)
 #define EXPIRES_MIN_MS INT64_C(60000)
 #define EXPIRES_MAX_MS (3650 * 24 * HOUR_MS)
 #define NS_PER_MS UINT64_C(1000000)
@@ -163,6 +165,52 @@ static void put_token(const char *name, int64_t expected_version, struct bytes d
     resource_put_encode(&put, command);
 }
 
+static void on_name_freed(struct operation *operation, const struct outcome *outcome)
+{
+    (void)outcome; /* the next `build` sees whether the row is gone */
+    change_confirm(operation->data);
+}
+
+/* Deletes the ended token, and builds again. A put alone would give the new token the old `created_at`. */
+static void free_name(struct change *change)
+{
+    const struct resource_edit *edit = (const struct resource_edit *)change;
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    struct error err;
+    put_token(edit->name, edit->present_version, (struct bytes){NULL, 0}, &command);
+    enum status status = error_no_memory(&err);
+    if (command.failed == STATUS_OK)
+        status = cluster_propose(change->api->config.cluster, PROPOSE_CLIENT, buffer_bytes(&command),
+                                 change_waiter(change, on_name_freed), &err);
+    if (status != STATUS_OK)
+        change_refuse(change, &err, NULL);
+}
+
+/* Refuses a new token whose name has a row, unless that row only waits for a renewal. */
+static enum status claim_name(struct resource_edit *edit, const struct resource_row *present, struct error *err)
+{
+    struct issued_token token;
+    TRY(token_read(edit->name, present, &token, err));
+
+    /* A row of version 1 is left to the leader, because a late deletion could hit the new token of that version. */
+    const bool is_free = token.file.pin == 0 && token.version > 1 && token_name_is_free(&token, edit->change.now_ms);
+    if (is_free && edit->change.is_dry_run)
+        return STATUS_OK;
+    if (is_free) {
+        TRY(change_count_try(&edit->change, err));
+        edit->present_version = token.version;
+        return change_defer(&edit->change, free_name);
+    }
+
+    if (token.is_withdrawn || token.file.pin != 0)
+        return error_set_field(err, STATUS_NAME_TAKEN, "/name",
+                               "there is a token \"%s\"; the name of one that has ended is free after %d hours",
+                               edit->name, IDEMPOTENCY_KEPT_HOURS);
+    return error_set_field(err, STATUS_NAME_TAKEN, "/name",
+                           "there is a token \"%s\"; `chronosctl token renew %s` replaces its secret", edit->name,
+                           edit->name);
+}
+
 static enum status build_new(struct resource_edit *edit, struct state_view *view, struct error *err)
 {
     const struct tokens *of_file = edit->change.api->tokens;
@@ -170,17 +218,15 @@ static enum status build_new(struct resource_edit *edit, struct state_view *view
     enum status status = write_document(edit, err);
     if (status)
         return status;
-    status = get_token(view, edit->name, &present, err);
-    if (status == STATUS_OK)
-        return error_set_field(err, STATUS_NAME_TAKEN, "/name",
-                               "there is a token \"%s\"; the name of one that has ended is free after %d hours",
-                               edit->name, IDEMPOTENCY_KEPT_HOURS);
-    if (status != STATUS_NOT_FOUND)
-        return status;
     if (of_file != NULL && tokens_have_name(of_file, edit->name))
         return error_set_field(err, STATUS_NAME_TAKEN, "/name", "auth.tokens_file has a token \"%s\"", edit->name);
     if (users_find(edit->change.api, edit->name) != NULL)
         return error_set_field(err, STATUS_NAME_TAKEN, "/name", "auth.users has \"%s\"", edit->name);
+    status = get_token(view, edit->name, &present, err);
+    if (status == STATUS_OK)
+        return claim_name(edit, &present.row, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
     put_token(edit->name, RESOURCE_VERSION_NONE, buffer_bytes(&edit->written), edit->change.command);
     return STATUS_OK;
 }
@@ -215,12 +261,32 @@ static enum status write_time(struct bytes document, const char *key, int64_t ms
     return status;
 }
 
+/* The version in the command keeps a renewal from overwriting a revocation. */
+static enum status build_renewal(struct resource_edit *edit, const struct resource *present, struct error *err)
+{
+    const struct tokens *of_file = edit->change.api->tokens;
+    const bool is_of_file = of_file != NULL && tokens_have_name(of_file, edit->name);
+    if (present == NULL && is_of_file)
+        return error_set(err, STATUS_CONFLICT, "the token \"%s\" is in auth.tokens_file; replace its line there",
+                         edit->name);
+    if (present == NULL)
+        return resource_missing(edit->type, edit->name, err);
+
+    char digest[TOKEN_DIGEST_TEXT_SIZE];
+    TRY(make_secret(&edit->change, digest, err));
+    TRY(token_write_renewed(edit, &present->row, digest, err));
+    put_token(edit->name, present->row.version, buffer_bytes(&edit->written), edit->change.command);
+    return STATUS_OK;
+}
+
 static enum status build_token(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                                struct error *err)
 {
     const struct change *change = &edit->change;
     if (edit->action == RESOURCE_CREATE)
         return build_new(edit, view, err);
+    if (edit->action == RESOURCE_REPLACE)
+        return build_renewal(edit, present, err);
     const enum status status =
         write_time(present->row.document, "withdrawn_at", change->now_ms, false, &edit->written, err);
     if (status == STATUS_EXISTS) /* it is revoked already */
@@ -244,9 +310,27 @@ static enum status show_token(const struct api *api, struct bytes document, enum
     if (status != STATUS_OK)
         return error_wrap(err, "a stored token");
     cJSON_DeleteItemFromObjectCaseSensitive(json, "digest");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "overlap_digest");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "replaced_digest");
     cJSON_DeleteItemFromObjectCaseSensitive(json, "file");
     json_print(out, json);
     cJSON_Delete(json);
+    return STATUS_OK;
+}
+
+/* Adds "needs_renewal" if the token has its warning. */
+static enum status add_warning(struct json_writer *w, struct state_view *view, const char *name, int64_t now_ms,
+                               struct error *err)
+{
+    struct resource stored;
+    const enum status status = get_token(view, name, &stored, err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+
+    struct issued_token token;
+    TRY(token_read(name, &stored.row, &token, err));
+    if (token_needs_renewal(&token, now_ms))
+        json_member_bool(w, "needs_renewal", true);
     return STATUS_OK;
 }
 
@@ -256,8 +340,6 @@ static enum status add_state(struct json_writer *w, struct state_view *view, con
     cJSON *json = NULL;
     struct error ignored; /* build_new wrote the time */
     int64_t end_ms = INT64_MAX;
-    (void)view;
-    (void)name;
     enum status status = json_parse(document.data, document.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored token");
@@ -270,7 +352,7 @@ static enum status add_state(struct json_writer *w, struct state_view *view, con
                        : end_ms <= reader->now_ms ? "expired"
                                                   : "valid");
     cJSON_Delete(json);
-    return STATUS_OK;
+    return add_warning(w, view, name, reader->now_ms, err);
 }
 
 /* "There is no token" would read as "it is revoked already". */
@@ -355,6 +437,11 @@ void token_note_use(struct api *api)
     state_view_end(&view);
 }
 
+const struct token_table *api_issued_tokens(const struct api *api)
+{
+    return &api->indexes.issued;
+}
+
 void api_forget_tokens(struct api *api)
 {
     int64_t now_ms = cluster_wall_ms(api->config.cluster);
@@ -365,7 +452,7 @@ void api_forget_tokens(struct api *api)
         return;
     api->access->tokens_forgotten_ms = clock_ms;
     while (count < FORGOTTEN_AT_ONCE && (token = map_next(&api->indexes.issued.by_name, &cursor)) != NULL) {
-        if (token->end_ms == INT64_MAX || now_ms - token->end_ms < NAME_KEPT_MS || token_has_line(api, token))
+        if (token_is_kept(token, cluster_feature_level(api->config.cluster), now_ms) || token_has_line(api, token))
             continue;
         token_propose(api, token->caller.name, token->version, (struct bytes){NULL, 0});
         count++;
@@ -373,11 +460,19 @@ void api_forget_tokens(struct api *api)
 }
 
 static const struct change_type creation = {RESOURCE_POST(&tokens, "token")};
+static const struct change_type renewal = {
+    RESOURCE_STEPS_AT(LEVEL_OWNERS, &tokens, "token", RESOURCE_REPLACE),
+    .action = "token.renew",
+    .fields = CHANGE_NAMES("overlap"),
+    .answer = resource_answer,
+    .http_status = 200,
+};
 
 const struct route token_routes[] = {
     {METHOD_GET, "/api/v1/tokens", resource_list, ROLE_ADMINISTRATOR, &tokens},
     {METHOD_POST, "/api/v1/tokens", change_handle, ROLE_ADMINISTRATOR, &creation},
     {METHOD_GET, "/api/v1/tokens/:token", resource_get, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_POST, "/api/v1/tokens/:token/renew", change_handle, ROLE_ADMINISTRATOR, &renewal},
     {METHOD_DELETE, "/api/v1/tokens/:token", change_handle, ROLE_ADMINISTRATOR, RESOURCE_DELETE_TYPE(&tokens, "token")},
     {.pattern = NULL},
 };

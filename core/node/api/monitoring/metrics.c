@@ -12,6 +12,7 @@
 #include "node/api/monitoring/host_metrics.h"
 #include "node/api/monitoring/monitoring_internal.h"
 #include "node/api/request/refusals.h"
+#include "node/index/token_expiry.h"
 #include "state/calls/overdue.h"
 #include "state/scheduler/calls.h"
 
@@ -254,6 +255,18 @@ static void http_metrics(const struct api *api, struct buffer *out)
             api->unauthenticated_count);
 }
 
+static void token_metrics(const struct api *api, struct buffer *out)
+{
+    enum { SERIES_MAX = 500 };
+    static const char name[] = "chronos_token_expiry_time_seconds";
+    const struct issued_token *tokens[SERIES_MAX];
+    const uint32_t count = token_table_list_expiring(&api->indexes.issued, tokens, SERIES_MAX);
+    metrics_head(out, name, "gauge", "When this API token expires, since 1970 UTC; for at most 500 tokens.");
+    for (uint32_t i = 0; i < count; i++)
+        buffer_appendf(out, "%s{token=\"%s\"} %lld\n", name, tokens[i]->caller.name,
+                       (long long)(tokens[i]->end_ms / 1000));
+}
+
 static void trace_metrics(const struct api *api, struct buffer *out)
 {
     struct exporter_stats stats;
@@ -348,6 +361,7 @@ static void write_node(struct api *api, struct buffer *out)
     run_metrics(api, out);
     host_metrics_write(api, out);
     http_metrics(api, out);
+    token_metrics(api, out);
     trace_metrics(api, out);
     loop_metrics(out);
     process_metrics(api, out);

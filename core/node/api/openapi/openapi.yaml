@@ -1245,6 +1245,13 @@ routes:
     takes: If-None-Match
     "200": Token
     sends: ETag
+  POST /api/v1/tokens/{token}/renew:
+    id: renewToken
+    summary: Give a token a new secret, with the same role, scope and lifetime. Only this response shows the secret, so save it
+    body?: TokenRenewal
+    "200": Token
+    sends: ETag
+    refuses: 409
   DELETE /api/v1/tokens/{token}:
     id: deleteToken
     summary: Revoke a token
@@ -2884,6 +2891,8 @@ types:
     tags?: map of text - the role is only for jobs with these tags
     name_prefix?: text 0..JOB_NAME_MAX - the role is only for jobs whose names have this prefix
     expires_in?: duration - 1m to 3650d; default no end
+  TokenRenewal:
+    overlap?: duration - how long the old secret stays valid, at most 365d and never beyond its own end; default 0s
   Token:
     name: text
     role: Role
@@ -2893,13 +2902,16 @@ types:
     expires_at: time or null
     last_used_at: time or null - updated at most once an hour
     withdrawn_at: time or null - when it was revoked
+    needs_renewal?: boolean - true from 14 days before the end of a used token with a lifetime of at least 30 days
+    renewed_at?: time - of the newest renewal
+    overlap_until?: time or null - the end of the secret that this renewal has replaced; null if it ended at once
     state?: valid|expired|withdrawn
     version?: integer
     created_at?: time
     updated_at?: time
     updated_by?: text or null
-    token?: text - the secret, only in the response that creates it
-    warnings?: list of text - only in the response that creates it
+    token?: text - the secret, only in the response that creates or renews it
+    warnings?: list of text - only in the response that creates or renews it
     warning_details?: list of Warning
   TokenPage:
     tokens: list of Token
@@ -3005,7 +3017,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned
+    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned|token
     health: HealthState or null - the health that this problem gives its job
     job_id: JobId or null
     job_name: text or null
@@ -3631,6 +3643,7 @@ examples:
   NewPause: {tags: {team: backend}, reason: maintenance}
   NewNotifier: {"on": [failed], webhook: "https://chat.example.com/hook"}
   NewVariable: {value: db.example.com}
+  TokenRenewal: {overlap: 1h}
   NewToken: {name: ci, role: editor, expires_in: 90d}
   ScheduleQuestion: {schedule: "30 2 * * 1-5", timezone: Europe/Berlin, count: 1}
   Run: {id: exec_01m83ng0j3c155rprp6sy45kcd, job_id: job_01m83nfykj065bdd188gn904xm, job_name: hello, job_version: 1,

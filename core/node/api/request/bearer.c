@@ -8,6 +8,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
 #include "node/api/request/watched.h"
@@ -134,8 +136,9 @@ static bool find_caller(const struct api *api, const uint8_t digest[TOKEN_DIGEST
         ret->role = ROLE_ADMINISTRATOR;
         return true;
     }
-    if (issued != NULL && issued->end_ms > cluster_wall_ms(api->config.cluster)) {
+    if (issued != NULL && token_secret_end_ms(issued, digest) > cluster_wall_ms(api->config.cluster)) {
         *ret = issued->caller;
+        memcpy(ret->digest, digest, sizeof ret->digest);
         return true;
     }
     const struct session *session = issued == NULL ? session_table_find(&api->indexes.sessions, digest) : NULL;
@@ -163,6 +166,23 @@ static bool is_local_administrator(const struct api *api, const struct http_requ
     return true;
 }
 
+/* Says why a known secret is not valid. The caller once had the token, and so may learn its name. */
+static enum status refuse_ended(const struct issued_token *token, const uint8_t digest[TOKEN_DIGEST_SIZE],
+                                struct error *err)
+{
+    const char *name = token->caller.name;
+    if (token_secret_end_ms(token, digest) != token->end_ms)
+        return error_set_cause(err, STATUS_UNAUTHENTICATED, "token_renewed", SUBJECT("token", name),
+                               "the token \"%s\" was renewed, and this secret has expired; use the new secret", name);
+
+    char end[TIME_TEXT_SIZE];
+    time_format(token->end_ms, end);
+    return error_set_cause(
+        err, STATUS_UNAUTHENTICATED, "token_expired", SUBJECT("token", name),
+        "the token \"%s\" expired on %.10s %.5s UTC; an administrator can run `chronosctl token renew %s`", name, end,
+        end + strlen("2000-01-01T"), name);
+}
+
 enum status bearer_check(const struct api *api, const struct http_request *request, struct caller *ret,
                          struct error *err)
 {
@@ -187,6 +207,11 @@ enum status bearer_check(const struct api *api, const struct http_request *reque
     }
     if (status != STATUS_OK)
         return status;
+    const struct issued_token *ended = token_table_find(&api->indexes.issued, digest);
+    if (ended != NULL) {
+        memcpy(ret->name, ended->caller.name, sizeof ret->name); /* for the log; the caller has no role */
+        return refuse_ended(ended, digest, err);
+    }
     ret->is_wrong = true;
     return error_set(err, STATUS_UNAUTHENTICATED,
                      "this node does not know the token: it has ended, was revoked, or never existed. New lines of "

@@ -16,7 +16,8 @@ enum {
     LOOKS_PER_MINUTE = 60 * 1000 / CONDITION_LOOK_MS,
     LOOKS_PER_HOUR = 60 * LOOKS_PER_MINUTE,
     FINDING_SUBJECT_SIZE = PROBLEM_VALUES_SIZE,
-    FINDINGS_MAX = 14 * CLUSTER_MEMBERS_MAX, /* at most ten of each member, 40 of settings and users, and six others */
+    /* At most ten of each member, 40 of settings and users, six others, and those of tokens. */
+    FINDINGS_MAX = 14 * CLUSTER_MEMBERS_MAX + SYSTEM_PROBLEMS_MAX,
 };
 
 #define CLUSTER_SUBJECT "the cluster"

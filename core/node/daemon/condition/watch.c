@@ -8,6 +8,7 @@
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/daemon/condition/settings.h"
+#include "node/daemon/condition/tokens.h"
 #include "node/daemon/node_internal.h"
 #include "node/runner/consent/job_user.h"
 #include "replication/cluster/members.h"
@@ -174,6 +175,7 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     struct findings *findings = &watch->findings[1 - watch->newest];
     TRY(condition_check(facts, findings, err));
     TRY(condition_check_settings(facts, watch->node->settings.statements, findings, err));
+    condition_check_tokens(facts, api_issued_tokens(watch->node->api), findings);
     count_looks(findings, &watch->findings[watch->newest]);
     watch->newest = 1 - watch->newest;
 

@@ -79,6 +79,13 @@ enum status system_problem_dismiss(struct job_problems *p, struct problem *probl
     return problem_save(p, problem);
 }
 
+static unsigned known_kind_count(const struct apply *a)
+{
+    if (has_rule(a, RULE_TOKEN_RENEWAL))
+        return SYSTEM_KIND_COUNT;
+    return has_rule(a, RULE_OUTPUT_PROBLEM) ? SYSTEM_TOKEN : SYSTEM_NODE_OUTPUT;
+}
+
 enum status apply_system_problem(struct apply *a)
 {
     char subject[PROBLEM_VALUES_SIZE], cause[ERROR_TEXT_SIZE], command[PROBLEM_REMEDY_SIZE];
@@ -86,8 +93,7 @@ enum status apply_system_problem(struct apply *a)
     take_string(&a->body, subject, sizeof subject);
     take_string(&a->body, cause, sizeof cause);
     take_string(&a->body, command, sizeof command);
-    const unsigned kind_count = has_rule(a, RULE_OUTPUT_PROBLEM) ? SYSTEM_KIND_COUNT : SYSTEM_NODE_OUTPUT;
-    if (!reader_done(&a->body) || kind >= kind_count)
+    if (!reader_done(&a->body) || kind >= known_kind_count(a))
         return apply_malformed(a);
 
     return system_problem_set(a, &(struct system_problem){(enum system_kind)kind, subject, cause, command});

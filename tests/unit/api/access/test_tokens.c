@@ -189,6 +189,16 @@ static void put_ended(const char *name, const char *key, int64_t ms, const char 
     resource_put_encode(&put, command);
 }
 
+static void a_renewal_does_not_undo_a_revocation_on_another_node(void **state)
+{
+    char header[HEADER_SIZE];
+    (void)state;
+    make_token("ci", "viewer", "", header);
+    put_ended("ci", "withdrawn_at", clock_system.wall_ms(clock_system.arg), "");
+    ask(METHOD_POST, "/api/v1/tokens/ci/renew", NULL, NULL);
+    expect(409, "is revoked");
+}
+
 static void the_name_of_an_old_token_is_free(void **state)
 {
     static const char digest[] = ",\"digest\":\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\"";
@@ -350,6 +360,7 @@ int main(void)
         TEST(requests_are_checked),
         TEST(names_are_unique),
         TEST(a_token_ends),
+        TEST(a_renewal_does_not_undo_a_revocation_on_another_node),
         TEST(the_name_of_an_old_token_is_free),
         TEST(the_last_use_is_written_once_an_hour),
         TEST(who_guesses_has_to_wait),

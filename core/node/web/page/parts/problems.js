@@ -36,6 +36,7 @@ function placesOf({kind, job_name: job, notifier, execution, round, blocks, host
     round && (round !== execution || blocks.length > 0 || kind === "deadline") && ["round", `#/rounds/${round}`],
     kind === "calls" && ["calls", `#/jobs/${job}/calls?status=failed`],
     CLUSTER_KINDS.includes(kind) && ["cluster", "#/cluster"],
+    kind === "token" && ["tokens", "#/settings/tokens"],
     kind === "hosts_lost" && ["lost hosts", "#/hosts?status=lost"],
     DIFFERENCES.includes(kind) && ["host", `#/hosts/${hosts[0]}`],
     kind === "notifier" && ["messages", `#/settings/notifiers/${encodeURIComponent(notifier)}`],

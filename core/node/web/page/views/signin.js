@@ -67,7 +67,7 @@ export function SignIn() {
       leave();
     } catch (error) {
       const unknown = withToken ? `${server.node} does not know this token.` : "The name or the password is wrong.";
-      setProblem(error.status === 401 ? unknown : error.status ? error.message : "No answer from the server.");
+      setProblem(error.status === 401 && !error.cause ? unknown : error.status ? error.message : "No answer from the server.");
     }
   };
   const toProvider = () => {

@@ -5,7 +5,7 @@ import {distance, when} from "../words.js";
 import {readLabels, scopeText} from "../document.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {act, Action, Button, Confirm, copy, explain, say} from "../parts/parts.js";
+import {act, Action, Ask, Button, Confirm, copy, explain, Mark, say} from "../parts/parts.js";
 
 const ROLES = [
   ["viewer", "Viewer: sees jobs, runs and their output"],
@@ -19,11 +19,34 @@ const ENDS = [
   ["365d", "a year"],
   ["", "never"],
 ];
+const OVERLAPS = [
+  ["0s", "at once"],
+  ["1h", "in an hour"],
+  ["1d", "in a day"],
+  ["14d", "in 14 days"],
+];
 
 function end(token, now) {
   if (token.state === "withdrawn") return `deleted ${distance(Date.parse(token.withdrawn_at), now)}`;
-  if (!token.expires_at) return "never";
-  return when(Date.parse(token.expires_at), now);
+  if (token.state === "expired") return h(Fragment, null, h(Mark, {of: "bad"}), `expired ${distance(Date.parse(token.expires_at), now)}`);
+  const overlapEnd = Date.parse(token.overlap_until);
+  return h(Fragment, null,
+    token.expires_at ? when(Date.parse(token.expires_at), now) : "never",
+    token.needs_renewal && h("div", {className: "quiet"}, h(Mark, {of: "bad"}), "needs renewal"),
+    overlapEnd > now && h("div", {className: "quiet"}, `the old secret ends ${when(overlapEnd, now)}`),
+  );
+}
+
+function Renew({token, onRenewed, onClose}) {
+  const {name} = token;
+  // Without an overlap, the page would sign its own user out before it shows the new secret.
+  const options = server.caller?.name === name ? OVERLAPS.slice(1) : OVERLAPS;
+  const [overlap, setOverlap] = useState(options[0][0]);
+  const renew = () => call("POST", `tokens/${encodeURIComponent(name)}/renew`, {overlap}).then(onRenewed);
+  return h(Ask, {title: `Renew the token ${name}?`, action: `Renew ${name}`, onConfirm: renew, onClose},
+    h("p", null, "It gets a new secret, with the same role, jobs and lifetime. The old secret never outlasts its own expiry."),
+    token.state === "valid" && h(Choice, {legend: "The old secret ends", name: "overlap", options, chosen: overlap, onChange: setOverlap}),
+  );
 }
 
 function Revoke({name, onClose}) {
@@ -40,6 +63,13 @@ function Revoke({name, onClose}) {
 export function Tokens({now}) {
   const [leaving, setLeaving] = useState("");
   const answer = useApi(`tokens?limit=${LISTED}`, {topics: []});
+  const [renewing, setRenewing] = useState(null);
+  const [renewed, setRenewed] = useState(null);
+  const show = (token) => {
+    setRenewing(null);
+    setRenewed(token);
+  };
+  if (renewed) return h(Made, {made: renewed, onLeave: () => setRenewed(null)});
   return h(Fragment, null,
     h(List, {
       list: "tokens",
@@ -57,22 +87,27 @@ export function Tokens({now}) {
           scopeText(token) || "all",
           token.last_used_at ? distance(Date.parse(token.last_used_at), now) : "never",
           end(token, now),
-          token.state === "valid" && h(Action, {needs: "administrator", onClick: () => setLeaving(token.name), "aria-label": `Delete ${token.name}`}, "Delete"),
+          token.state !== "withdrawn" && h("div", {className: "actions"},
+            h(Action, {needs: "administrator", onClick: () => setRenewing(token), "aria-label": `Renew ${token.name}`}, "Renew"),
+            h(Action, {needs: "administrator", onClick: () => setLeaving(token.name), "aria-label": `Delete ${token.name}`}, "Delete"),
+          ),
         ],
       }),
     }),
+    renewing && h(Renew, {token: renewing, onRenewed: show, onClose: () => setRenewing(null)}),
     leaving && h(Revoke, {name: leaving, onClose: () => setLeaving("")}),
   );
 }
 
-function Made({made}) {
+function Made({made, onLeave = undefined}) {
   const secret = useRef(null);
   return h(Fragment, null,
     h("h1", null, `The token ${made.name}`),
     h("p", {className: "lead", role: "status"}, "Copy it now: it is shown only once."),
     h("pre", {className: "code form", ref: secret}, made.token),
+    made.warnings?.map((text) => h("p", {key: text}, `Warning: ${text}.`)),
     h("p", {className: "quiet hint"}, "It signs in at ", h("code", null, new URL(".", document.baseURI).href), ", and works for ", h("code", null, "chronosctl"), " (as ", h("code", null, "CHRONOS_TOKEN"), ") and the API."),
-    h("div", {className: "actions"}, h(Button, {primary: true, onClick: () => copy(secret.current)}, "Copy"), h("a", {className: "button", href: "#/settings/tokens"}, "All tokens")),
+    h("div", {className: "actions"}, h(Button, {primary: true, onClick: () => copy(secret.current)}, "Copy"), h("a", {className: "button", href: "#/settings/tokens", onClick: onLeave}, "All tokens")),
   );
 }
 
