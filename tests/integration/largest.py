@@ -478,6 +478,7 @@ def tokens_and_sessions(c, admin):
     admin.ask("POST", "tokens", {"name": f"of-{c.name}", "role": "viewer"})
     c.ask("POST", "tokens", {"name": "t" * 63, "role": "editor", "tags": {"a": "v" * 250, "b": "v" * 250}})
     c.get("tokens?limit=1000", f"tokens/of-{c.name}", "session", "sessions?limit=1000")
+    c.ask("POST", f"tokens/of-{c.name}/renew", {"overlap": "1h"})
     c.ask("DELETE", f"tokens/of-{c.name}")
     c.ask("DELETE", "sessions/" + admin.ask("GET", "sessions").json["sessions"][0]["id"])
     person = Caller(c.node, c.name, sign_in(c, "person-0"))

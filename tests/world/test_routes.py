@@ -311,6 +311,9 @@ class Samples:
     def createToken(self):
         return "tokens", {"name": self.name(), "role": "viewer"}
 
+    def renewToken(self):
+        return f"{self.deleteToken()[0]}/renew", None
+
     def deleteToken(self):
         return f"tokens/{self.done('POST', *self.createToken())['name']}", None
 

@@ -152,6 +152,7 @@ static const struct sample {
     {"/api/v1/variables/:variable", METHOD_PUT, "/api/v1/variables/V", "{\"value\":\"x\"}", "variable.create"},
     {"/api/v1/variables/:variable", METHOD_DELETE, "/api/v1/variables/V", NULL, "variable.delete"},
     {"/api/v1/tokens", METHOD_POST, "/api/v1/tokens", "{\"name\":\"t\",\"role\":\"viewer\"}", "token.create"},
+    {"/api/v1/tokens/:token/renew", METHOD_POST, "/api/v1/tokens/t/renew", NULL, "token.renew"},
     {"/api/v1/tokens/:token", METHOD_DELETE, "/api/v1/tokens/t", NULL, "token.delete"},
     {"/api/v1/teams/:team", METHOD_PUT, "/api/v1/teams/t", "{}", "team.create"},
     {"/api/v1/teams/:team", METHOD_DELETE, "/api/v1/teams/t", NULL, "team.delete"},
