@@ -4,12 +4,15 @@
 # It builds the commit (default: HEAD), not the working tree. Two builds of one commit are the same, byte for byte, with the same compiler and
 # libraries. VERSION overrides the version. `packaging/install-dependencies.sh package` installs the tools: for deb with apt, for rpm with dnf.
 # $UNPACKED: the directory in which unpack.sh has put build dependencies.
+# $MAINTAINER ("NAME <ADDRESS>") and $HOMEPAGE: the publisher of the packages.
 set -eu
 umask 022
 export LC_ALL=C TZ=UTC
 root=$(cd "$(dirname "$0")/.." && pwd)
 git_() { git -c "safe.directory=$root" -C "$root" "$@"; }
 jobs=$(sh "$root/packaging/parallelism.sh")
+# A deb must have an address, and .invalid is the reserved way to say that there is no real one.
+maintainer=${MAINTAINER:-Chronos maintainers <no-address@chronos.invalid>}
 
 what=${1:-}
 case $what in
@@ -90,7 +93,8 @@ show_progress() {
 build_deb() {
     log=$work/deb.log
     cp -R "$tree/packaging/debian" "$tree/debian"
-    maintainer=$(sed -n 's/^Maintainer: //p' "$tree/debian/control")
+    sed -i "/^Maintainer:/d; 1a Maintainer: $maintainer" "$tree/debian/control"
+    [ -z "${HOMEPAGE:-}" ] || sed -i "1a Homepage: $HOMEPAGE" "$tree/debian/control"
     cat >"$tree/debian/changelog" <<END
 chronos ($version) unstable; urgency=medium
 
@@ -115,11 +119,12 @@ build_rpm() {
     mkdir -p "$work/rpm/SOURCES"
     tar -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -czf \
         "$work/rpm/SOURCES/chronos-$version.tar.gz" "chronos-$version"
-    nodeps=""
-    # On Debian the build dependencies have other names (packaging/install-dependencies.sh).
-    [ -e /etc/debian_version ] && nodeps=--nodeps
-    # shellcheck disable=SC2086 # none, or one word
-    watched rpmbuild -bb $nodeps --define "_topdir $work/rpm" --define "version_ $version" --define "_smp_mflags -j$jobs" \
+    export UNPACKED="${UNPACKED:-$root/build-unpacked}"
+    set -- --define "maintainer_ $maintainer"
+    [ -z "${HOMEPAGE:-}" ] || set -- "$@" --define "homepage_ $HOMEPAGE"
+    # On Debian the build dependencies have other names (packaging/install-dependencies.sh), and rpm has no name for the distribution.
+    [ ! -e /etc/debian_version ] || set -- "$@" --nodeps --define "dist .$(sh "$root/packaging/release/distribution.sh")"
+    watched rpmbuild -bb "$@" --define "_topdir $work/rpm" --define "version_ $version" --define "_smp_mflags -j$jobs" \
         --define "date_ $(date -u -d "@$SOURCE_DATE_EPOCH" '+%a %b %d %Y')" --define "commit_ $commit" \
         --define "_buildhost localhost" --define "use_source_date_epoch_as_buildtime 1" \
         --define "clamp_mtime_to_source_date_epoch 1" "$tree/packaging/rpm/chronos.spec"

@@ -122,13 +122,22 @@ apt_install() {
     as_root sh "$here/apt-without-services.sh" install -q -y --no-install-recommends -o DPkg::Lock::Timeout=900 $names
 }
 
+# An rpm has llhttp compiled in, so it needs the sources and not the library.
+builds_rpms() {
+    [ "$manager:$what" = dnf:package ] || [ "$manager:$what" = dnf:service ]
+}
+
 dnf_install() {
     missing=""
     for name; do
+        [ "$name" != llhttp-devel ] || ! builds_rpms || continue
         rpm -q --quiet --whatprovides "$name" || missing="$missing $name"
     done
     [ -n "$missing" ] || return 0
     echo "Installing:$missing"
+    case $missing in
+    *libcurl-full*) missing="--allowerasing$missing" ;; # It replaces libcurl-minimal, which has no SMTP.
+    esac
     # shellcheck disable=SC2086 # a list
     as_root dnf install -y --setopt=install_weak_deps=False $missing ||
         stop "On RHEL, AlmaLinux and Rocky Linux some packages are in the repositories EPEL and CRB. Enable them, then run this script again:" \
@@ -213,12 +222,16 @@ esac
 # shellcheck disable=SC2046 # a list
 "${manager}_install" $(listed "$column")
 [ "$groups" != "$what" ] || exit 0 # only an addition to another mode
+# shellcheck source=packaging/unpack.sh
+. "$here/unpack.sh"
 if [ "$UNPACKED" ]; then
-    # shellcheck source=packaging/unpack.sh
-    . "$here/unpack.sh"
     unpack_missing
 else
     has_web_modules || install_web_from_npm "$WEB_PREFIX" as_root
+    if builds_rpms; then
+        UNPACKED=${here%/*}/build-unpacked # where build.sh looks
+        unpack_llhttp
+    fi
 fi
 if [ "$what" = ci ]; then
     pids=""

@@ -47,7 +47,11 @@ make_archives() { # ARCHITECTURE
 make_packages() { # deb|rpm
     rm -rf "${work:?}/$1"
     PACKAGES=$work/$1 sh "$source/packaging/build.sh" "$1" >/dev/null
-    cp "$work/$1"/*."$1" "$out"
+    for file in "$work/$1"/*."$1"; do
+        name=${file##*/}
+        [ "$1" = rpm ] || name=${name%_*}_$(sh "$steps/distribution.sh")_${name##*_} # the name of an rpm has it already
+        cp "$file" "$out/$name"
+    done
 }
 
 make_image() {
@@ -63,8 +67,10 @@ archive_folder() { # PARENT NAME FILE
 make_chart() {
     rm -rf "$work/chart" && mkdir "$work/chart"
     cp -RL "$source/packaging/helm" "$work/chart/chronos"
+    # The published image exists only for amd64.
     [ -z "${RELEASE_IMAGE:-}" ] ||
-        sed -i "/^  # Build it from/d; s|^  repository: chronos$|  repository: $RELEASE_IMAGE|" "$work/chart/chronos/values.yaml"
+        sed -i -e "/^  # Build it from/d; s|^  repository: chronos$|  repository: $RELEASE_IMAGE|" \
+            -e 's|^nodeSelector: {}$|nodeSelector: {kubernetes.io/arch: amd64}|' "$work/chart/chronos/values.yaml"
     archive_folder "$work/chart" chronos "chronos-$version.tgz"
 }
 

@@ -58,7 +58,11 @@ download_llhttp() {
 }
 
 has_llhttp() {
-    [ "${LLHTTP_SOURCES:-}" ] || [ -d "$UNPACKED/llhttp" ] || [ -e /usr/share/llhttp/llhttp.c ] || pkg-config --exists libllhttp || [ -e /usr/include/llhttp.h ]
+    if [ "${LLHTTP_SOURCES:-}" ] || [ -d "$UNPACKED/llhttp" ] || [ -e /usr/share/llhttp/llhttp.c ]; then
+        return 0
+    fi
+    ! builds_rpms || return 1
+    pkg-config --exists libllhttp || [ -e /usr/include/llhttp.h ]
 }
 
 llhttp_from_apt() {
@@ -69,10 +73,14 @@ llhttp_from_apt() {
     fi
 }
 
-unpack_missing() {
+unpack_llhttp() {
     has_llhttp || from_apt llhttp_from_apt || unpack llhttp download_llhttp ||
         stop "llhttp is missing, and the download of Debian's package has failed. Unpack a release of llhttp 8 or 9 (the archive 'release/v...')," \
             "and set LLHTTP_SOURCES to its directory."
+}
+
+unpack_missing() {
+    unpack_llhttp
 
     if ! has_web_modules && [ ! -d "$UNPACKED/web" ] && [ ! -d "$UNPACKED/npm" ]; then
         from_apt unpack web download_with_apt node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary node-lodash node-marked \

@@ -14,6 +14,8 @@ concurrency: ${{ github.workflow }}-${{ github.ref }}
 
 env:
   ENABLE_EPEL: dnf install -y epel-release dnf-plugins-core && /usr/bin/crb enable
+  HOMEPAGE: ${{ github.server_url }}/${{ github.repository }}
+  MAINTAINER: ${{ vars.MAINTAINER }}
 
 jobs:
   tag:
@@ -121,6 +123,8 @@ jobs:
       attestations: write
       id-token: write
     env:
+      # In a private repository, GitHub refuses attestations without an enterprise plan.
+      RELEASE_IS_PRIVATE: ${{ github.event.repository.private }}
       RELEASE_VERSION: ${{ needs.tag.outputs.version }}
       RELEASE_URL: ${{ needs.tag.outputs.url }}
       RELEASE_IMAGE: ${{ needs.tag.outputs.image }}
@@ -139,6 +143,7 @@ jobs:
           name: release
           path: build-release
       - uses: actions/attest-build-provenance@v3
+        if: env.RELEASE_IS_PRIVATE != 'true'
         with:
           subject-path: build-release/*
       - id: image
@@ -146,6 +151,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
       - uses: actions/attest-build-provenance@v3
+        if: env.RELEASE_IS_PRIVATE != 'true'
         with:
           subject-name: ${{ needs.tag.outputs.image }}
           subject-digest: ${{ steps.image.outputs.digest }}

@@ -5,6 +5,7 @@
 #   files  creates the release with gh, which keeps it a draft until all files are there
 #
 # Both log in with $GH_TOKEN, and read $RELEASE_VERSION and the variables that GitHub sets.
+# With RELEASE_IS_PRIVATE=true, the notes promise no provenance, and download with a login.
 set -eu
 export LC_ALL=C
 work=$(mktemp -d)
@@ -37,13 +38,21 @@ publish_image() {
 
 publish_files() {
     sources=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$RELEASE_VERSION
+    download="curl -fsSLO $RELEASE_URL/install.sh"
+    origin="To verify the origin of a file, run \`gh attestation verify FILE --repo $GITHUB_REPOSITORY\`."
+    if [ "${RELEASE_IS_PRIVATE:-}" = true ]; then
+        download="gh release download v$RELEASE_VERSION --repo $GITHUB_REPOSITORY --pattern install.sh --pattern '*-linux-*.tar.gz'"
+        origin="The files have no provenance, because the repository is private."
+    fi
     cat >"$work/notes.md" <<END
 Read [the changelog]($sources/CHANGELOG.md) before you upgrade. To [install a node]($sources/docs/operation/installation.md#installsh), run:
 
-    curl -fsSLO $RELEASE_URL/install.sh
+    $download
     sudo sh install.sh node
 
-The image is \`$RELEASE_IMAGE:$RELEASE_VERSION\`. To verify the origin of a file, run \`gh attestation verify FILE --repo $GITHUB_REPOSITORY\`.
+The debs and rpms are for the distribution in their file names. On other systems, use the commands above.
+
+The image is \`$RELEASE_IMAGE:$RELEASE_VERSION\`, for amd64. $origin
 END
     gh release create "v$RELEASE_VERSION" --repo "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --title "Chronos $RELEASE_VERSION" \
         --notes-file "$work/notes.md" ./*

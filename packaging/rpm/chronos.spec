@@ -1,4 +1,5 @@
-# packaging/build.sh sets version_, date_ and commit_. The scriptlets use no macros of Fedora, because Debian's rpm has none of them.
+# packaging/build.sh sets version_, date_, commit_ and maintainer_, and homepage_ if it is known.
+# The scriptlets use no macros of Fedora, because Debian's rpm has none of them.
 %{!?_unitdir: %define _unitdir /usr/lib/systemd/system}
 %define _build_id_links none
 # No debug symbols. To get them, build the commit again without this line and without --strip below.
@@ -11,17 +12,20 @@
 
 Name:           chronos
 Version:        %{version_}
-Release:        1
+Release:        1%{?dist}
 Summary:        Distributed cron: jobs that run once, on time, on any of several nodes
 License:        Apache-2.0 AND MIT
 Group:          System Environment/Daemons
-Packager:       Chronos maintainers <maintainers@example.org>
-URL:            https://example.org/chronos
+Packager:       %{maintainer_}
+%if 0%{?homepage_:1}
+URL:            %{homepage_}
+%endif
 Source0:        chronos-%{version_}.tar.gz
 BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
 BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel, libpq-devel, mosquitto-devel
-BuildRequires:  llhttp-devel, libxcrypt-devel, libical-devel
+BuildRequires:  libxcrypt-devel, libical-devel
 # The web page also needs esbuild, React and dagre, which packaging/install-dependencies.sh gets from npm.
+# That script also gets the sources of llhttp.
 Requires:       chronos-common = %{version}-%{release}
 # libcurl-minimal, the default of RHEL 9, has no SMTP.
 Requires:       libcurl-full
@@ -124,9 +128,12 @@ a plugin keeps its contract.
 %setup -q -n chronos-%{version_}
 
 %build
-flags="%{?build_cflags}%{!?build_cflags:%{optflags}} -ffile-prefix-map=$PWD=."
+flags="%{?build_cflags}%{!?build_cflags:%{optflags}} -ffile-prefix-map=$PWD=. ${UNPACKED:+-ffile-prefix-map=$UNPACKED=unpacked}"
+# llhttp is compiled in, because its soname changes with each minor version. An rpm from Debian is only for tests.
+llhttp=-DLLHTTP_LIBRARY=OFF
+[ ! -e /etc/debian_version ] || llhttp=""
 cmake -G Ninja -S . -B build-rpm -C packaging/unpacked.cmake -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS="$flags" -DCMAKE_INSTALL_PREFIX=/usr \
-  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_LTO=ON -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir}
+  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_LTO=ON -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir} $llhttp
 cmake --build build-rpm %{?_smp_mflags}
 
 %install
@@ -307,5 +314,5 @@ fi
 %{_mandir}/man1/chronos-plugin-check.1*
 
 %changelog
-* %{date_} Chronos maintainers <maintainers@example.org> - %{version_}-1
+* %{date_} %{maintainer_} - %{version}-%{release}
 - Commit %{commit_}; CHANGELOG.md says what changed.

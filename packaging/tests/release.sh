@@ -71,7 +71,7 @@ check_published() (
     mkdir -m 700 "$GNUPGHOME" && gpg --batch --passphrase '' --quick-generate-key release@example.org ed25519 &&
         release first --key release@example.org deb rpm chart site && cd "$out" &&
         gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS &&
-        grep -q ' chronos_.*\.deb$' SHA256SUMS && grep -q ' chronos-agent-.*\.rpm$' SHA256SUMS &&
+        grep -q ' chronos_.*_debian[0-9]*_amd64\.deb$' SHA256SUMS && grep -q ' chronos-agent-.*\.debian[0-9]*\..*\.rpm$' SHA256SUMS &&
         tar -tf chronos-[0-9]*.tgz chronos/Chart.yaml && tar -tf chronos-manual-*.tar.gz --wildcards '*/operation/installation*'
 )
 

@@ -65,9 +65,19 @@ build() { # KIND FOLDER [COMMIT]
 }
 
 # Watchdog, sandbox and readiness need systemd, so there is no init script. The lintian of Debian 13 lacks this tag, and refuses its name.
+# Without $MAINTAINER, the packages have no real address.
 lint_debs() {
     no_init=$(lintian-explain-tags --list-tags | grep -x package-supports-alternative-init-but-no-init.d-script)
-    lintian --allow-root --fail-on error,warning,info --display-info ${no_init:+"--suppress-tags=$no_init"} "$packages"/chronos_*.changes
+    lintian --allow-root --fail-on error,warning,info --display-info "$packages"/chronos_*.changes \
+        "--suppress-tags=bogus-mail-host,bogus-mail-host-in-debian-changelog${no_init:+,$no_init}"
+}
+
+# The loader of a glibc before 2.36 refuses packed relocations.
+declares_glibc() {
+    for deb in "$packages"/chronos-common_*.deb "$packages"/chronosctl_*.deb; do
+        dpkg-deb --fsys-tarfile "$deb" | grep -c GLIBC_ABI_DT_RELR >/dev/null || continue
+        dpkg --compare-versions "$(dpkg-deb -f "$deb" Depends | sed 's/.*libc6 (>= \([0-9.]*\)).*/\1/')" ge 2.36 || return 1
+    done
 }
 
 # The pages are not compressed, so that links between them work.
@@ -232,6 +242,7 @@ if [ "$mode" = ansible ]; then
     finish
 fi
 check "lintian" lint_debs
+check "the packages declare their glibc" declares_glibc
 check "pages are as they were written" unpacked_pages
 check "pods of Kubernetes" pods
 # Debian has user-mode-linux for x86 only.

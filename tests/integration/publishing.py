@@ -127,6 +127,13 @@ class Publishing(ReleaseCase):
         guest.shell(f"sh {RELEASE}/install.sh node")  # the archives are beside it
         self.assertIn(f"cannot get {self.addresses['url']}/", guest.shell("sh install.sh node", 1))
 
+    def test_a_private_release_promises_no_provenance(self):
+        github = self.start_github()
+        self.script("publish.sh", "files", release(), RELEASE_IS_PRIVATE="true")
+        self.assertNotRegex(github.release["body"], "attestation|curl")
+        conditions = re.findall(r"attest-build-provenance.*\s+(.*)", (ROOT / ".github/workflows/release.yml").read_text())
+        self.assertEqual(set(conditions), {"if: env.RELEASE_IS_PRIVATE != 'true'"})
+
     def test_a_file_without_its_checksum_publishes_nothing(self):
         github = self.start_github()
         folder = shutil.copytree(release(), self.work / "release")
@@ -140,7 +147,9 @@ class Publishing(ReleaseCase):
         self.start_registry()
         printed = self.script("publish.sh", "image", release()).stdout
         with tarfile.open(release() / f"chronos-{VERSION}.tgz") as chart:
-            image = re.search(r"repository: (.*)", chart.extractfile("chronos/values.yaml").read().decode())[1]
+            values = chart.extractfile("chronos/values.yaml").read().decode()
+        self.assertIn("kubernetes.io/arch: amd64", values)
+        image = re.search(r"repository: (.*)", values)[1]
 
         manifest = subprocess.check_output(["skopeo", "inspect", "--raw", "--creds", f"maintainer:{TOKEN}", f"docker://{image}:{VERSION}"], env=self.environment)
         self.assertEqual(printed, f"digest=sha256:{hashlib.sha256(manifest).hexdigest()}\n")
