@@ -4,6 +4,8 @@
 # It builds the commit (default: HEAD), not the working tree. Two builds of one commit are the same, byte for byte, with the same compiler and
 # libraries. VERSION overrides the version. `packaging/install-dependencies.sh package` installs the tools: for deb with apt, for rpm with dnf.
 # $UNPACKED: the directory in which unpack.sh has put build dependencies.
+# $OMIT_PACKAGES: the optional packages to leave out, of "container kubernetes mqtt sql dev".
+# FAST_BUILD=yes: no link-time optimisation, and less optimisation of rarely used code. Not for published packages.
 # $MAINTAINER ("NAME <ADDRESS>") and $HOMEPAGE: the publisher of the packages.
 set -eu
 umask 022
@@ -122,6 +124,9 @@ build_rpm() {
     export UNPACKED="${UNPACKED:-$root/build-unpacked}"
     set -- --define "maintainer_ $maintainer"
     [ -z "${HOMEPAGE:-}" ] || set -- "$@" --define "homepage_ $HOMEPAGE"
+    for name in ${OMIT_PACKAGES:-}; do
+        set -- "$@" --without "$name"
+    done
     # On Debian the build dependencies have other names (packaging/install-dependencies.sh), and rpm has no name for the distribution.
     [ ! -e /etc/debian_version ] || set -- "$@" --nodeps --define "dist .$(sh "$root/packaging/release/distribution.sh")"
     watched rpmbuild -bb "$@" --define "_topdir $work/rpm" --define "version_ $version" --define "_smp_mflags -j$jobs" \

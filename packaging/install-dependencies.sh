@@ -21,6 +21,7 @@
 # dependencies.txt lists the packages. Their services stay disabled and stopped.
 # Without apt and dnf, the modes build, quickstart and test only list what is missing.
 # $LLHTTP_SOURCES: an unpacked release of llhttp, to use instead of a package.
+# $OMIT_PACKAGES: as for build.sh; their libraries are not installed.
 set -eu
 umask 022
 here=$(cd "$(dirname "$0")" && pwd)
@@ -203,6 +204,17 @@ bench) groups="compile web optional run bench" ;;
 *)
     echo "usage: $0 [build|quickstart|package|service|release|publish|test|ci-build|ci|package-test|ansible-test|pam-test|selinux-test|long|coverage|bench]" >&2
     exit 2
+    ;;
+esac
+
+case $groups in
+*optional*)
+    for name in sql mqtt; do
+        case " ${OMIT_PACKAGES:-} " in
+        *" $name "*) ;;
+        *) groups="$groups $name" ;;
+        esac
+    done
     ;;
 esac
 

@@ -1,10 +1,11 @@
 #!/bin/sh
 # Builds the packages for this machine, installs them, and starts the node: `sh packaging/install-service.sh`. It also upgrades a node.
 #
-# It needs apt or dnf, and root or sudo for the installation. build-service/ then has the packages for further nodes, and its directory more/
-# has the others. In a clone it builds HEAD; otherwise it builds the files as they are.
+# It needs apt or dnf, and root or sudo for the installation. build-service/ then has the packages for further nodes.
+# In a clone it builds HEAD; otherwise it builds the files as they are.
 #
 # With `build` or `install` it does only that step, so that an upgrade drains the node only for the installation.
+# It builds an optional package only if that is installed. With `all`, it also builds the others, into build-service/more/.
 set -eu
 umask 022
 export PATH="$PATH:/usr/sbin:/sbin"
@@ -41,10 +42,17 @@ commit_sources() {
     git -c user.name=Chronos -c user.email=chronos@localhost -c commit.gpgsign=false commit --quiet --no-verify --message "A source archive"
 }
 
-# Packages have no debug information, and the compiler is quicker without it.
+# Prints the optional packages that are not installed, as build.sh names them.
+unused_packages() {
+    for name in container kubernetes mqtt sql; do
+        is_installed "chronos-executor-$name" || printf '%s ' "$name"
+    done
+    is_installed chronos-dev || is_installed chronos-devel || printf dev
+}
+
 build_packages() (
     [ -e .git ] || commit_sources
-    DEB_CFLAGS_STRIP=-g UNPACKED=$out/unpacked PACKAGES=$out/more sh packaging/build.sh "$kind" >/dev/null
+    FAST_BUILD=yes UNPACKED=$out/unpacked PACKAGES=$out/more sh packaging/build.sh "$kind" >/dev/null
 )
 
 # An installed executor needs the same version as the node.
@@ -94,6 +102,8 @@ Commands run in a sandbox, which hides home directories and keeps most files rea
 
 Then create the job with --user root. Each administrator of Chronos gains that account, so prefer a user such as postgres or www-data.
 
+To move this machine's crontabs into Chronos, run: sudo chronos-setup import-cron
+
 The web page is at http://127.0.0.1:8080/, and asks for the token in /etc/chronos/admin.token.
 
 For a cluster of three, you need two more machines with the same distribution, version and architecture:
@@ -102,16 +112,23 @@ For a cluster of three, you need two more machines with the same distribution, v
   2. In that directory, run: $install
   3. On this machine, run: sudo chronosctl node token create
   4. On the other two, run the command that it prints, with sudo.
-  5. Allow the same users there, so that their jobs can fail over.
-
-The packages for SQL, container, Kubernetes and MQTT jobs are in $out/more.
 END
 }
 
-only=$*
-case $only in
-"" | build | install) ;;
-*) fail "usage: sh packaging/install-service.sh [build | install]" 2 ;;
+print_optional_packages() {
+    set -- "$out"/more/*."$kind"
+    if [ -e "$1" ]; then
+        say "The optional packages that are not installed are in $out/more."
+    elif [ "$(unused_packages)" ]; then
+        say "To also build the packages for SQL, container, Kubernetes and MQTT jobs, run: sh packaging/install-service.sh all"
+    fi
+}
+
+case $* in
+"" | build | install) only=$* builds_all="" ;;
+all) only="" builds_all=yes ;;
+"build all" | "all build") only=build builds_all=yes ;;
+*) fail "usage: sh packaging/install-service.sh [all | build | build all | install]" 2 ;;
 esac
 [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null || fail "the installation needs root, and sudo is not installed; run this as root"
 [ ! -s /var/lib/chronos-installed ] ||
@@ -121,6 +138,9 @@ kind=rpm
 
 out=$(sh packaging/private-directory.sh build-service)
 if [ "$only" != install ]; then
+    export OMIT_PACKAGES=""
+    [ "$builds_all" ] || OMIT_PACKAGES=$(unused_packages)
+
     say "1. Install what the build needs"
     sh packaging/install-dependencies.sh service
 
@@ -132,6 +152,7 @@ if [ "$only" != install ]; then
 fi
 if [ "$only" = build ]; then
     say "The packages are in $out. To install them, run: sh packaging/install-service.sh install"
+    print_optional_packages
     exit
 fi
 set -- "$out"/*."$kind"
@@ -148,3 +169,4 @@ if [ "$is_upgrade" ]; then
 else
     print_next_steps
 fi
+print_optional_packages

@@ -20,8 +20,13 @@ function(chronos_module name)
     target_compile_options(chronos_${name} PRIVATE -O0 -Wno-cpp) # _FORTIFY_SOURCE has no effect then, and says so
   endif()
 
-  # Only in quick builds with gcc. Packages do not depend on it, and the gate's build with clang finds missing includes.
-  if(arg_PRECOMPILE AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "^(Quick|Debug)$")
+  # A node spends little time in these modules. Unlike -O0, -Og keeps _FORTIFY_SOURCE.
+  if(CHRONOS_FAST_BUILD AND name MATCHES "^(agent|backup|config|crontab|ctl|membership|oidc|trust)$")
+    target_compile_options(chronos_${name} PRIVATE -Og)
+  endif()
+
+  # Only in quick builds with gcc. Published packages do not depend on it, and the gate's build with clang finds missing includes.
+  if(arg_PRECOMPILE AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND (CHRONOS_FAST_BUILD OR CMAKE_BUILD_TYPE MATCHES "^(Quick|Debug)$"))
     target_precompile_headers(chronos_${name} PRIVATE <${arg_PRECOMPILE}>) # no absolute path, so that checkouts share ccache's results
   endif()
 endfunction()

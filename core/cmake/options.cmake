@@ -5,6 +5,8 @@ option(CHRONOS_COVERAGE "Count the branches that programs take, for tests/covera
 set(CHRONOS_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 option(CHRONOS_WERROR "Treat warnings as errors, as CI does" OFF)
 option(CHRONOS_LTO "Optimise at link time, as the packages do (gcc)" OFF)
+option(CHRONOS_FAST_BUILD "Compile faster: optimise rarely used modules less, and override CHRONOS_LTO" OFF)
+set(CHRONOS_OMIT "" CACHE STRING "Optional packages whose programs are not built, with blanks between them: container kubernetes mqtt sql dev")
 
 find_package(PkgConfig REQUIRED)
 if(CHRONOS_TESTS)
@@ -31,7 +33,7 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
 endif()
 
-if(CHRONOS_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+if(CHRONOS_LTO AND NOT CHRONOS_FAST_BUILD AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
   if(CHRONOS_TESTS) # The programs of tests link the same libraries without it; see tests/CMakeLists.txt.
     list(APPEND CMAKE_C_COMPILE_OPTIONS_IPO -ffat-lto-objects)

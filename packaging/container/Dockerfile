@@ -1,7 +1,7 @@
 # Builds the image of a commit, in a git clone: `docker build -f packaging/container/Dockerfile -t chronos:0.8.0 .`
 FROM debian:bookworm-slim AS build
 WORKDIR /src
-COPY packaging/install-dependencies.sh packaging/apt-without-services.sh packaging/dependencies.txt packaging/
+COPY packaging/install-dependencies.sh packaging/apt-without-services.sh packaging/unpack.sh packaging/dependencies.txt packaging/
 RUN sh packaging/install-dependencies.sh package
 COPY . .
 RUN PACKAGES=/packages packaging/build.sh deb

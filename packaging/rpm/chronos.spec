@@ -9,6 +9,15 @@
 %define agent_drop_ins /run/systemd/system/chronos-agent.service.d
 # Plugins are not libraries for other packages.
 %define __provides_exclude_from ^/usr/lib/chronos/plugins/.*$
+# The optional packages. packaging/build.sh explains OMIT_PACKAGES and FAST_BUILD.
+%bcond_without container
+%bcond_without kubernetes
+%bcond_without mqtt
+%bcond_without sql
+%bcond_without dev
+%if %{without dev}
+%define _unpackaged_files_terminate_build 0
+%endif
 
 Name:           chronos
 Version:        %{version_}
@@ -22,7 +31,13 @@ URL:            %{homepage_}
 %endif
 Source0:        chronos-%{version_}.tar.gz
 BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
-BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel, libpq-devel, mosquitto-devel
+BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel
+%if %{with sql}
+BuildRequires:  libpq-devel
+%endif
+%if %{with mqtt}
+BuildRequires:  mosquitto-devel
+%endif
 BuildRequires:  libxcrypt-devel, libical-devel
 # The web page also needs esbuild, React and dagre, which packaging/install-dependencies.sh gets from npm.
 # That script also gets the sources of llhttp.
@@ -129,11 +144,13 @@ a plugin keeps its contract.
 
 %build
 flags="%{?build_cflags}%{!?build_cflags:%{optflags}} -ffile-prefix-map=$PWD=. ${UNPACKED:+-ffile-prefix-map=$UNPACKED=unpacked}"
+[ -z "$FAST_BUILD" ] || flags="$flags -g0 -fno-lto"
 # llhttp is compiled in, because its soname changes with each minor version. An rpm from Debian is only for tests.
 llhttp=-DLLHTTP_LIBRARY=OFF
 [ ! -e /etc/debian_version ] || llhttp=""
 cmake -G Ninja -S . -B build-rpm -C packaging/unpacked.cmake -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS="$flags" -DCMAKE_INSTALL_PREFIX=/usr \
-  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_LTO=ON -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir} $llhttp
+  -DCMAKE_INSTALL_SYSCONFDIR=/etc -DCHRONOS_TESTS=OFF -DCHRONOS_LTO=ON -DCHRONOS_WEB=ON -DCHRONOS_UNIT_DIR=%{_unitdir} $llhttp \
+  -DCHRONOS_OMIT="$OMIT_PACKAGES" -DCHRONOS_FAST_BUILD="$FAST_BUILD"
 cmake --build build-rpm %{?_smp_mflags}
 
 %install
@@ -278,21 +295,29 @@ fi
 %{_mandir}/man7/chronos-plugins.7*
 %{_mandir}/man8/chronos.8*
 
+%if %{with sql}
 %files executor-sql
 %license LICENSE
 /usr/lib/chronos/plugins/executor_sql.so
+%endif
 
+%if %{with container}
 %files executor-container
 %license LICENSE
 /usr/lib/chronos/plugins/executor_container.so
+%endif
 
+%if %{with kubernetes}
 %files executor-kubernetes
 %license LICENSE
 /usr/lib/chronos/plugins/executor_kubernetes.so
+%endif
 
+%if %{with mqtt}
 %files executor-mqtt
 %license LICENSE
 /usr/lib/chronos/plugins/executor_mqtt.so
+%endif
 
 %files -n chronosctl
 %license LICENSE
@@ -302,6 +327,7 @@ fi
 %{_datadir}/zsh/site-functions/_chronosctl
 %{_mandir}/man1/chronosctl.1*
 
+%if %{with dev}
 %files devel
 %license LICENSE
 %doc sdk/abi-symbols.md docs/reference/plugins.md docs/reference/program-executors.md
@@ -312,6 +338,7 @@ fi
 %{_datadir}/chronos/templates
 %{_datadir}/pkgconfig/chronos-plugin.pc
 %{_mandir}/man1/chronos-plugin-check.1*
+%endif
 
 %changelog
 * %{date_} %{maintainer_} - %{version}-%{release}

@@ -38,6 +38,7 @@ class ReadmeCluster(NetworkCase):
         self.as_user(first, SECTION["allow-user"] + "sudo chronosctl job trigger etc --wait; sudo tar tf /var/backups/etc.tgz etc/shadow")
 
         packages = list(first.path("/home/tester/chronos").glob(re.search(r"`(\S+\.deb)`", SECTION.text)[1]))
+        self.assertEqual(list(packages[0].parent.glob("more/*.deb")), [])
         for package in packages if "KEEP_PACKAGES" in os.environ else ():
             shutil.copy(package, os.environ["KEEP_PACKAGES"])
         install, create_token, join = SECTION["node join"].splitlines()

@@ -85,6 +85,34 @@ class Setup(TestCase):
         self.assertIn("wrong checksum", self.shell(script, code=1).stderr)
         self.assertFalse((self.checkout / "unpacked/llhttp").exists())
 
+    def add_tool(self, name, script):
+        tool = Path(self.path_with([]), name)
+        tool.write_text(f"#!/bin/sh\n{script}\n")
+        tool.chmod(0o755)
+
+    def test_the_service_builds_only_installed_or_requested_packages(self):
+        shutil.copy(ROOT / "packaging/install-service.sh", self.checkout / "packaging")
+        (self.checkout / ".git").mkdir()
+        (self.checkout / "packaging/install-dependencies.sh").write_text("")
+        (self.checkout / "packaging/build.sh").write_text('echo $FAST_BUILD $OMIT_PACKAGES >&2; exit 9')
+        self.add_tool("dpkg-query", 'case $* in *-sql) echo install ok installed ;; esac')
+        for arguments, settings in (("build", "yes container kubernetes mqtt dev\n"), ("build all", "yes\n")):
+            done = self.shell(f"sh packaging/install-service.sh {arguments}", code=9, PATH=f"{self.path_with([])}:/usr/bin:/bin")
+            self.assertEqual(done.stderr, settings)
+
+    def test_dnf_is_asked_for_what_each_mode_needs(self):
+        path = self.path_with(BASIC_TOOLS)
+        self.add_tool("rpm", "exit 1")
+        self.add_tool("dnf", 'echo "$@"; exit 1')
+
+        def asked(mode, **variables):
+            return set(self.shell(f"sh packaging/install-dependencies.sh {mode}", code=1, PATH=path, **variables).stdout.split())
+
+        libraries = {"llhttp-devel", "libpq-devel", "mosquitto-devel"}
+        self.assertLessEqual({"--allowerasing", "libcurl-full", *libraries}, asked("test"))
+        self.assertEqual(asked("package") & libraries, {"libpq-devel", "mosquitto-devel"})
+        self.assertEqual(asked("service", OMIT_PACKAGES="mqtt dev") & libraries, {"libpq-devel"})
+
     def test_benchmarks_refuse_the_build_of_the_tests(self):
         for build_type in ("Quick", "Debug"):
             (self.work / "CMakeCache.txt").write_text(f"CMAKE_BUILD_TYPE:STRING={build_type}\n")
