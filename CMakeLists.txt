@@ -66,14 +66,15 @@ install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_
 install(FILES packaging/release/libraries.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging/release)
 install(DIRECTORY packaging/ansible packaging/container packaging/helm packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN man EXCLUDE)
-# Messages of older nodes name pages of docs/operation/ that have moved. Each gets a file with its new address.
+# Messages of older nodes and other sites name pages that have moved. Each gets a file with its new address.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/moved.txt)
-file(STRINGS docs/moved.txt moves REGEX "^operation/[^# ]+ ")
+file(STRINGS docs/moved.txt moves REGEX "^(guides|operation)/[^# ]+ ")
 foreach(move ${moves})
   string(REGEX MATCH "(.+) (.+)" move "${move}")
   set(stub ${PROJECT_BINARY_DIR}/moved/${CMAKE_MATCH_1})
   file(WRITE ${stub} "This page has moved to [${CMAKE_MATCH_2}](../${CMAKE_MATCH_2}).\n")
-  install(FILES ${stub} DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs/operation)
+  get_filename_component(directory ${CMAKE_MATCH_1} DIRECTORY)
+  install(FILES ${stub} DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs/${directory})
 endforeach()
 
 add_custom_target(product) # without the tests

@@ -227,7 +227,7 @@ else
 fi
 case $manager:$what in
 apt:* | *:build | *:quickstart | *:test | dnf:package | dnf:service) ;;
-*:package | *:service) stop "Packages need apt or dnf. On this system, install from source: docs/operation/installation.md#from-source" ;;
+*:package | *:service) stop "Packages need apt or dnf. On this system, install from source: docs/reference/installation.md#from-source" ;;
 *) stop "Releases, CI and benchmarks need Debian." ;;
 esac
 

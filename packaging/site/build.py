@@ -87,6 +87,15 @@ def navigation(top):
     return entries + [{name.capitalize(): listing(top / name, top)} for name in ("internals", OUTSIDE)]
 
 
+def write_redirects(site):
+    """Each page of docs/moved.txt leads to its new place, with and without .html in its address."""
+    for old, new in re.findall(r"^(\w[^#\s]*)\.md (\w\S*)$", (DOCS / "moved.txt").read_text(), re.M):
+        for file in site / f"{old}.html", site / old / "index.html":
+            target = os.path.relpath(site / new.replace(".md", ".html"), file.parent)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(f'<!doctype html><meta http-equiv="refresh" content="0; url={target}"><a href="{target}">This page has moved.</a>\n')
+
+
 class Page(html.parser.HTMLParser):
     """The anchors of a built page, its links, and what a browser loads with it."""
 
@@ -132,6 +141,7 @@ def main():
         configuration.write_text(f"{(HERE / 'mkdocs.yml').read_text()}nav: {json.dumps(navigation(pages))}\n")
         # Not --quiet: it hides the warnings from --strict.
         failed = subprocess.run(["mkdocs", "build", "--strict", "--config-file", configuration, "--site-dir", site]).returncode != 0
+    write_redirects(site)
     found = list(problems(site))
     print("\n".join(found) or f"To read the site: python3 -m http.server --bind 127.0.0.1 --directory {site}")
     return 1 if failed or found else 0

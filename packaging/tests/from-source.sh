@@ -1,4 +1,4 @@
-# Tests the service of an installation from source, as docs/operation/installation.md describes it, with another prefix than that of the build;
+# Tests the service of an installation from source, as docs/reference/installation.md describes it, with another prefix than that of the build;
 # sourced by run.sh.
 
 # install_from_source ROOT: cmake runs outside of the root, which may have none.

@@ -141,7 +141,7 @@ try_ansible() {
 # on_server RELEASE TEST
 on_server() {
     system=${ROOTS:-$work}/server-$1
-    make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 python3 -B "tests/integration/$2"
+    make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 /usr/bin/python3 -B "tests/integration/$2"
 }
 
 # The other packages leave again, because later checks install an older version.
@@ -231,6 +231,7 @@ if [ "$mode" = everyday ]; then
 fi
 if [ "$mode" = leaving_cron ]; then
     check "from cron and back" on_server bookworm leaving_cron.py
+    check "the first five pages of the manual" on_server bookworm five_pages.py
     finish
 fi
 if [ "$mode" = patch_day ]; then
