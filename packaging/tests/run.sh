@@ -65,11 +65,9 @@ build() { # KIND FOLDER [COMMIT]
 }
 
 # Watchdog, sandbox and readiness need systemd, so there is no init script. The lintian of Debian 13 lacks this tag, and refuses its name.
-# Without $MAINTAINER, the packages have no real address.
 lint_debs() {
     no_init=$(lintian-explain-tags --list-tags | grep -x package-supports-alternative-init-but-no-init.d-script)
-    lintian --allow-root --fail-on error,warning,info --display-info "$packages"/chronos_*.changes \
-        "--suppress-tags=bogus-mail-host,bogus-mail-host-in-debian-changelog${no_init:+,$no_init}"
+    lintian --allow-root --fail-on error,warning,info --display-info ${no_init:+"--suppress-tags=$no_init"} "$packages"/chronos_*.changes
 }
 
 # The loader of a glibc before 2.36 refuses packed relocations.
