@@ -24,8 +24,9 @@ enum {
     BY_AGE = 'a',
     BY_LAST_RUN = 'l',
     BY_NEXT_RUN = 'r',
-    BY_ATTENTION = 'u', /* only jobs that need attention, the most urgent first */
-    BY_RUNNING = 'g',   /* only jobs with runs under way */
+    BY_ATTENTION = 'u',    /* only jobs that need attention, the most urgent first */
+    BY_RUNNING = 'g',      /* only jobs with runs under way */
+    ATTENTION_FIRST = 'f', /* as BY_ATTENTION, and then the other jobs BY_NAME */
     KEYS_AT_ONCE = 256,
     KEY_MAX = JOB_NAME_MAX + 1,
     NEXT_TEXT_MAX = 4096, /* fields that the scheduler adds to a job */
@@ -45,6 +46,11 @@ struct list {
     char order;                     /* BY_NAME ... */
     struct list_overview *overview; /* NULL: neither the order nor the answer needs it */
     bool shows_overview;
+    /* ATTENTION_FIRST has the order BY_NAME, and these */
+    bool has_urgent_first;
+    bool begins_with_urgent; /* this page does, at `urgent_from` */
+    struct order_item urgent_from;
+    bool skips_urgent; /* the candidates of the overview, which are then sorted by serial */
     struct job_filter filter;
     struct health_reader health;
     uint32_t wanted_health; /* a bit for each state; 0: any */
@@ -181,6 +187,23 @@ static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)
     return status;
 }
 
+static int by_serial(const void *a, const void *b)
+{
+    const struct attention_candidate *x = a, *y = b;
+    return (x->serial > y->serial) - (x->serial < y->serial);
+}
+
+/* Whether the list has had this job already, among those that need attention. */
+static bool is_listed_as_urgent(const struct list *list, uint64_t serial)
+{
+    if (!list->skips_urgent)
+        return false;
+
+    const struct attention_scan *scan = &list->overview->scan;
+    const struct attention_candidate wanted = {.serial = serial};
+    return bsearch(&wanted, scan->candidates, scan->count, sizeof wanted, by_serial) != NULL;
+}
+
 static enum status add_job(struct list *list, const struct job_key *key, struct buffer *out)
 {
     struct job_row row;
@@ -188,7 +211,7 @@ static enum status add_job(struct list *list, const struct job_key *key, struct 
     enum status status = state_get_job(list->view, &key->id, &row, list->err);
     if (status == STATUS_NOT_FOUND)
         return error_set(list->err, STATUS_CORRUPT, "a job's name leads to no job");
-    if (status == STATUS_OK)
+    if (status == STATUS_OK && !is_listed_as_urgent(list, row.serial))
         status = job_filter_matches(&list->filter, &row, &wanted, list->err);
     if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0))
         status = matches_runs(list, row.serial, &wanted);
@@ -313,8 +336,15 @@ static struct order_item read_item(const uint8_t from[ITEM_KEY_SIZE])
 
 static void set_next_item(struct list *list, struct order_item item)
 {
-    write_item(item, list->next.bytes);
-    list->next.size = ITEM_KEY_SIZE;
+    const size_t at = list->has_urgent_first ? 1 : 0; /* a zero byte tells this cursor from a name */
+    list->next.bytes[0] = 0;
+    write_item(item, list->next.bytes + at);
+    list->next.size = at + ITEM_KEY_SIZE;
+}
+
+static struct order_item first_item(const struct list *list)
+{
+    return list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN;
 }
 
 /* The view can be newer than the orders: jobs may be gone. */
@@ -353,7 +383,7 @@ static bool ask_order(struct list *list)
         .by_next = list->order == BY_NEXT_RUN,
         .statuses = list->filter.statuses,
         .node = list->filter.node,
-        .from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN,
+        .from = first_item(list),
         .most = job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 ? SCAN_ROWS_MAX : list->page.limit,
     };
     list->candidates = calloc(query.most, sizeof *list->candidates);
@@ -373,12 +403,11 @@ static bool is_by_state(const struct list *list)
 }
 
 /* The candidates of the page, from what the overview has found. */
-static enum status choose_by_state(struct list *list)
+static enum status choose_by_state(struct list *list, struct order_item from)
 {
     const struct attention_scan *scan = &list->overview->scan;
-    const bool is_urgent = list->order == BY_ATTENTION;
+    const bool is_urgent = list->order != BY_RUNNING;
     const uint32_t count = is_urgent ? scan->count : scan->running_count;
-    const struct order_item from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN;
     list->candidates = calloc(count + 1U, sizeof *list->candidates);
     if (list->candidates == NULL)
         return error_no_memory(list->err);
@@ -392,6 +421,32 @@ static enum status choose_by_state(struct list *list)
     return STATUS_OK;
 }
 
+/* Adds the jobs that need attention, and lets the rest of the page skip them. Sets `next` if they fill the page. */
+static enum status read_urgent(struct list *list, struct buffer *out)
+{
+    if (list->begins_with_urgent) {
+        TRY(choose_by_state(list, list->urgent_from));
+        TRY(read_found(list, out));
+    }
+
+    /* The first name is no cursor, because its job may be outside of the caller's scope. */
+    if (is_full(list, out) && list->next.size == 0)
+        set_next_item(list, (struct order_item){INT64_MAX, 0});
+
+    struct attention_scan *scan = &list->overview->scan;
+    list->skips_urgent = scan->count > 0;
+    if (list->skips_urgent)
+        qsort(scan->candidates, scan->count, sizeof *scan->candidates, by_serial);
+    return STATUS_OK;
+}
+
+static char cursor_kind(const struct list *list)
+{
+    if (list->has_urgent_first)
+        return ATTENTION_FIRST;
+    return list->order;
+}
+
 static enum status read_page(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct list *list = data;
@@ -402,8 +457,10 @@ static enum status read_page(void *data, struct state_view *view, struct buffer 
         return error_no_memory(err);
     enum status status = list->overview != NULL ? list_overview_read(list->overview, view, err) : STATUS_OK;
     if (status == STATUS_OK && is_by_state(list))
-        status = choose_by_state(list);
-    if (status != STATUS_OK)
+        status = choose_by_state(list, first_item(list));
+    if (status == STATUS_OK && list->has_urgent_first)
+        status = read_urgent(list, out);
+    if (status != STATUS_OK || list->next.size > 0)
         return status;
     if (list->is_chosen)
         return read_chosen(list, out);
@@ -480,7 +537,7 @@ static bool finish_page(struct api *api, void *data, struct bytes read, struct b
     buffer_init(&tail, 1024);
     struct json_writer w = json_writer_on(&tail);
     json_object_begin(&w);
-    pagination_write_next(&w, list->order, (struct bytes){list->next.bytes, list->next.size});
+    pagination_write_next(&w, cursor_kind(list), (struct bytes){list->next.bytes, list->next.size});
     json_object_end(&w);
     if (tail.size > 1) {
         buffer_append_char(out, ',');
@@ -500,7 +557,11 @@ static enum status read_order(const struct http_request *request, struct list *l
     static const struct {
         const char *name;
         char order;
-    } orders[] = {{"name", BY_NAME}, {"created_at", BY_AGE}, {"last_run", BY_LAST_RUN}, {"next_run", BY_NEXT_RUN}};
+    } orders[] = {{"name", BY_NAME},
+                  {"created_at", BY_AGE},
+                  {"last_run", BY_LAST_RUN},
+                  {"next_run", BY_NEXT_RUN},
+                  {"attention", BY_NAME}};
     char text[32];
     enum status status = query_text(request, "sort", text, sizeof text, err);
     if (status != STATUS_OK)
@@ -508,13 +569,14 @@ static enum status read_order(const struct http_request *request, struct list *l
     list->order = selects_runs(&list->filter) ? BY_LAST_RUN : BY_NAME;
     if (text[0] == '\0')
         return STATUS_OK;
+    list->has_urgent_first = strcmp(text, "attention") == 0;
     for (size_t i = 0; i < sizeof orders / sizeof orders[0]; i++)
         if (strcmp(text, orders[i].name) == 0) {
             list->order = orders[i].order;
             return STATUS_OK;
         }
     return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "sort"),
-                           "query parameter sort is name, created_at, last_run or next_run");
+                           "query parameter sort is name, created_at, last_run, next_run or attention");
 }
 
 /* `state` chooses among the jobs as they are now, and overview=true shows more of each. */
@@ -542,19 +604,34 @@ static enum status read_overview(const struct http_request *request, struct list
     }
     if (list->shows_overview && list->fields.count > 0)
         return error_set(err, STATUS_MALFORMED, "overview=true and fields exclude each other");
-    if (!list->shows_overview && !is_by_state(list))
+    const bool needs_overview = list->shows_overview || list->has_urgent_first || is_by_state(list);
+    if (!needs_overview)
         return STATUS_OK;
     list->overview = list_overview_new(list->api, list->shows_overview);
     if (list->overview == NULL)
         return error_no_memory(err);
-    list->overview->scan.keeps_shown = is_shown;
+    list->overview->scan.keeps_shown = is_shown || list->has_urgent_first;
     return STATUS_OK;
+}
+
+/* Takes a cursor that points among the jobs that need attention. The names then follow from their beginning. */
+static void take_urgent_cursor(struct list *list)
+{
+    struct page *page = &list->page;
+    list->urgent_from = JOB_ORDER_BEGIN;
+    if (page->cursor_size == 1 + ITEM_KEY_SIZE && page->cursor[0] == 0) {
+        list->urgent_from = read_item(page->cursor + 1);
+        page->cursor_size = 0;
+    }
+    list->begins_with_urgent = page->cursor_size == 0;
 }
 
 /* The kind of a cursor tells its order. Refuses a cursor of the other order, and one with an impossible key. */
 static enum status read_page_query(const struct http_request *request, struct list *list, struct error *err)
 {
-    enum status status = pagination_parse(request, list->order, &list->page, err);
+    enum status status = pagination_parse(request, cursor_kind(list), &list->page, err);
+    if (status == STATUS_OK && list->has_urgent_first)
+        take_urgent_cursor(list);
     if (status != STATUS_OK || list->page.cursor_size == 0)
         return status;
     struct bytes key = {list->page.cursor, list->page.cursor_size};
