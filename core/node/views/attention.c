@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/messages/released.h"
+#include "node/views/host_runs.h"
 #include "node/views/private_params.h"
 #include "node/views/quarantine.h"
 #include "model/lookup.h"
@@ -91,14 +93,16 @@ static struct bytes last_line_before_note(char *text)
     return text_last_lines(text, 1, SIZE_MAX);
 }
 
-/* The last line of the evidence that is not blank. */
-static void write_last_line(struct json_writer *w, struct bytes run)
+/* The last line of the evidence that is not blank, or else that of `of_hosts`, which may be NULL. */
+static void write_last_line(struct json_writer *w, struct bytes run, char *of_hosts)
 {
     const struct bytes evidence = evidence_of(run);
     cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
     struct bytes line = {NULL, 0};
     if (cJSON_IsString(text))
         line = last_line_before_note(text->valuestring);
+    if (line.size == 0 && of_hosts != NULL)
+        line = last_line_before_note(of_hosts);
     json_key(w, "last_error");
     if (line.size > 0)
         json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
@@ -129,8 +133,11 @@ static enum status write_run(struct json_writer *w, struct state_view *view, con
     } else {
         json_null(w);
     }
+    auto_free char *of_hosts = NULL;
+    if (has_error && status == STATUS_OK)
+        status = hosts_read_failed_output(view, execution, &of_hosts, err);
     if (has_error)
-        write_last_line(w, buffer_bytes(&text));
+        write_last_line(w, buffer_bytes(&text), of_hosts);
     else
         json_member_null(w, "last_error");
     buffer_deinit(&text);

@@ -1,6 +1,7 @@
 #include "node/views/host_runs.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/views/result_description.h"
@@ -9,6 +10,8 @@
 #include "state/jobs/selection.h"
 #include "state/runs/usage.h"
 #include "state/runs/warning.h"
+#include "state/tables.h"
+#include "state/watched/kept_output.h"
 
 const char *const host_class_names[HOST_CLASS_COUNT + 1] = {"pending", "running", "success",   "failed",
                                                             "unknown", "skipped", "cancelled", NULL};
@@ -131,4 +134,23 @@ void output_group_text(const struct output_group *group, struct buffer *out)
     if (group->is_truncated)
         buffer_appendf(out, "\n... %lld bytes left out ...\n", (long long)(left_out > 0 ? left_out : 0));
     buffer_append(out, group->tail.data, group->tail.size);
+}
+
+enum status hosts_read_failed_output(struct state_view *view, const struct id *execution, char **ret, struct error *err)
+{
+    enum { GROUPS_READ_MAX = 100 };
+    struct rows rows = rows_of(view, KEY(&output_groups_table, execution), err);
+    struct output_group group;
+    enum status status = STATUS_OK;
+    bool has_output = false;
+    for (uint32_t i = 0; i < GROUPS_READ_MAX && !has_output && !status && rows_next(&rows, &group); i++) {
+        const struct bytes text = group.tail.size > 0 ? group.tail : group.head;
+        if (text.size == 0 || !run_status_is_failure((enum run_status)group.status))
+            continue;
+        has_output = !output_is_kept(text);
+        free(*ret);
+        *ret = strndup(text.data, text.size);
+        status = *ret != NULL ? STATUS_OK : error_no_memory(err);
+    }
+    return rows_end(&rows, status);
 }

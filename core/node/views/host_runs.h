@@ -28,5 +28,9 @@ must_use enum status host_run_find(struct state_view *view, const struct id *exe
 void host_run_json(const struct host_run *run, const struct hosts_parent *parent, struct json_writer *w);
 /* Appends beginning and end of the output, as the record of a run has them. */
 void output_group_text(const struct output_group *group, struct buffer *out);
+/* Reads the output that stands for a run on all hosts: that of its first failure, preferably of a host that has sent
+ * it. Pass NULL in *ret, which stays if there is no output. The caller frees it. */
+must_use enum status hosts_read_failed_output(struct state_view *view, const struct id *execution, char **ret,
+                                              struct error *err);
 
 #endif

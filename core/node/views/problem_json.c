@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "model/scope.h"
 #include "node/views/home_advice.h"
+#include "node/views/host_runs.h"
 #include "node/views/line_group.h"
 #include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
@@ -21,7 +22,6 @@
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
-#include "state/watched/kept_output.h"
 #include "lib/base/messages/released.h"
 #include "node/views/delivery.h"
 #include "node/views/retry/advice.h"
@@ -29,7 +29,7 @@
 #include "node/views/retry/due_times.h"
 #include "node/views/retry/suspect_edit.h"
 
-enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
+enum { BLOCKS_SHOWN_MAX = 100, TEXT_MAX = 8192 };
 
 struct writing {
     const struct health_reader *reader;
@@ -178,26 +178,6 @@ static enum status write_blocks(const struct writing *p)
     return rows_end(&rows, status);
 }
 
-/* A run on all hosts has no output of its own: that of its first failure stands for it, preferably of a host that
- * has sent it. */
-static enum status read_output_of_hosts(const struct writing *p, char **ret)
-{
-    struct rows rows = rows_of(p->view, KEY(&output_groups_table, &p->part->execution), p->err);
-    struct output_group group;
-    enum status status = STATUS_OK;
-    bool has_output = false;
-    for (uint32_t i = 0; i < GROUPS_READ_MAX && !has_output && !status && rows_next(&rows, &group); i++) {
-        const struct bytes text = group.tail.size > 0 ? group.tail : group.head;
-        if (text.size == 0 || !run_status_is_failure((enum run_status)group.status))
-            continue;
-        has_output = !output_is_kept(text);
-        free(*ret);
-        *ret = strndup(text.data, text.size);
-        status = *ret != NULL ? STATUS_OK : error_no_memory(p->err);
-    }
-    return rows_end(&rows, status);
-}
-
 static void write_distinct(struct json_writer *w, struct bytes params)
 {
     json_key(w, "params");
@@ -272,7 +252,7 @@ static enum status write_run(const struct writing *p)
         output = NULL;
     }
     if (status == STATUS_OK && output == NULL)
-        status = read_output_of_hosts(p, &output);
+        status = hosts_read_failed_output(p->view, &p->part->execution, &output, p->err);
     const struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
     json_key(p->w, "output");
     json_string_bytes(p->w, lines.size > 0 ? lines.data : "", lines.size);
