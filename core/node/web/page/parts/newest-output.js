@@ -45,11 +45,15 @@ function OfRun({id}) {
     : h("p", {className: "quiet", "aria-busy": !error}, error?.message ?? "Loading the output");
 }
 
-/** `runs`: the newest first. Runs that wait behind a running one have nothing to show. */
-export function NewestOutput({runs, now}) {
+/** Whether one of these problems has the error and the output of this run. */
+export const isShownAsProblem = (run, problems) =>
+  kind(run) === "bad" && problems.some((one) => one.execution === run.id && one.health === "failing");
+
+/** `runs`: the newest first. Runs that wait behind a running one have nothing to show. A problem shows its own run. */
+export function NewestOutput({runs, problems, now}) {
   const isBusy = runs.some(({status}) => status === "running");
   const run = runs.find(({status}) => status !== "skipped" && !(isBusy && status === "pending"));
-  if (!run) return null;
+  if (!run || isShownAsProblem(run, problems)) return null;
 
   const link = h("a", {href: `#/runs/${run.id}`}, run.hosts ? "Output of each host" : "Whole output");
   return h(

@@ -1,6 +1,7 @@
 // What the overview shows beside the problems: deadlines, warnings and unusual runs.
 import {h} from "../h.js";
-import {about, plain, when} from "../words.js";
+import {joinPlaces} from "../causes.js";
+import {about, plain, some, when} from "../words.js";
 import {act, Action, Mark} from "./parts.js";
 
 export const LateWork = ({deadlines, now}) =>
@@ -34,8 +35,8 @@ export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},
     h("h2", null, "Early warnings"),
     h("ul", {className: "lines"},
-      warnings.map(({job_name: name, summary, cause, alert, host, node_id: node, scheduled_time: due}) =>
-        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${host || node ? ` on ${host || node}` : ""}: ${plain(cause)}${alert ? `; alert: ${alert.summary}` : ""}`)),
+      joinPlaces(warnings).map(({job_name: name, summary, cause, alert, places, scheduled_time: due}) =>
+        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${places.length > 0 ? ` on ${some(places)}` : ""}: ${plain(cause)}${alert ? `; alert: ${alert.summary}` : ""}`)),
       ),
     ),
   );

@@ -19,7 +19,7 @@ import {usePastTime} from "../parts/times.js";
 import {DeleteJob} from "../parts/deletion.js";
 import {ManagedBy} from "../parts/drift.js";
 import {JobMutes, MuteDialog} from "../parts/mutes.js";
-import {NewestOutput} from "../parts/newest-output.js";
+import {isShownAsProblem, NewestOutput} from "../parts/newest-output.js";
 import {EarlyWarnings, RunWarnings} from "../parts/outlook.js";
 import {Pings} from "../parts/ping.js";
 import {CheckDialog} from "../parts/preflight.js";
@@ -57,7 +57,7 @@ function story(runs, versions, missed) {
   return entries.flatMap((entry) => (entry.alike && entry.alike.length < 3 ? entry.alike.map((run) => ({run})) : [entry]));
 }
 
-function RunRow({run, now}) {
+function RunRow({run, isProblem = false, now}) {
   const facts = [
     run.duration_ms !== null && duration(run.duration_ms),
     run.attempts.length > 1 && `${run.attempts.length} attempts`,
@@ -67,7 +67,7 @@ function RunRow({run, now}) {
   return h("li", null,
     h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}),
     h("span", {className: "at"}, (run.trigger === "schedule" ? exactly : when)(Date.parse(run.scheduled_time), now)),
-    h("a", {href: `#/runs/${run.id}`}, notedResult(run, now)),
+    h("a", {href: `#/runs/${run.id}`}, isProblem && run.status === "failed" && !run.placement_note ? "failed" : notedResult(run, now)),
     h("span", {className: "quiet"}, facts.filter(Boolean).join(", ")),
   );
 }
@@ -101,13 +101,13 @@ function FoldedRow({runs, now, onOpen}) {
   );
 }
 
-function Story({job, runsElsewhere, schedule, skips, runs, versions, missed, now}) {
+function Story({job, runsElsewhere, schedule, skips, runs, problems, versions, missed, now}) {
   const mayBackfill = may("operator") && !runsElsewhere && !/^@after\b/i.test(schedule); // @after has no past times
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
   const row = ({run, gap, change, alike}) => {
-    if (run) return h(RunRow, {key: run.id, run, now});
+    if (run) return h(RunRow, {key: run.id, run, isProblem: problems.length === 1 && isShownAsProblem(run, problems), now});
     if (gap) return h(GapRow, {key: gap.last + gap.reason, job, gap, now, mayBackfill});
     if (change) return h(ChangeRow, {key: change.version, change, now});
     const oldest = alike.at(-1).id;
@@ -265,10 +265,12 @@ function headWords({word, reason}) {
   return [HEADS[word] ?? word, reason].filter(Boolean).join(/^(for|on) /.test(reason) ? " " : ": ");
 }
 
-function Lead({job, steps, pause, now}) {
+/** The reason of a failure is left to the `problems` that the view shows, if one of them has it. */
+function Lead({job, steps, problems, pause, now}) {
   const {health} = job;
   const standing = standingOf(job);
-  const words = headWords(standing);
+  const isRepeated = standing.word === "failing" && problems.some((one) => one.cause.includes(health.reason));
+  const words = isRepeated ? standing.word : headWords(standing);
   const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
     h(Mark, {of: standing.mark}),
@@ -289,7 +291,7 @@ const Culprit = ({health: {parent}}) => parent ? h("p", {className: "evidence"},
 const Problems = ({problems, main, hasRounds, more, now}) =>
   problems.length > 0 && h("section", {className: "urgent"},
     h("h2", null, "Problems"),
-    h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: problem === main, now, leftOut: hasRounds ? ["job"] : ["job", "round"]}))),
+    h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: problem === main, isWhole: problems.length === 1, now, leftOut: hasRounds ? ["job"] : ["job", "round"]}))),
     more,
   );
 
@@ -339,7 +341,7 @@ function Calls({job, hasRuns}) {
 const isStep = (job, steps) => steps.length > 1 || job.depends_on?.length > 0;
 
 /** `isMain`: no problem and no approval has the main action. */
-function Head({job, steps, tab, isMain, now}) {
+function Head({job, steps, problems, tab, isMain, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
   const [dialog, setDialog] = useState("");
@@ -362,7 +364,7 @@ function Head({job, steps, tab, isMain, now}) {
     ]}),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
+    h(Title, {actions, lead: h(Lead, {job, steps, problems: tab ? [] : problems, pause, now}), below: h(Culprit, {health: job.health})}, name),
     h(Tabs, {label: `Views of ${name}`, here: `jobs/${name}${tab ? `/${tab}` : ""}`, tabs: [
       [`jobs/${name}`, "Summary"],
       [`jobs/${name}/runs`, "Runs"],
@@ -396,7 +398,7 @@ export function Job({name: key, tab, query, now}) {
   const asked = runs.find((run) => run.status === "skipped") || runs[0];
   const head = h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h(Head, {job, steps, tab, isMain: !tab && !main && !needsApproval, now}),
+    h(Head, {job, steps, problems, tab, isMain: !tab && !main && !needsApproval, now}),
   );
   if (tab) return h(Fragment, null, head, h(TABS[tab], {name, query, now}));
   return h(Fragment, null,
@@ -411,14 +413,14 @@ export function Job({name: key, tab, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),
     job.join && h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
-    !job.ping && h(NewestOutput, {runs, now}),
+    !job.ping && h(NewestOutput, {runs, problems, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides cards"},
       h("div", null,
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         job.hook && h(Pings, {job}),
         (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
-        h(Story, {schedule: String(job.schedule), job: name, runsElsewhere: job.watched || job.ping, skips: job.recent_skips, runs, versions, missed, now}),
+        h(Story, {schedule: String(job.schedule), job: name, runsElsewhere: job.watched || job.ping, skips: job.recent_skips, runs, problems, versions, missed, now}),
         versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
       ),
       h("div", null,

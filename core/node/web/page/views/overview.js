@@ -52,10 +52,11 @@ function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned 
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
     counts.behind > 0 && are(counts.behind, "late"),
   ].filter(Boolean).join(", ");
+  const needy = [...PROBLEMS, "cannotStart", "behind"].reduce((sum, state) => sum + (counts[state] ?? 0), 0); // as in the list of jobs
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
-    unhealthy && `Of the jobs, ${unhealthy}`,
+    unhealthy && h(Fragment, null, h("a", {href: "#/jobs?state=attention"}, `${count(needy, "job needs", "jobs need")} attention`), `: ${unhealthy}`),
     total > 0 && gone.length > 0 && down(gone),
     lost > 0 && h("a", {href: "#/hosts?status=lost"}, `${count(lost, "host is", "hosts are")} lost`),
     unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
