@@ -133,7 +133,7 @@ class Pipelines(PageCase):
         page.sees("The pause of the pipeline ledger has ended")
         page.press("Backfill: ledger")
         page.sees("Backfill past times")
-        self.visit("jobs?q=e").sees(r"(?s)Pipeline ledger\s*4 of 5 steps\s+ledger\s.*\scredits\s.*\sfees\s")
+        self.visit("jobs?q=e").sees(r"(?s)Need attention.*\sfees\s.*Pipeline ledger\s*3 of 5 steps\s+ledger\s.*\scredits\s.*\srefunds\s")
 
     def test_trigger_that_repairs(self):
         self.node.create(name="source", schedule="@manually", command="true", params={"region": {"default": "eu"}})

@@ -20,7 +20,7 @@ class Tasks(PageCase):
             for name in "ab":
                 node.ended(node.trigger(name)["id"])
             page = self.show(node, "jobs")
-            page.sees(r"(?s)only when triggered.*at 00:00, on day 1 .*every 1h.*after c")
+            page.sees(r"(?s)at 00:00, on day 1 .*every 1h.*after c.*only when triggered")
             page.press("Status")
             self.lists(*"bacd")
             page.press("Recent runs")

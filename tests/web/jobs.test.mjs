@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 import {cloned} from "../../core/node/web/page/document.js";
-import {address, byPipeline, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/node/web/page/job-list.js";
+import {address, attentionFirst, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/node/web/page/job-list.js";
 import {returnsTo} from "../../core/node/web/page/versions.js";
 
 const view = (text) => readView(new URLSearchParams(text));
@@ -22,6 +22,8 @@ test("the address keeps the view", () => {
 
 test("the server sorts where it has an index", () => {
   const asked = (text, areMany = false) => request(view(text), areMany).path.replace("jobs?overview=true&", "");
+  assert.equal(asked(""), "limit=200&sort=attention");
+  assert.equal(request(view(""), false, true).path, "jobs?overview=true&limit=200");
   assert.equal(asked("sort=next_run"), "limit=200&sort=next_run");
   assert.equal(asked("sort=next_run&q=x"), "limit=1000&q=x&in_command=true");
   assert.equal(asked("sort=next_run&q=x", true), "limit=200&q=x&in_command=true&sort=next_run");
@@ -66,8 +68,8 @@ test("a clone has the settings and nothing of the state", () => {
   assert.equal(cloned({name: "n".repeat(128)}, fields).name.length, 128);
 });
 
-test("the steps of a pipeline come together, parents first", () => {
+test("failures come first, and the steps of a pipeline together, parents first", () => {
   const step = (name, ...parents) => job(name, "ok", {pipeline: {name: "dump"}, depends_on: parents});
-  const groups = byPipeline([job("a", "ok"), step("announce", {job: "load", on: "any"}), job("b", "ok"), step("dump"), job("e", "ok"), step("load", "dump", "hidden")]);
-  assert.deepEqual(groups.map(({name, jobs}) => [name, jobs.map((one) => one.name).join()]), [["", "a"], ["dump", "dump,load,announce"], ["", "b,e"]]);
+  const groups = attentionFirst([job("a", "ok"), step("announce", {job: "load", on: "any"}), job("b", "ok"), step("dump"), job("e", "failing"), step("load", "dump", "hidden")]);
+  assert.deepEqual(groups.map(({name, jobs}) => [name, jobs.map((one) => one.name).join()]), [["Need attention", "e"], ["dump", "dump,load,announce"], ["Other jobs", "a,b"]]);
 });

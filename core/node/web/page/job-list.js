@@ -69,14 +69,17 @@ export function countStates(jobs) {
  * The request for the rows. `isOrdered`: the server gives them in the order of the view, so that the first ones are the right ones.
  * Otherwise the page asks for as many as it can, and orders them itself.
  * `areMany`: more jobs match than one answer has. For fewer, the order by name is better: only it has an index for filters.
+ * `isOldNode`: the node cannot put the jobs that need attention first.
  */
-export function request(view, areMany) {
+export function request(view, areMany, isOldNode = false) {
   const {state, sort, group} = view;
   const hasOwnOrder = state === "attention" || state === "running";
   const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
   const limit = isOrdered && !group ? view.rows : MOST;
   const which = hasOwnOrder ? {state: `shown_${state}`} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
-  return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: isOrdered && sort}))};
+  const isByAttention = state === "all" && !view.last_status && !isOldNode; // last_status has an index in another order
+  const order = sort ? isOrdered && sort : isByAttention && "attention";
+  return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: order}))};
 }
 
 const compare = (a, b) => (a < b ? -1 : Number(a > b));
@@ -111,21 +114,26 @@ function inStepOrder(jobs) {
   return jobs.flatMap((job) => take(job.name));
 }
 
+/** A group for each pipeline of these steps. */
+function byPipeline(steps) {
+  const groups = new Map(steps.map(({pipeline}) => [pipeline.name, {name: pipeline.name, jobs: [], pipeline}]));
+  for (const job of inStepOrder(steps)) groups.get(job.pipeline.name).jobs.push(job);
+  return [...groups.values()];
+}
+
 /**
- * Brings the steps of each pipeline together, at the place of the first of them.
- * @returns {{name: string, jobs: any[], pipeline?: any}[]} the jobs between two pipelines are a group without a name
+ * The groups of the default order: the jobs that need attention, each pipeline with its other steps, and the remaining jobs.
+ * @returns {{name: string, jobs: any[], pipeline?: any, isUrgent?: boolean}[]} the remaining jobs have no name if they are all
  */
-export function byPipeline(jobs) {
-  const groups = [];
-  const pipelines = new Map();
-  for (const job of jobs) {
-    const {pipeline} = job;
-    const isNew = pipeline ? !pipelines.has(pipeline.name) : groups.at(-1)?.name !== "";
-    if (isNew) groups.push({name: pipeline?.name ?? "", jobs: [], pipeline});
-    if (isNew && pipeline) pipelines.set(pipeline.name, groups.at(-1));
-    (pipeline ? pipelines.get(pipeline.name) : groups.at(-1)).jobs.push(job);
-  }
-  return groups.map((group) => (group.pipeline ? {...group, jobs: inStepOrder(group.jobs)} : group));
+export function attentionFirst(jobs) {
+  const urgent = jobs.filter((job) => shownOf(job).needs_attention);
+  const calm = jobs.filter((job) => !shownOf(job).needs_attention);
+  const single = calm.filter((job) => !job.pipeline);
+  return [
+    {name: "Need attention", jobs: sorted(urgent, "health"), isUrgent: true},
+    ...byPipeline(calm.filter((job) => job.pipeline)),
+    {name: single.length < jobs.length ? "Other jobs" : "", jobs: single},
+  ].filter((group) => group.jobs.length > 0);
 }
 
 /** The names of the jobs that run after a job, from the steps of its pipeline; null for one outside of the caller's scope. */

@@ -1,11 +1,11 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
-import {about, after, capital, coming, count, distance, hasSchedule, number, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
-import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
+import {about, after, canTrigger, capital, coming, count, distance, hasSchedule, number, plain, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
+import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {Action, Badge, Button, explain, Fold, Mark, REFUSAL, say, useRested, Waiting} from "../parts/parts.js";
+import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, runNow, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
@@ -32,8 +32,10 @@ const COLUMNS = [
   ["schedule", "Schedule", "schedule", "schedule"],
   ["next", "Next run", "next_run", "next run"],
 ];
+const UNSORTED = ["Last line of output", "Actions"]; // columns whose titles are only for screen readers
 const SORTS = [["", "default"], ...COLUMNS.flatMap(([, , sort, text]) => [[sort, text], [`-${sort}`, `${text}, reversed`]])];
 const TAGS = 2; // in a row
+const SHORT_DETAIL = 16; // characters that fit beside the status; a longer text gets its own line
 const TOPICS = {topics: ["job", "run", "cluster"]}; // pauses are events of the cluster
 
 const WAITS = {retired: "no host has its line", ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
@@ -53,8 +55,8 @@ function Schedule({job}) {
   const own = job.ping?.every ? `a ping every ${job.ping.every}` : hasSchedule(job) && `${job.ping ? "a ping " : ""}${job.schedule_description || lines}`;
   const text = [own, after(job)].filter(Boolean).join(", and ") || "only when triggered";
   const isElsewhere = hasSchedule(job) && !job.ping?.every && job.timezone !== zone();
-  const whole = isElsewhere ? `${text}, ${zoneName(job.timezone)}` : text;
-  return h("span", {title: own ? `${whole}: ${lines}` : whole}, h("span", {className: "times"}, text), isElsewhere && h("span", null, `, ${zoneName(job.timezone).replace(/ time$/, "")}`));
+  const whole = isElsewhere ? `${text}, ${zoneName(job.timezone).replace(/ time$/, "")}` : text;
+  return h("span", {title: own ? lines : undefined}, whole);
 }
 
 /** The newest run, beside a health that has no reason. */
@@ -67,7 +69,7 @@ function newest({recent: [run]}, now) {
 /** Without those that the group or the filter says already. */
 function Tags({job, view, onTag}) {
   const tags = Object.entries(job.tags).filter(([key]) => `tag.${key}` !== view.group).map((tag) => tag.join("=")).filter((tag) => tag !== view.tag);
-  return tags.length > 0 && h("small", {className: "tags quiet"},
+  return tags.length > 0 && h(Fragment, null,
     tags.slice(0, TAGS).map((tag) => h("button", {key: tag, type: "button", tabIndex: -1, title: `Only jobs with ${tag}`, onClick: () => onTag(tag)}, tag)), // keys have the filter "Tag"
     tags.length > TAGS && h("span", {title: tags.join(", ")}, `+${tags.length - TAGS}`),
   );
@@ -85,31 +87,56 @@ function Standing({job, now}) {
   const {mark, word, reason} = standingOf(job);
   const isAlsoRunning = shownOf(job).activity === "running" && word !== "running";
   const detail = word === "disabled" ? "" : reason || newestDetail(job, word, now);
-  return h("div", {className: "standing"},
-    isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})),
-    h(Badge, {of: mark}, word),
-    h("span", {className: "reason", title: detail}, detail),
+  return h("td", {className: detail.length > SHORT_DETAIL ? "result explained" : "result"},
+    h(Mark, {of: mark}),
+    h("b", null, isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})), word),
+    " ",
+    h("span", {className: "reason"}, detail),
   );
 }
+
+/** The last line of a failure's output, unless the reason has it already. */
+function lastLine({attention, health}) {
+  const line = plain(attention?.last_error ?? "").trim();
+  return line && !health.reason?.endsWith(line) && h("code", null, line);
+}
+
+const RowActions = ({job, onRun}) =>
+  h("td", {className: "do"},
+    may("operator") && canTrigger(job) && h("button", {type: "button", title: "Run now", "aria-label": `Run ${job.name}`, disabled: frozen(), onClick: () => onRun(job)}, h(Icon, {of: "runs"})),
+    may(job.cron_entry ? "administrator" : "editor") && h("a", {href: `#/jobs/${job.name}/edit`, title: "Edit", "aria-label": `Edit ${job.name}`}, h(Icon, {of: "edit"})),
+  );
+
+/** Asks first, because rows move when their state changes, and a click can hit another job. */
+const RunDialog = ({job, onClose}) =>
+  h(Confirm, {title: `Run ${job.name} now?`, action: "Run it", onConfirm: () => runNow(job.name), onClose},
+    h("p", null, job.pipeline ? "The jobs that depend on it run afterwards." : "Its schedule stays as it is."),
+  );
 
 /** An order or a grouping that the user has chosen can part the steps of a pipeline. */
 const gathersSteps = (view) => !view.sort && !view.group;
 
-function Row({job, view, now, chosen, onChoose, onTag}) {
+function Row({job, view, now, chosen, onChoose, onTag, onRun}) {
   const {health} = job;
+  const namesPipeline = job.pipeline && (!gathersSteps(view) || shownOf(job).needs_attention);
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
     h("th", {scope: "row"},
-      h("a", {href: `#/jobs/${job.name}`, title: [job.name, job.description].filter(Boolean).join(": ")}, job.name),
-      job.pipeline && !gathersSteps(view) && h("small", {className: "quiet"}, " in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
-      h(Tags, {job, view, onTag}),
+      h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name),
+      " ",
+      h("small", null,
+        h(Tags, {job, view, onTag}),
+        namesPipeline && h("a", {href: `#/pipelines/${job.name}`}, `pipeline ${job.pipeline.name}`),
+      ),
     ),
-    h("td", {className: "result"}, h(Standing, {job, now})),
-    h("td", {className: "recent"}, h(Strip, {runs: job.recent, places: 14})),
+    h(Standing, {job, now}),
+    h("td", {className: "recent"}, h(Strip, {runs: job.recent, places: 10})),
     h("td", {className: "usual"}, durationOf(job) === null ? "" : about(durationOf(job))),
     h("td", {className: "schedule"}, h(Schedule, {job})),
     h("td", {className: "next"}, nextRun(job, now)),
+    h("td", {className: "last-line"}, lastLine(job)),
+    h(RowActions, {job, onRun}),
   );
 }
 
@@ -151,13 +178,14 @@ const ChooseAll = ({jobs, chosen, choose, label, isHead = false}) =>
     h("input", {type: "checkbox", checked: jobs.every((job) => chosen.has(job.id)), onChange: ({target}) => choose(jobs, target.checked), "aria-label": label}),
   );
 
-function GroupHead({name, jobs, isByHealth, ...choice}) {
-  const {attention} = countStates(jobs);
+/** `isCut`: more jobs match than the page has loaded. */
+function GroupHead({name, jobs, isByHealth, isUrgent, isCut, ...choice}) {
+  const attention = isByHealth || isUrgent ? 0 : countStates(jobs).attention;
   return h("tr", {className: "heading"},
     h(ChooseAll, {jobs, ...choice, label: `Choose the group ${name}`}),
-    h("th", {scope: "rowgroup", colSpan: COLUMNS.length},
+    h("th", {scope: "rowgroup", colSpan: COLUMNS.length + UNSORTED.length},
       isByHealth ? capital(name) : name,
-      h("span", {className: "tag"}, count(jobs.length, "job"), attention > 0 && !isByHealth && `, ${count(attention, "needs", "need")} attention`),
+      h("span", {className: "tag"}, count(jobs.length, "job"), isCut && " shown", attention > 0 && `, ${count(attention, "needs", "need")} attention`),
     ),
   );
 }
@@ -165,14 +193,14 @@ function GroupHead({name, jobs, isByHealth, ...choice}) {
 const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
   h("tr", {className: "heading"},
     h(ChooseAll, {jobs, ...choice, label: `Choose the steps of ${name}`}),
-    h("th", {scope: "rowgroup", colSpan: COLUMNS.length},
+    h("th", {scope: "rowgroup", colSpan: COLUMNS.length + UNSORTED.length},
       h("a", {href: `#/pipelines/${name}`}, `Pipeline ${name}`),
       h("span", {className: "tag"}, jobs.length < all && `${number(jobs.length)} of `, count(all, "step")),
     ),
   );
 
-function Table({data, jobs, view, change, chosen, choose, now}) {
-  const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+function Table({data, jobs, view, change, chosen, choose, onRun, now}) {
+  const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag}), onRun});
   const column = ([name, title, sort, words]) => {
     const turn = [sort, `-${sort}`].indexOf(view.sort);
     const directions = ["last_run", "duration"].includes(sort) ? ["descending", "ascending"] : ["ascending", "descending"];
@@ -181,16 +209,16 @@ function Table({data, jobs, view, change, chosen, choose, now}) {
     );
   };
   const draw = () => h("table", {className: "jobs"},
-    h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown", isHead: true}), COLUMNS.map(column))),
-    (gathersSteps(view) ? byPipeline(jobs) : grouped(jobs, view.group)).map((group, i) =>
-      h("tbody", {key: group.name || `#${i}`, className: group.pipeline && "of-pipeline"},
-        group.name && h(group.pipeline ? PipelineHead : GroupHead, {...group, isByHealth: view.group === BY_HEALTH, chosen, choose}),
+    h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown", isHead: true}), COLUMNS.map(column), UNSORTED.map((text) => h("th", {key: text, scope: "col", className: "hidden"}, text)))),
+    (gathersSteps(view) ? attentionFirst(jobs) : grouped(jobs, view.group)).map((group) =>
+      h("tbody", {key: group.name || "Other jobs"},
+        group.name && h(group.pipeline ? PipelineHead : GroupHead, {...group, isByHealth: view.group === BY_HEALTH, isCut: Boolean(data.next_cursor), chosen, choose}),
         group.jobs.map(row),
       ),
     ),
   );
   // Hundreds of rows are not drawn for each second, or for each key in the search.
-  return useMemo(draw, [data, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller]);
+  return useMemo(draw, [data, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller, frozen()]);
 }
 
 /** The rows of a view, and the numbers of its jobs by state: null if they are too many to count. */
@@ -198,13 +226,15 @@ function useJobs(view) {
   const asked = {...view, q: useRested(view.q)};
   const matching = useApi(isNarrowed(asked) ? countRequest(asked) : null, TOPICS).data;
   const areMany = Boolean(matching?.next_cursor);
-  const {path, limit, isOrdered} = request(asked, areMany);
+  const [isOldNode, setOldNode] = useState(false); // in an upgrade, behind a load balancer
+  const {path, limit, isOrdered} = request(asked, areMany, isOldNode);
   const {data, error} = useApi(path, {...TOPICS, list: asked.q && "jobs"});
+  if (error?.status === 400 && !isOldNode) setOldNode(true);
   const place = address(asked);
   useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
   const ofAll = data?.counts && {...data.counts, ...data.counts.shown, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
   const counts = isNarrowed(asked) ? matching && !areMany && countStates(matching.jobs) : ofAll;
-  return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany).path};
+  return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany, isOldNode).path};
 }
 
 function title(total, matching) {
@@ -216,6 +246,7 @@ export function Jobs({query, now}) {
   const [view, setView] = useState(() => readView(query));
   const [chosen, setChosen] = useState(new Set());
   const [isPausing, setPausing] = useState(false);
+  const [toRun, setToRun] = useState(null);
   const search = useRef(null);
   const {data, error, limit, isOrdered, counts, pathOfAll} = useJobs(view);
   const pauses = usePauses();
@@ -249,13 +280,14 @@ export function Jobs({query, now}) {
       ),
     ),
     isPausing && h(PauseDialog, {which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
+    toRun && h(RunDialog, {job: toRun, onClose: () => setToRun(null)}),
     h(PauseNotices, {pauses, now}),
     data.counts?.all !== 0 && h(Filters, {view, change, counts, tags: data.tags || [], search}),
     isCut && (view.group || !isOrdered) &&
       h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
     chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     jobs.length > 0
-      ? h(Table, {data, jobs, view, change, chosen, choose, now})
+      ? h(Table, {data, jobs, view, change, chosen, choose, onRun: setToRun, now})
       : h("p", {className: "none"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? h(Fragment, null, "There is no job yet. ", may("editor") && h("a", {href: "#/"}, "Begin with an example")) : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
     isCut &&
       h("p", {className: "further"},
