@@ -184,7 +184,7 @@ class Page(PageCase):
             page.sees("(?s)50 chosen.*More jobs match than these 50")
             page.press("Show and choose them, too")
             page.sees("53 chosen")
-            page.rows(54)  # with the heading of the pipeline
+            page.rows(55)  # with the headings of the pipeline and of the other jobs
             page.write("Name, description or command", "job-0")
             page.sees("(?s)10 chosen.*43 jobs that you chose are not in this list, and are left out")
             page.press("Disable")
@@ -197,7 +197,7 @@ class Page(PageCase):
             page.sees(", ".join(f"job-{i:02}" for i in range(10)))
             page.keys("Escape")
             page.write("Name, description or command", "job-5")
-            page.rows(4)
+            page.rows(5)
             page.press("Choose job-50", "input")
             page.press("Choose job-51", "input")
             page.press("Delete")

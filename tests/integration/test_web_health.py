@@ -21,9 +21,9 @@ class Health(PageCase):
         page = self.show(node)
         page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{reason}")
         self.go("jobs?state=attention")
-        page.sees(rf"{name}\s+{state}\s.*{reason}")
+        page.sees(rf"{name}( pipeline \S+)?\s+{state}\s.*{reason}")
         page.press(name)
-        page.sees(rf"{name}\s+{state.capitalize()}.*{reason}")
+        page.sees(rf"{name}\s+{state.capitalize()}(\. [^]*\nProblems\s+.*\s+)?.*{reason}")
         return page
 
     def test_after_a_restore(self):
@@ -57,7 +57,7 @@ class Health(PageCase):
             page.sees(r"(?s)a is paused until somebody resumes: new disk.*Paused\s+1\s+Disabled\s+1")
             for choice, name in (("paused", "a"), ("disabled", "c")):
                 self.go(f"jobs?state={choice}")
-                page.sees(rf"Next run\s+{name}\s+{choice}")
+                page.sees(rf"Actions\s+{name}\s+{choice}")
                 page.rows(1)
             self.go("")
             page.sees("1 job runs as planned. 1 is paused. 1 is disabled.")
@@ -118,11 +118,11 @@ class Health(PageCase):
             node.ended(node.trigger("transform")["id"])
             page = self.agree(node, "transform", "failing")
             self.go("")
-            page.sees("1 problem needs attention\n+Of the jobs, 1 is failing, 2 are blocked. 1 other job is healthy")
+            page.sees("1 problem needs attention\n+3 jobs need attention: 1 is failing, 2 are blocked. 1 other job is healthy")
             page.sees(r"(?s)\nno table\n.*Skipped because of it: load, publish")
             self.assertEqual(page.script("return document.querySelectorAll('.trouble').length"), 1)
             self.go("jobs?state=attention")
-            page.sees(r"(?s)Need attention\s+3.*load\s+blocked.*publish\s+blocked")
+            page.sees(r"(?s)Need attention\s+3.*load\s*pipeline transform\s+blocked.*publish\s*pipeline transform\s+blocked")
             page.press("load")
             page.sees(r"(?s)Blocked.*See transform")
             page.press("skipped: its parent transform failed")
@@ -169,7 +169,7 @@ class Health(PageCase):
             for run in node.trigger("fleet")["executions"]:
                 node.ended(run)
             page = self.agree(node, "fleet", "failing")
-            page.sees(f"Failing.*{bad}.*Runs only")
+            page.sees(f"(?s)Failing. Runs only.*Problems.*failed on {bad}")
 
     def test_a_join(self):
         with Node() as node:
