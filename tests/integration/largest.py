@@ -471,7 +471,7 @@ def pauses(c, admin):
             c.ask("DELETE", f"pauses/{made}/jobs/{document['jobs'][-1]}")
         c.ask("DELETE", f"pauses/{made}")
     c.ask("POST", "jobs/stuck/pause")
-    c.ask("POST", "jobs/stuck/resume")
+    c.ask("POST", "jobs/stuck/resume", status=(409,))  # it leaves the pause, but is disabled
 
 
 def tokens_and_sessions(c, admin):
