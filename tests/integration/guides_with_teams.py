@@ -24,9 +24,10 @@ NAMED_FILE = re.compile(r"[Ss]ave [\w ]+ as `(\w[\w/-]*\.yaml)`[^`]*```yaml\n(.*
 LEFT_OUT = re.compile(r"chronosctl top|node delete|\| install | ID\b|--install|migrate (kubernetes|suspend|systemd)|report\.yaml +#|cron (adopt|release)|backup-7k2m9q")
 # The commands that show a failure or find nothing, with their exit codes.
 FAILURES = {"pipelines": {"region=us --wait": 4}, "getting-started": {"trigger backup --wait": 4}, "files": {"job diff": 6},
-            "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "try -f backup.yaml": 4}}
+            "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "try -f backup.yaml": 4},
+            "notifications": {"notifier test mail --all-nodes": 4}}  # the receiver is no mail server
 # The jobs that a guide takes for granted.
-GRANTED = {"notifications": ["backup"]}
+GRANTED = {"notifications": ["backup"], "placement": ["backup", "report", "cleanup"]}
 # The references that every team can use, as the guide says.
 SHARED = {"secrets": ["${file:/etc/chronos/secrets/db}", "${file:/etc/chronos/secrets/hook}"], "container-cron": ["${env:ALERT_URL}"]}
 
@@ -104,6 +105,8 @@ class Guides(TestCase):
             (self.folder / "etl.yaml").write_text(json.dumps([
                 {"name": "extract", "schedule": "@daily", "params": {"region": "eu"}, "command": "true"},
                 {"name": "load", "depends_on": ["extract"], "env": {"FILE": "${output:extract.file}"}, "command": f"echo {OUTPUT}"}]))
+        if "--tag crontab=web-1" in statement:
+            self.node.patch("/api/v1/jobs/backup", {"tags": {"crontab": "web-1"}})
         if "job versions" in statement:
             self.node.patch("/api/v1/jobs/report", {"timeout": "7m"})
         if "logs git-sync" in statement:
@@ -144,6 +147,9 @@ class Guides(TestCase):
 
         self.secrets += [path.read_text().strip() for path in (self.folder / "password.txt", *self.folder.glob("secret.txt"), *self.folder.glob("*.token"))]
         shared = [self.localized(reference) for reference in SHARED.get(guide, [])]
+        if guide == "notifications":  # All teams see the health of a shared notifier, with the id of its failed delivery.
+            delivery = self.node.get("/api/v1/notifiers/mail").json["health"]["execution"]
+            shared += [f"/api/v1/notifiers{rest}: {delivery}" for rest in ("", "/mail")]
         self.assertEqual(self.unexpected + self.other.findings(self.secrets), shared)
 
     def test_the_check_finds_what_is_shared(self):
