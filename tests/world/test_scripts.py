@@ -132,6 +132,9 @@ class Api(TestCase):
 
 
 class Lists(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
     def for_people(self, *words, **environment):
         return self.out(*words, environment={"CHRONOSCTL_LAYOUT": "people", **environment}).splitlines()
 
@@ -150,6 +153,18 @@ class Lists(CtlCase):
                 self.assertEqual(err, note, words)
                 self.assertEqual(self.ctl(*words, "--limit", "50"), (out, ""))
         self.assertEqual(self.ctl("audit", "list")[1], NOTE)
+
+    def test_cut_lists_of_rounds_hosts_and_missed_times(self):
+        self.enterContext(Fleet(self.node)).add("web-1")
+        self.node.create(name="first", schedule="@every 2s", command="true", placement={"hosts": ["web-1"]})
+        self.node.create(name="second", depends_on=["first"], command="true")
+        self.node.create(name="gaps", schedule="@every 1s", command="true")
+        for count, note in ((5, ""), (50, NOTE)):
+            for action in ("pause", "resume") * count:
+                self.node.post(f"/api/v1/jobs/gaps/{action}")
+                self.node.clock.step(1.25)
+            for words in ("round list", "host runs web-1", "job missed gaps"):
+                self.assertEqual(self.ctl(*words.split())[1], note, words)
 
     def test_each_job_has_one_line(self):
         jobs = {"a" * 32: {"schedule": "0 2 * * *"}, "often": {"schedule": "5,20,35,50 8-18 * * mon-fri", "command": "false"},
