@@ -85,7 +85,7 @@ def measure_requests(node, rounds, emit):
     now_s = time.time()
     client = Client(node)
     for name, path in (("attention", "attention"), ("timeline", f"timeline?from={rfc3339(now_s - 16 * 3600)}&until={rfc3339(now_s + 10 * 3600)}&step_ms=1800000"),
-                       ("jobs", "jobs?overview=true&limit=50")):
+                       ("jobs", "jobs?overview=true&limit=50&sort=attention")):
         times = []
         for _ in range(rounds + 1):
             begin = time.perf_counter()
@@ -108,7 +108,7 @@ def measure_views(node, jobs, emit):
             emit(name=f"view #/{view}", files_bytes=page.script(BYTES), first_content_ms=round(page.script(CONTENT)), data_ms=data_ms,
                  heap_mb=round(page.devtools("Runtime.getHeapUsage")["usedSize"] / 1e6, 1))
 
-        for text, rows in (f"job-{jobs - 1:06}", 1), ("no space left", FAILING):
+        for text, rows in (f"job-{jobs - 1:06}", 1), ("no space left", FAILING + 1):  # with the heading of the group
             begin = time.monotonic()
             page.write("Name, description or command", text)
             page.rows(rows)
