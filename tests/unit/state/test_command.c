@@ -94,7 +94,7 @@ static void encode(enum command_type type, struct buffer *out)
     case COMMAND_TRIGGER:
         trigger_run_encode(
             &(struct trigger_run){
-                id_a, id_b, true, {"{}", 2}, nodes[0], REASON_NO_NODE, 9, 2, {{id_b, "n1"}, {id_a, "n2"}}},
+                id_a, id_b, true, false, {"{}", 2}, nodes[0], REASON_NO_NODE, 9, 2, {{id_b, "n1"}, {id_a, "n2"}}},
             out);
         return;
     case COMMAND_ASSIGN:
