@@ -32,6 +32,7 @@ struct engine {
     struct line delayed; /* requests that wait for the end of a cooldown or of a probe, outside the queue */
     int64_t review_ns;   /* monotonic: when the next of them may continue */
     struct line probes;  /* requests in flight that probe a host */
+    struct line streams; /* see stream.h */
     struct lookups lookups;
     struct handles handles;
 
@@ -114,7 +115,12 @@ static void complete(struct engine *e, struct transfer *t, struct chronos_result
     leave_line(t);
     queue_remove(&e->queue, t);
     (void)host->ops->complete(host, t->token, result); /* NOTFOUND: the host has given up the run in the meantime */
-    handles_give(&e->handles, t->easy);
+    stream_unwatch(&t->stream);
+    if (t->is_handle_clean) {
+        handles_give(&e->handles, t->easy);
+    } else {
+        curl_easy_cleanup(t->easy);
+    }
     transfer_free(t);
 }
 
@@ -317,6 +323,16 @@ static bool claim(struct engine *e, struct transfer *t)
     return true;
 }
 
+static void send_hop(struct engine *e, struct transfer *t)
+{
+    t->easy = t->easy == NULL ? handles_take(&e->handles) : t->easy;
+    if (t->easy == NULL || !transfer_prepare(t) || !limit_connections(e) ||
+        curl_multi_add_handle(e->multi, t->easy) != CURLM_OK) {
+        note_end(e, t, no_results);
+        complete_with(e, t, CHRONOS_OUTCOME_FAILED, "the request could not be set up");
+    }
+}
+
 static void begin(struct engine *e, struct transfer *t)
 {
     char name[BREAKER_NAME_SIZE];
@@ -333,12 +349,7 @@ static void begin(struct engine *e, struct transfer *t)
             join_line(&e->probes, t);
         }
     }
-    t->easy = t->easy == NULL ? handles_take(&e->handles) : t->easy;
-    if (t->easy == NULL || !transfer_prepare(t) || !limit_connections(e) ||
-        curl_multi_add_handle(e->multi, t->easy) != CURLM_OK) {
-        note_end(e, t, no_results);
-        complete_with(e, t, CHRONOS_OUTCOME_FAILED, "the request could not be set up");
-    }
+    send_hop(e, t);
 }
 
 /* First ends the requests that have waited too long, then begins new ones. In the other order, a late wake-up would
@@ -452,6 +463,10 @@ static void hop_ended(struct engine *e, CURL *easy, CURLcode code)
         return;
     }
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
+    if (transfer_repeat(t, code)) {
+        send_hop(e, t);
+        return;
+    }
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &version);
     queue_note_end(t, version, transfer_now_ns(t));
     note_end(e, t, outcome_for_breaker(t, code));
@@ -600,6 +615,7 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
     e->settings = (struct transfer_settings){.host = host,
                                              .proxy = options->proxy == NULL ? "" : options->proxy,
                                              .no_proxy = options->no_proxy == NULL ? "" : options->no_proxy,
+                                             .streams = &e->streams,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
     e->breaker = (struct breaker){.failures_max = options->breaker_failures, .pause_ms = options->breaker_pause_ms};

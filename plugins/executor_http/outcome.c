@@ -148,6 +148,12 @@ void outcome_of_error(struct transfer *t, CURLcode code, struct chronos_result *
     }
     result->outcome = CHRONOS_OUTCOME_FAILED;
     result->retry = is_final_error(code) ? CHRONOS_RETRY_NO : CHRONOS_RETRY_YES;
+    if (transfer_is_unprocessed(t)) {
+        (void)snprintf(message, MESSAGE_SIZE,
+                       "%s %s: the server refused the request %d times, and has not processed it",
+                       request_method_name(t->method), t->origin, REPEATS_MAX + 1);
+        return;
+    }
     name_reason(t, code);
     clean_text(t, t->curl_error);
     (void)snprintf(message, MESSAGE_SIZE, "%s %s: %s%s", request_method_name(t->method), t->origin,

@@ -15,6 +15,7 @@
 
 enum {
     STATUS_BAD_REQUEST = 400,
+    SHARED_REPEATS = 2,   /* later repeats open a connection, whose first request a working server accepts */
     KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
     DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
 };
@@ -192,6 +193,7 @@ static size_t on_header(char *data, size_t one, size_t size, void *arg)
     char value[64];
 
     (void)one; /* always 1 */
+    t->has_response = true;
     /* Another response begins: the one before was an interim response. */
     if (size >= 5 && memcmp(data, "HTTP/", 5) == 0) {
         t->has_location = false;
@@ -221,8 +223,8 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
 
 #if LIBCURL_VERSION_NUM >= 0x075000
 /* libcurl calls this before it sends a request. If a reused connection closes before the response, libcurl would send
- * the request again, although the receiver may have acted on it; this function refuses that. Within a hop nothing else
- * repeats a request: redirects are separate hops, credentials go with the first request, and "Expect" is never sent. */
+ * the request again, although the receiver may have acted on it; this function refuses each repetition.
+ * Only transfer_repeat sends a request again. */
 static int on_send(void *arg, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
     struct transfer *t = arg;
@@ -236,16 +238,17 @@ static int on_send(void *arg, char *remote_ip, char *local_ip, int remote_port, 
     return t->repeat_refused ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-/* Sending fails on a stale connection, and libcurl tries again. The other idle connections may be stale, too. */
+/* Nothing is sent on a stale connection, so the hop is repeated. The other idle connections may be stale, too. */
 static int on_send_unless_stale(void *arg, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
     struct transfer *t = arg;
 
-    if (!stale_connection_shut_down(t->easy, local_port)) {
+    if (t->sent || !stale_connection_shut_down(t->easy, local_port)) {
         return on_send(arg, remote_ip, local_ip, remote_port, local_port);
     }
-    (void)curl_easy_setopt(t->easy, CURLOPT_FRESH_CONNECT, 1L);
-    return CURL_PREREQFUNC_OK;
+    t->stream.is_unprocessed = true;
+    t->needs_new_connection = true;
+    return CURL_PREREQFUNC_ABORT;
 }
 #endif
 
@@ -257,6 +260,11 @@ bool transfer_was_sent(const struct transfer *t)
     curl_off_t us = 0; /* time until the request was about to be sent; 0: it never was */
     return curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &us) == CURLE_OK && us > 0;
 #endif
+}
+
+bool transfer_is_unprocessed(const struct transfer *t)
+{
+    return t->stream.is_unprocessed && !t->has_response;
 }
 
 const char *transfer_phase(const struct transfer *t)
@@ -304,7 +312,8 @@ static bool set_protocol(struct transfer *t)
     SET(CURLOPT_FOLLOWLOCATION, 0L);
     /* A server that asks for the certificate after the request then refuses HTTP/2, and the request would be sent
      * twice. */
-    SET(CURLOPT_HTTP_VERSION, (long)(t->job.client_cert != NULL ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
+    const bool avoids_http_2 = t->job.client_cert != NULL || t->needs_http_1_1;
+    SET(CURLOPT_HTTP_VERSION, (long)(avoids_http_2 ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
     SET(CURLOPT_PROXY, t->settings->proxy); /* "": no proxy, whatever the environment says */
     SET(CURLOPT_NOPROXY, t->settings->no_proxy);
     SET(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -323,7 +332,7 @@ static bool set_reuse(struct transfer *t)
     static _Thread_local unsigned version; /* curl_version_info asks each library that libcurl uses */
     version = version != 0 ? version : curl_version_info(CURLVERSION_NOW)->version_num;
     SET(CURLOPT_MAXAGE_CONN, version >= 0x080f00 ? 1L : 0L);
-    SET(CURLOPT_FRESH_CONNECT, 0L);
+    SET(CURLOPT_FRESH_CONNECT, (long)t->needs_new_connection);
     SET(CURLOPT_PREREQFUNCTION, version >= 0x080f00 ? on_send_unless_stale : on_send);
     SET(CURLOPT_PREREQDATA, t);
 #else
@@ -455,6 +464,20 @@ static bool set_limits(struct transfer *t)
     return ok;
 }
 
+static bool is_https(const char *origin)
+{
+    return strncmp(origin, "https://", 8) == 0;
+}
+
+/* Only TLS connections use HTTP/2. Before 7.80, nothing keeps libcurl from repeating a refused request itself. */
+static void watch_stream(struct transfer *t)
+{
+    t->stream = (struct stream){.watched = NULL};
+    if (LIBCURL_VERSION_NUM >= 0x075000 && is_https(t->origin)) {
+        stream_watch(&t->stream, t->settings->streams, t->easy);
+    }
+}
+
 bool transfer_prepare(struct transfer *t)
 {
     if (t->begun_ns != 0) { /* the handle has the options of the hop before */
@@ -465,7 +488,8 @@ bool transfer_prepare(struct transfer *t)
     t->retry_after_ms = 0;
     t->curl_error[0] = t->denied[0] = '\0';
     t->answer_size = 0;
-    t->answer_lost = false;
+    t->answer_lost = t->has_response = t->is_handle_clean = false;
+    watch_stream(t);
     return set_limits(t) && set_protocol(t) && set_reuse(t) && set_callbacks(t) && set_method(t) && set_request(t);
 }
 
@@ -491,11 +515,6 @@ static void change_method(struct transfer *t, long status)
         header_drop(&t->job.headers, "Content-Type");
         header_drop(&t->job.foreign_headers, "Content-Type");
     }
-}
-
-static bool is_https(const char *origin)
-{
-    return strncmp(origin, "https://", 8) == 0;
 }
 
 /* The target of a redirect without user and password; NULL if it is not allowed or libcurl cannot parse it. */
@@ -544,6 +563,26 @@ static bool redirect(struct transfer *t, long status, char *message)
 }
 
 /* ---- End of a hop ---- */
+
+bool transfer_repeat(struct transfer *t, CURLcode code)
+{
+    stream_unwatch(&t->stream);
+    t->is_handle_clean = code == CURLE_OK;
+
+    const bool may_repeat = code != CURLE_OPERATION_TIMEDOUT && t->repeats < REPEATS_MAX;
+    if (!may_repeat || !transfer_is_unprocessed(t)) {
+        t->repeats = 0;
+        t->needs_new_connection = false;
+        return false;
+    }
+
+    t->repeats++;
+    t->needs_http_1_1 |= t->stream.needs_http_1_1;
+    t->needs_new_connection |= t->stream.needs_http_1_1 || t->repeats > SHARED_REPEATS;
+    curl_easy_cleanup(t->easy);
+    t->easy = NULL;
+    return true;
+}
 
 /* True: another request of the message follows. The answer 400 is about one event, and must not hold up the others. */
 static bool finish_part(struct transfer *t, struct chronos_result *result, char message[MESSAGE_SIZE])

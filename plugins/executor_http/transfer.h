@@ -7,9 +7,11 @@
 #include "groups.h"
 #include "http_job.h"
 #include "networks.h"
+#include "stream.h"
 
 enum {
     REDIRECTS_MAX = 10,
+    REPEATS_MAX = 5, /* of a hop that the server has not processed */
     MESSAGE_SIZE = 640,
     TEAM_SIZE = 256,
     JOB_ID_SIZE = 64,
@@ -25,6 +27,7 @@ struct transfer_settings {
     const struct chronos_host *host;
     const char *proxy;    /* "": no proxy */
     const char *no_proxy; /* "": no exceptions */
+    struct line *streams; /* see stream.h */
     struct networks networks;
     const struct chronos_defer *defer; /* NULL: the host does not have it */
 };
@@ -72,6 +75,11 @@ struct transfer {
     bool has_location, has_body, cut;
     bool is_resolved, has_begun_tls;
     bool sent, repeat_refused; /* see on_send */
+    struct stream stream;
+    int repeats;
+    bool has_response, needs_new_connection;
+    bool needs_http_1_1;  /* stays for later hops */
+    bool is_handle_clean; /* `easy` may serve another request; see stream_watch */
     int64_t retry_after_ms;
     char curl_error[CURL_ERROR_SIZE];
     char denied[ADDRESS_TEXT_SIZE]; /* the last address that the hop may not reach; "": none */
@@ -91,7 +99,10 @@ bool transfer_prepare(struct transfer *transfer);
  * each address is checked when libcurl opens a socket. */
 bool transfer_is_denied(struct transfer *transfer);
 
-/* Call it when libcurl has finished a hop. True: another hop to `transfer->origin` follows. False: `result` is
+/* Call it first when libcurl has finished a hop. True: the server has not processed the request, so send the same hop
+ * again. `easy` is then NULL. */
+bool transfer_repeat(struct transfer *transfer, CURLcode code);
+/* Call it for a finished hop that is not repeated. True: another hop to `transfer->origin` follows. False: `result` is
  * complete, and its message is in `message`. */
 bool transfer_finish(struct transfer *transfer, CURLcode code, struct chronos_result *result,
                      char message[MESSAGE_SIZE]);
@@ -106,9 +117,10 @@ const char *transfer_breaker_name(const struct transfer *transfer, enum breaker_
                                   char out[BREAKER_NAME_SIZE]);
 
 /* For outcome.h. */
-int64_t transfer_now_ns(const struct transfer *transfer);    /* monotonic */
-bool transfer_was_sent(const struct transfer *transfer);     /* true if the request of the current hop was sent */
-const char *transfer_phase(const struct transfer *transfer); /* of a hop that has begun, such as "DNS" */
+int64_t transfer_now_ns(const struct transfer *transfer);      /* monotonic */
+bool transfer_was_sent(const struct transfer *transfer);       /* true if the request of the current hop was sent */
+const char *transfer_phase(const struct transfer *transfer);   /* of a hop that has begun, such as "DNS" */
+bool transfer_is_unprocessed(const struct transfer *transfer); /* true only with proof */
 bool is_redirect_status(long status);
 
 #endif
