@@ -1,5 +1,5 @@
 /* Gets the access tokens for XOAUTH2 (RFC 6749, sections 4.4 and 6). Tokens stay in memory, and never reach a message
- * or the output. Only the sender's thread calls these functions. */
+ * or the output. The caller holds the sender's lock while it uses the cache. */
 #ifndef EXECUTOR_SMTP_OAUTH_H
 #define EXECUTOR_SMTP_OAUTH_H
 

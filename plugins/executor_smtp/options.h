@@ -5,7 +5,8 @@
 #include "../bundled.h"
 
 static const struct chronos_option smtp_options[] = {
-    {"host", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..253", "Name of the mail server."},
+    {"host", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..253",
+     "Name or address of the mail server. It may have a port, as in mail.example.com:2525 or [::1]:2525."},
     {"port", CHRONOS_OPTION_INT, PER_JOB, NULL, "1..65535",
      "Its port. Default: 587 with starttls, 465 with implicit, 25 with none."},
     {"tls", CHRONOS_OPTION_ENUM, PER_JOB, "starttls", "starttls|implicit|none",

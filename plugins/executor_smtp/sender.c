@@ -1,6 +1,5 @@
 #include "sender.h"
 
-#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,34 +8,32 @@
 #include <chronos/plugin_error.h>
 
 #include "../curl_multi.h"
-#include "../plugin_thread.h"
 #include "../system_authorities.h"
 #include "login.h"
 #include "recipients.h"
 #include "oauth.h"
+#include "workers.h"
 
 enum {
-    POLL_MS = 60000,
+    POLL_MS = 100, /* between the calls of on_progress */
     CONNECT_S = 30,
-    ANSWER_S = 60, /* for one answer of the server */
-    WHOLE_S = 300, /* for the whole mail, its wait for a connection included */
-    CONNECTIONS_MAX = 32,
-    CONNECTIONS_PER_HOST = 8, /* mail servers refuse clients that open many */
+    ANSWER_S = 60,  /* for one answer of the server */
+    SEND_S = 300,   /* until the text begins, the wait for a thread included */
+    ACCEPT_S = 600, /* for the answer to the text (RFC 5321, section 4.5.3.2.6) */
+    QUIT_S = 2,     /* for the answer to QUIT, which changes no result */
     REPLY_SIZE = 256,
     MESSAGE_SIZE = 640,
 };
 
 struct transfer {
-    struct transfer *next; /* the lock protects this and the next three members */
-    uint64_t token;
-    bool is_started, is_cancelled;
-
+    struct task task;
     struct sender *sender;
     struct smtp_job job;
     CURL *easy;
-    size_t sent;              /* bytes of the mail */
-    char refusal[REPLY_SIZE]; /* the server's answer that ended the mail; "": none */
-    bool has_reply;
+    int64_t send_by_s, answer_by_s; /* monotonic */
+    size_t sent;                    /* bytes of the mail */
+    char refusal[REPLY_SIZE];       /* the server's answer that ended the mail; "": none */
+    bool has_reply, is_complete;
     char error[CURL_ERROR_SIZE];
     struct recipients recipients;
     struct oauth_request token_request; /* it has a form while `easy` asks for a token */
@@ -47,11 +44,8 @@ struct transfer {
 
 struct sender {
     const struct chronos_host *host;
-    CURLM *multi;
-    pthread_t thread;
-    pthread_mutex_t lock;
-    struct transfer *first; /* every mail that has no result */
-    bool is_stopping;
+    struct workers workers;
+    pthread_mutex_t lock; /* protects `tokens`; never held during network I/O */
     struct oauth_cache tokens;
 };
 
@@ -64,6 +58,20 @@ static void init_curl(void)
     curl_ready = curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
+static int64_t monotonic_s(const struct transfer *t)
+{
+    const struct chronos_host *host = t->sender->host;
+
+    return host->ops->now(host, CHRONOS_CLOCK_MONOTONIC) / 1000000000;
+}
+
+static void await_answer(struct transfer *t)
+{
+    const int64_t until_s = monotonic_s(t) + ANSWER_S;
+
+    t->answer_by_s = until_s < t->send_by_s ? until_s : t->send_by_s;
+}
+
 /* ---- Callbacks of libcurl ---- */
 
 static size_t on_read(char *out, size_t one, size_t size, void *arg)
@@ -72,6 +80,9 @@ static size_t on_read(char *out, size_t one, size_t size, void *arg)
     size_t left = t->job.mail_size - t->sent, part = left < one * size ? left : one * size;
 
     memcpy(out, t->job.mail + t->sent, part);
+    if (t->sent == 0) {
+        t->answer_by_s = monotonic_s(t) + ACCEPT_S;
+    }
     t->sent += part;
     return part;
 }
@@ -84,7 +95,7 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
     bool is_refusal = line[0] == '4' || line[0] == '5';
 
     (void)one; /* always 1 */
-    (void)host->ops->output(host, t->token, CHRONOS_STREAM_STDOUT, line, size);
+    (void)host->ops->output(host, t->task.token, CHRONOS_STREAM_STDOUT, line, size);
     recipients_note_reply(&t->recipients, line, size);
     login_note_reply(&t->login, line, size);
     t->has_reply = true;
@@ -105,29 +116,35 @@ static int on_debug(CURL *easy, curl_infotype type, char *data, size_t size, voi
     struct transfer *t = arg;
 
     (void)easy;
-    if (type == CURLINFO_HEADER_OUT) {
-        recipients_note_command(&t->recipients, &t->job, data, size);
+    if (type != CURLINFO_HEADER_OUT) {
+        return 0;
+    }
+
+    recipients_note_command(&t->recipients, &t->job, data, size);
+    if (size == strlen("QUIT\r\n") && memcmp(data, "QUIT\r\n", size) == 0) {
+        t->answer_by_s = monotonic_s(t) + QUIT_S;
+    } else {
+        await_answer(t);
     }
     return 0;
 }
 
-static bool is_unwanted(struct transfer *t)
+static bool is_unwanted(const struct transfer *t)
 {
-    (void)pthread_mutex_lock(&t->sender->lock);
-    bool is_over = t->is_cancelled || t->sender->is_stopping;
-    (void)pthread_mutex_unlock(&t->sender->lock);
-    return is_over;
+    return t->task.is_cancelled || t->sender->workers.is_stopping;
 }
 
-/* Ends an unwanted mail. Taking it out of the multi handle instead would end its text as if it were complete, and wait
- * for the server's answer. */
+/* Ends a mail that is unwanted or late. Taking it out of the multi handle instead would end its text as if it were
+ * complete, and wait for the server's answer. */
 static int on_progress(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
 {
+    const struct transfer *t = arg;
+
     (void)a;
     (void)b;
     (void)c;
     (void)d;
-    return is_unwanted(arg);
+    return is_unwanted(t) || monotonic_s(t) > t->answer_by_s;
 }
 
 /* ---- Setting up ---- */
@@ -146,8 +163,7 @@ static bool set_connection(struct transfer *t)
     SET(CURLOPT_NOSIGNAL, 1L);
     SET(CURLOPT_FORBID_REUSE, 1L);
     SET(CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
-    SET(CURLOPT_FTP_RESPONSE_TIMEOUT, (long)ANSWER_S); /* of every protocol with answers */
-    SET(CURLOPT_TIMEOUT, (long)WHOLE_S);
+    SET(CURLOPT_FTP_RESPONSE_TIMEOUT, (long)(SEND_S + ACCEPT_S)); /* also of SMTP; on_progress has the real limits */
     SET(CURLOPT_USE_SSL, (long)(t->job.starttls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_keep_authorities_briefly(t->easy);
@@ -156,7 +172,9 @@ static bool set_connection(struct transfer *t)
         SET(CURLOPT_CAPATH, NULL);
     }
     SET(CURLOPT_ERRORBUFFER, t->error);
-    SET(CURLOPT_PRIVATE, t);
+    SET(CURLOPT_NOPROGRESS, 0L);
+    SET(CURLOPT_XFERINFOFUNCTION, on_progress);
+    SET(CURLOPT_XFERINFODATA, t);
     return ok;
 }
 
@@ -196,18 +214,17 @@ static bool set_mail(struct transfer *t, const char *token)
     SET(CURLOPT_DEBUGFUNCTION, on_debug);
     SET(CURLOPT_DEBUGDATA, t);
     SET(CURLOPT_VERBOSE, 1L); /* calls on_debug, and prints nothing */
-    SET(CURLOPT_NOPROGRESS, 0L);
-    SET(CURLOPT_XFERINFOFUNCTION, on_progress);
-    SET(CURLOPT_XFERINFODATA, t);
     return ok;
 }
 
 #undef SET
 
-/* ---- The thread ---- */
+/* ---- In a worker thread ---- */
 
-static void free_transfer(struct transfer *t)
+static void free_transfer(struct task *task)
 {
+    struct transfer *t = (struct transfer *)task;
+
     curl_easy_cleanup(t->easy);
     oauth_request_deinit(&t->token_request);
     smtp_job_deinit(&t->job);
@@ -220,18 +237,11 @@ static void complete(struct transfer *t, int32_t outcome, const char *message)
     struct sender *s = t->sender;
     struct chronos_result result = {
         .struct_size = sizeof(result), .outcome = outcome, .exit_code = -1, .message = message};
-    struct transfer **at = &s->first;
     char with_progress[PROGRESS_MESSAGE_SIZE];
 
     progress_report(&t->job.progress, &result, with_progress);
-    (void)pthread_mutex_lock(&s->lock);
-    while (*at != t) {
-        at = &(*at)->next;
-    }
-    *at = t->next;
-    (void)pthread_mutex_unlock(&s->lock);
-    (void)s->host->ops->complete(s->host, t->token, &result); /* NOTFOUND: the host has given up the run */
-    free_transfer(t);
+    (void)s->host->ops->complete(s->host, t->task.token, &result); /* NOTFOUND: the host has given up the run */
+    t->is_complete = true;
 }
 
 static bool has_smtp(void)
@@ -254,7 +264,7 @@ static int64_t now_s(const struct sender *s)
     return s->host->ops->now(s->host, CHRONOS_CLOCK_WALL) / 1000000000;
 }
 
-/* Sends the mail, or asks for the token that it lacks. */
+/* Prepares `easy` to send the mail, or to ask for the token that it lacks. */
 static void connect_anew(struct transfer *t, const char *token)
 {
     curl_easy_cleanup(t->easy);
@@ -269,7 +279,7 @@ static void connect_anew(struct transfer *t, const char *token)
     } else if (ok) {
         ok = set_mail(t, token);
     }
-    if (!ok || curl_multi_add_handle(t->sender->multi, t->easy) != CURLM_OK) {
+    if (!ok) {
         complete(t, CHRONOS_OUTCOME_FAILED, "the e-mail could not be set up");
     }
 }
@@ -289,10 +299,7 @@ static void begin(struct sender *s, struct transfer *t)
 
 static void give_up(struct transfer *t)
 {
-    (void)pthread_mutex_lock(&t->sender->lock);
-    bool is_cancelled = t->is_cancelled;
-    (void)pthread_mutex_unlock(&t->sender->lock);
-    if (is_cancelled) {
+    if (t->task.is_cancelled) {
         complete(t, CHRONOS_OUTCOME_CANCELLED, "cancelled; the server may have accepted the e-mail");
     } else {
         complete(t, CHRONOS_OUTCOME_LOST, "the SMTP executor was stopped");
@@ -314,8 +321,7 @@ static bool log_in_again(struct transfer *t)
         return false;
     }
     t->refusal[0] = '\0';
-    return curl_easy_setopt(t->easy, CURLOPT_LOGIN_OPTIONS, login_options(&t->login)) == CURLE_OK &&
-           curl_multi_add_handle(t->sender->multi, t->easy) == CURLM_OK;
+    return curl_easy_setopt(t->easy, CURLOPT_LOGIN_OPTIONS, login_options(&t->login)) == CURLE_OK;
 }
 
 /* A port with implicit TLS waits for the client, so a client without it gets no greeting. */
@@ -418,7 +424,13 @@ static void end(struct transfer *t, CURLcode code)
 {
     char message[MESSAGE_SIZE];
 
-    if (t->token_request.form != NULL) {
+    if (code == CURLE_ABORTED_BY_CALLBACK && !is_unwanted(t)) {
+        code = CURLE_OPERATION_TIMEDOUT;
+        (void)snprintf(t->error, sizeof(t->error), "%s",
+                       t->sent > 0 ? "no response to the text within 10 minutes; it may still deliver the e-mail"
+                                   : "server response timeout");
+    }
+    if (t->token_request.form != NULL && code != CURLE_ABORTED_BY_CALLBACK) {
         end_token_request(t, code);
         return;
     }
@@ -444,84 +456,50 @@ static void end(struct transfer *t, CURLcode code)
     complete(t, code == CURLE_OPERATION_TIMEDOUT ? CHRONOS_OUTCOME_TIMEOUT : CHRONOS_OUTCOME_FAILED, message);
 }
 
-/* A mail that the dispatcher has added; NULL: none. */
-static struct transfer *take_posted(struct sender *s)
+/* Returns when the connection of `easy` has ended. */
+static CURLcode perform(struct transfer *t, CURLM *multi)
 {
-    (void)pthread_mutex_lock(&s->lock);
-    struct transfer *t = s->first;
-    while (t != NULL && t->is_started) {
-        t = t->next;
+    await_answer(t);
+    CURLMcode failed = curl_multi_add_handle(multi, t->easy);
+    for (int running = 1; failed == CURLM_OK && running > 0;) {
+        (void)curl_multi_poll(multi, NULL, 0, POLL_MS, NULL); /* a failure only shortens the wait */
+        failed = curl_multi_perform(multi, &running);
     }
-    if (t != NULL) {
-        t->is_started = true;
-    }
-    (void)pthread_mutex_unlock(&s->lock);
-    return t;
+
+    int left = 0;
+    const CURLMsg *done = curl_multi_info_read(multi, &left);
+    const CURLcode code = done != NULL ? done->data.result : CURLE_OUT_OF_MEMORY;
+    (void)curl_multi_remove_handle(multi, t->easy);
+    return code;
 }
 
-static void collect_ended(struct sender *s)
+static void send_mail(struct task *task)
 {
-    int left;
+    struct transfer *t = (struct transfer *)task;
+    struct sender *s = t->sender;
 
-    for (CURLMsg *m = curl_multi_info_read(s->multi, &left); m != NULL; m = curl_multi_info_read(s->multi, &left)) {
-        struct transfer *t = NULL;
-        CURLcode code = m->data.result;
-        if (m->msg == CURLMSG_DONE && curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK) {
-            (void)curl_multi_remove_handle(s->multi, m->easy_handle);
-            end(t, code);
-        }
+    if (is_unwanted(t)) {
+        give_up(t);
+        return;
     }
-}
-
-/* Those that libcurl has not ended have no connection yet. */
-static void drop_unwanted(struct sender *s)
-{
-    struct transfer *next;
+    if (monotonic_s(t) >= t->send_by_s) {
+        complete(t, CHRONOS_OUTCOME_TIMEOUT,
+                 "the e-mail was not sent, because earlier e-mails waited for their server for 5 minutes");
+        return;
+    }
 
     (void)pthread_mutex_lock(&s->lock);
-    struct transfer *t = s->first;
+    CURLM *multi = curl_multi_new();
+    begin(s, t);
     (void)pthread_mutex_unlock(&s->lock);
-    for (; t != NULL; t = next) { /* only this thread removes any */
-        next = t->next;
-        if (t->easy != NULL && is_unwanted(t)) {
-            (void)curl_multi_remove_handle(s->multi, t->easy);
-            give_up(t);
-        }
-    }
-}
 
-/* False: the instance must end, and every mail has ended. */
-static bool work(struct sender *s)
-{
-    struct transfer *t;
-    int running;
-
-    (void)pthread_mutex_lock(&s->lock);
-    bool is_stopping = s->is_stopping; /* no mail is added afterwards */
-    (void)pthread_mutex_unlock(&s->lock);
-    while ((t = take_posted(s)) != NULL) {
-        begin(s, t);
+    while (!t->is_complete) {
+        const CURLcode code = perform(t, multi);
+        (void)pthread_mutex_lock(&s->lock);
+        end(t, code);
+        (void)pthread_mutex_unlock(&s->lock);
     }
-    CURLMcode failed = curl_multi_perform(s->multi, &running);
-    collect_ended(s);
-    drop_unwanted(s);
-    if (is_stopping) {
-        return false;
-    }
-    if (failed == CURLM_OK) {
-        failed = curl_multi_poll(s->multi, NULL, 0, POLL_MS, NULL);
-    }
-    if (failed != CURLM_OK) { /* out of memory or descriptors: do not retry in a tight loop */
-        (void)poll(NULL, 0, 100);
-    }
-    return true;
-}
-
-static void *thread_main(void *arg)
-{
-    while (work(arg)) {
-    }
-    return NULL;
+    (void)curl_multi_cleanup(multi);
 }
 
 /* ---- From the dispatcher ---- */
@@ -538,26 +516,27 @@ int32_t sender_start(struct sender *s, uint64_t token, struct smtp_job *job, str
     if (t == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for an e-mail");
     }
-    t->token = token;
+    t->task.token = token;
+    t->task.server = t->job.server;
     t->sender = s;
     t->job = *job;
     *job = (struct smtp_job){.from = NULL};
-    (void)pthread_mutex_lock(&s->lock);
-    t->next = s->first;
-    s->first = t;
-    (void)pthread_mutex_unlock(&s->lock);
-    (void)curl_multi_wakeup(s->multi); /* fails only for an invalid handle */
+    t->send_by_s = monotonic_s(t) + SEND_S;
+    if (!workers_add(&s->workers, &t->task)) {
+        free_transfer(&t->task);
+        return plugin_error_retryable(err, CHRONOS_BUSY, 0, "no thread is left for an e-mail");
+    }
     return CHRONOS_OK;
 }
 
 void sender_cancel(struct sender *s, uint64_t token)
 {
-    (void)pthread_mutex_lock(&s->lock);
-    for (struct transfer *t = s->first; t != NULL; t = t->next) {
-        t->is_cancelled = t->is_cancelled || t->token == token;
+    struct task *waiting = workers_cancel(&s->workers, token);
+
+    if (waiting != NULL) {
+        complete((struct transfer *)waiting, CHRONOS_OUTCOME_CANCELLED, "cancelled; the e-mail was not sent");
+        free_transfer(waiting);
     }
-    (void)pthread_mutex_unlock(&s->lock);
-    (void)curl_multi_wakeup(s->multi);
 }
 
 /* ---- Setup ---- */
@@ -566,37 +545,22 @@ int32_t sender_new(const struct chronos_host *host, struct sender **ret, struct 
 {
     (void)pthread_once(&curl_once, init_curl);
     struct sender *s = calloc(1, sizeof(*s));
-    CURLM *multi = curl_ready == CURLE_OK ? curl_multi_new() : NULL;
-    if (s == NULL || multi == NULL ||
-        curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, (long)CONNECTIONS_MAX) != CURLM_OK ||
-        curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)CONNECTIONS_PER_HOST) != CURLM_OK) {
-        (void)curl_multi_cleanup(multi);
+    if (s == NULL || curl_ready != CURLE_OK) {
         free(s);
         return plugin_error(err, CHRONOS_NOMEM, 0, "libcurl cannot be set up");
     }
+
     s->host = host;
-    s->multi = multi;
     (void)pthread_mutex_init(&s->lock, NULL);
-    int failed = plugin_thread_start(&s->thread, thread_main, s);
-    if (failed != 0) {
-        (void)pthread_mutex_destroy(&s->lock);
-        (void)curl_multi_cleanup(multi);
-        free(s);
-        return plugin_error(err, CHRONOS_IO, failed, "start the thread of the SMTP executor");
-    }
+    workers_init(&s->workers, send_mail, free_transfer);
     *ret = s;
     return CHRONOS_OK;
 }
 
 void sender_free(struct sender *s)
 {
-    (void)pthread_mutex_lock(&s->lock);
-    s->is_stopping = true;
-    (void)pthread_mutex_unlock(&s->lock);
-    (void)curl_multi_wakeup(s->multi);
-    (void)pthread_join(s->thread, NULL);
+    workers_deinit(&s->workers);
     (void)pthread_mutex_destroy(&s->lock);
-    (void)curl_multi_cleanup(s->multi);
     oauth_cache_deinit(&s->tokens);
     free(s);
 }

@@ -1,4 +1,4 @@
-/* The thread that sends the mails: it runs a libcurl multi handle and ends every run. */
+/* Sends each mail with libcurl in a worker thread, and ends every run. */
 #ifndef EXECUTOR_SMTP_SENDER_H
 #define EXECUTOR_SMTP_SENDER_H
 

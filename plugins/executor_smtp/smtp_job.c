@@ -11,13 +11,15 @@
 
 #include "../run_params.h"
 #include "mail.h"
+#include "server_name.h"
 
-enum { ADDRESS_MAX = 254, HOST_MAX = 253 };
+enum { ADDRESS_MAX = 254 };
 
 /* The parameters, borrowed from the run. */
 struct view {
     const char *host, *port, *tls, *user, *password, *from, *ca_file; /* NULL: not set */
     const char *oauth[OAUTH_SETTING_COUNT];
+    struct server_name server; /* from `host` and `port` */
     uint32_t to_count;
 };
 
@@ -33,13 +35,6 @@ static bool is_address(const char *text)
 
     return local > 0 && local <= 64 && text[local] == '@' && strlen(text) <= ADDRESS_MAX && domain[0] != '\0' &&
            domain[strspn(domain, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.")] == '\0';
-}
-
-static bool is_host(const char *text)
-{
-    size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:");
-
-    return size > 0 && size <= HOST_MAX && text[size] == '\0' && text[0] != '-';
 }
 
 static int32_t check_address(const char *option, const char *text, bool saving, struct chronos_error *err)
@@ -121,11 +116,31 @@ static const char *find_oauth_mistake(const struct view *view, bool saving)
     return NULL;
 }
 
+static int32_t read_server(struct view *view, bool saving, struct chronos_error *err)
+{
+    const char *host = view->host != NULL ? view->host : "";
+    if (saving && text_has_secret(host)) {
+        return CHRONOS_OK;
+    }
+    if (!server_name_parse(host, &view->server)) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "host: write the name of a mail server, such as mail.example.com or mail.example.com:2525");
+    }
+    if (view->port == NULL) {
+        return CHRONOS_OK;
+    }
+
+    const int port = (int)strtol(view->port, NULL, 10);
+    if (view->server.port != 0 && view->server.port != port) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "port: is %d, but host has the port %d; remove one of them", port,
+                            view->server.port);
+    }
+    view->server.port = port;
+    return CHRONOS_OK;
+}
+
 static int32_t check_whole(const struct view *view, bool saving, struct chronos_error *err)
 {
-    if (view->host == NULL || (!is_host(view->host) && !(saving && text_has_secret(view->host)))) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "host: write the name of a mail server, such as mail.example.com");
-    }
     if (view->from == NULL || view->to_count == 0) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing", view->from == NULL ? "from" : "to");
     }
@@ -154,6 +169,9 @@ static int32_t read_view(struct view *view, const struct chronos_run *run, bool 
     *view = (struct view){.host = NULL};
     for (uint32_t i = 0; i < run->n_params && status == CHRONOS_OK; i++) {
         status = read_param(view, &run->params[i], saving, err);
+    }
+    if (status == CHRONOS_OK) {
+        status = read_server(view, saving, err);
     }
     return status == CHRONOS_OK ? check_whole(view, saving, err) : status;
 }
@@ -223,16 +241,14 @@ static void choose_helo(const char *helo_name, char out[HELO_SIZE])
 static void set_server(struct smtp_job *job, const struct view *view, const char *helo_name)
 {
     bool implicit = view->tls != NULL && strcmp(view->tls, "implicit") == 0,
-         plain = view->tls != NULL && strcmp(view->tls, "none") == 0, is_ipv6 = strchr(view->host, ':') != NULL;
+         plain = view->tls != NULL && strcmp(view->tls, "none") == 0;
     char helo[HELO_SIZE];
 
     choose_helo(helo_name, helo);
     job->starttls = !implicit && !plain;
-    (void)snprintf(job->server, sizeof(job->server), is_ipv6 ? "[%s]:%s" : "%s:%s", view->host,
-                   view->port != NULL ? view->port
-                   : implicit         ? "465"
-                   : plain            ? "25"
-                                      : "587");
+    const int usual_port = implicit ? 465 : plain ? 25 : 587;
+    (void)snprintf(job->server, sizeof(job->server), "%s:%d", view->server.host,
+                   view->server.port != 0 ? view->server.port : usual_port);
     (void)snprintf(job->url, sizeof(job->url), "%s://%s/%s", implicit ? "smtps" : "smtp", job->server, helo);
 }
 

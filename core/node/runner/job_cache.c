@@ -63,8 +63,15 @@ static void insert(struct job_cache *cache, struct job *job)
 
 /* --- reading a document --- */
 
+/* The smtp executor has 5 minutes to send a mail, and the server 10 to accept it (RFC 5321, section 4.5.3.2.6). */
+enum { MAIL_TIMEOUT_MS = 16 * 60 * 1000 };
+
 static int64_t read_timeout(const cJSON *document, const struct job_spec *spec)
 {
+    /* Each notifier is stored with one minute, after which a slow mail server would get the mail again. */
+    if (json_has_string(document, "executor", "smtp"))
+        return MAIL_TIMEOUT_MS;
+
     const cJSON *timeout = json_get(document, "timeout");
     struct error ignored; /* valid since the job was saved; if it is missing, the job's default applies */
     int64_t ms;

@@ -58,6 +58,9 @@ chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR
 target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt)
 chronos_unit_test(executor_progress SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
 target_include_directories(test_executor_progress PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
+chronos_unit_test(executor_network_texts SOURCES test_network_texts.c ${PROJECT_SOURCE_DIR}/plugins/executor_http/stream_event.c
+  ${PROJECT_SOURCE_DIR}/plugins/executor_smtp/server_name.c)
+target_include_directories(test_executor_network_texts PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 chronos_unit_test(executor_sql_statement SOURCES test_sql_statement.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/statement.c)
 target_include_directories(test_executor_sql_statement PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 if(TARGET executor_sql)

@@ -391,6 +391,8 @@ static void test_validate(void **state)
         {"to", "@b", "to: write an address"},
         {"host", "mail/x", "host: "},
         {"host", "user@mail", "host: "},
+        {"host", "mail:smtp", "host: "},
+        {"port", "25", "port: is 25, but host has the port 2525"},
         {"user", "ops", "password: is missing"},
         {"password", "x", "user: is missing"},
         {"ca_file", "ca.pem", "absolute"},
@@ -399,7 +401,7 @@ static void test_validate(void **state)
     struct chronos_error err = {.struct_size = sizeof err};
     struct job good = {.name = "notifier:ops"};
     (void)state;
-    job_set(&good, "host", "mail.example.com");
+    job_set(&good, "host", "mail.example.com:2525");
     job_set(&good, "from", "a@example.com");
     job_set(&good, "to", "${env:OPS_MAIL}");
     assert_int_equal(fake_validate(host, &good, &err), CHRONOS_OK);
