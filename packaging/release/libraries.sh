@@ -89,7 +89,8 @@ compile_curl() {
     grep -q system_authorities_file lib/url.c
     cp "$here/../../plugins/system_authorities.h" lib
     set --
-    for protocol in DICT FILE FTP GOPHER IMAP IPFS LDAP MQTT POP3 RTSP SMB TELNET TFTP WEBSOCKETS; do
+    # RTSP stays, because plugins/executor_http/stream.c needs one of its options.
+    for protocol in DICT FILE FTP GOPHER IMAP IPFS LDAP MQTT POP3 SMB TELNET TFTP WEBSOCKETS; do
         set -- "$@" "-DCURL_DISABLE_$protocol=ON"
     done
     cmake -G Ninja -S . -B build -DCMAKE_SYSTEM_NAME=Linux "-DCMAKE_FIND_ROOT_PATH=$root" -DCMAKE_PREFIX_PATH=/usr/lib/chronos "$@" \

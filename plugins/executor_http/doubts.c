@@ -35,6 +35,19 @@ static bool is_failed_status(const char *status)
     return status != NULL && (strcasecmp(status, "error") == 0 || strncasecmp(status, "fail", strlen("fail")) == 0);
 }
 
+static bool has_false_success(const cJSON *json)
+{
+    return cJSON_IsFalse(cJSON_GetObjectItem(json, "success")) || cJSON_IsFalse(cJSON_GetObjectItem(json, "ok"));
+}
+
+bool body_denies_success(const char *data, size_t size)
+{
+    cJSON *json = cJSON_ParseWithLength(data, size);
+    const bool denies_success = has_false_success(json);
+    cJSON_Delete(json);
+    return denies_success;
+}
+
 static bool json_reports_failure(const char *data, size_t size)
 {
     /* Most responses have none of these words, and need no parsing. */
@@ -44,8 +57,7 @@ static bool json_reports_failure(const char *data, size_t size)
     }
 
     cJSON *json = cJSON_ParseWithLength(data, size);
-    const bool denies_success =
-        cJSON_IsFalse(cJSON_GetObjectItem(json, "success")) || cJSON_IsFalse(cJSON_GetObjectItem(json, "ok"));
+    const bool denies_success = has_false_success(json);
     const bool has_failed = is_failed_status(cJSON_GetStringValue(cJSON_GetObjectItem(json, "status")));
     cJSON_Delete(json);
     return denies_success || has_failed;

@@ -1,4 +1,4 @@
-/* Signs that a response with a good status did not come from the work that the job asks for. They give the run a
+/* Signs that a response with a good status did not come from the work that the job asks for. They give a job's run a
  * warning, and never change its result. Pure. */
 #ifndef EXECUTOR_HTTP_DOUBTS_H
 #define EXECUTOR_HTTP_DOUBTS_H
@@ -6,7 +6,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Each function returns a static warning, or NULL. */
+/* True if the body is a JSON object whose `ok` or `success` is false. This fails a notification. */
+bool body_denies_success(const char *data, size_t size);
+
+/* Each of these returns a static warning, or NULL. */
 
 /* `data` is the first part of the body. */
 const char *doubt_of_body(const char *data, size_t size);

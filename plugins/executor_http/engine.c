@@ -403,6 +403,7 @@ static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const
 
     char phase[MESSAGE_SIZE];
     (void)snprintf(phase, sizeof(phase), "cancelled; phase at the timeout: %s", transfer_phase(t));
+    outcome_add_proxy_advice(t, phase);
     struct chronos_result result = {.struct_size = sizeof(result),
                                     .outcome = outcome,
                                     .exit_code = -1,
@@ -463,6 +464,11 @@ static void hop_ended(struct engine *e, CURL *easy, CURLcode code)
         return;
     }
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
+    /* libcurl misses an empty response if it has retried another stream of that connection. */
+    const bool lacks_response = !t->has_response && !t->is_check;
+    if (code == CURLE_OK && lacks_response) {
+        code = CURLE_GOT_NOTHING;
+    }
     if (transfer_repeat(t, code)) {
         send_hop(e, t);
         return;
@@ -601,6 +607,21 @@ void engine_cancel(struct engine *e, uint64_t token, int32_t reason)
 
 /* ---- Setup ---- */
 
+/* Returns the name of a variable that gives other programs a proxy while this executor has none, or NULL. */
+static const char *find_ignored_proxy(const char *proxy)
+{
+    static const char *const names[] = {"https_proxy", "HTTPS_PROXY", "http_proxy",
+                                        "HTTP_PROXY",  "all_proxy",   "ALL_PROXY"};
+
+    for (size_t i = 0; proxy[0] == '\0' && i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *value = getenv(names[i]);
+        if (value != NULL && value[0] != '\0') {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
 int32_t engine_new(const struct chronos_host *host, const struct engine_options *options, struct engine **ret,
                    struct chronos_error *err)
 {
@@ -618,6 +639,7 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .streams = &e->streams,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
+    e->settings.ignored_proxy = find_ignored_proxy(e->settings.proxy);
     e->breaker = (struct breaker){.failures_max = options->breaker_failures, .pause_ms = options->breaker_pause_ms};
     queue_init(&e->queue, (size_t)options->max_connections, (size_t)options->max_connections_per_host, &e->breaker);
     e->multi = curl_multi_new();

@@ -134,6 +134,19 @@ static const char *error_advice(const struct transfer *t, CURLcode code, const s
     return result->status_code <= 0 && transfer_was_sent(t) ? "; the request may have arrived" : "";
 }
 
+void outcome_add_proxy_advice(const struct transfer *t, char *message)
+{
+    if (t->settings->ignored_proxy == NULL || transfer_was_sent(t)) {
+        return;
+    }
+
+    const size_t used = strlen(message);
+    (void)snprintf(
+        message + used, MESSAGE_SIZE - used,
+        "; %s has no effect: to use a proxy, set executors.http.proxy (on a node also CHRONOS_EXECUTORS_HTTP_PROXY)",
+        t->settings->ignored_proxy);
+}
+
 void outcome_of_error(struct transfer *t, CURLcode code, struct chronos_result *result, char *message)
 {
     if (t->denied[0] != '\0' && !transfer_was_sent(t)) {
@@ -144,6 +157,7 @@ void outcome_of_error(struct transfer *t, CURLcode code, struct chronos_result *
         result->outcome = CHRONOS_OUTCOME_TIMEOUT;
         result->retry = CHRONOS_RETRY_YES;
         describe_timeout(t, message);
+        outcome_add_proxy_advice(t, message);
         return;
     }
     result->outcome = CHRONOS_OUTCOME_FAILED;
@@ -161,6 +175,9 @@ void outcome_of_error(struct transfer *t, CURLcode code, struct chronos_result *
                    : t->curl_error[0] != '\0' ? t->curl_error
                                               : curl_easy_strerror(code),
                    error_advice(t, code, result));
+    if (!is_final_error(code)) {
+        outcome_add_proxy_advice(t, message);
+    }
 }
 
 static bool is_retried_status(long status)
@@ -262,6 +279,17 @@ void outcome_of_status(struct transfer *t, long status, struct chronos_result *r
                    status_advice(t, status));
 }
 
+/* False: `why` says what is wrong with the body. Slack's API, for example, refuses a message with the status 200. */
+static bool is_good_body(const struct transfer *t, const char *body, char *why, size_t size)
+{
+    const bool has_default_check = t->is_notification && !assertions_exist(&t->job.assertions);
+    if (has_default_check && body_denies_success(body, t->answer_size)) {
+        (void)snprintf(why, size, "its body reports a failure (ok or success is false); the output has the response");
+        return false;
+    }
+    return assertions_hold(&t->job.assertions, body, t->answer_size, why, size);
+}
+
 void outcome_of_content(struct transfer *t, long status, struct chronos_result *result, char *message)
 {
     char why[300] = "there is no memory to check the answer";
@@ -270,7 +298,7 @@ void outcome_of_content(struct transfer *t, long status, struct chronos_result *
     if (result->outcome != CHRONOS_OUTCOME_SUCCESS) {
         return;
     }
-    const bool holds = !t->answer_lost && assertions_hold(&t->job.assertions, answer, t->answer_size, why, sizeof(why));
+    const bool holds = !t->answer_lost && is_good_body(t, answer, why, sizeof(why));
     const bool has_outputs =
         !t->answer_lost && answer_outputs_take(&t->job.outputs, answer, t->answer_size, why, holds ? sizeof(why) : 0);
     run_outputs_give(&t->job.outputs, result);

@@ -22,5 +22,7 @@ void outcome_of_wait(const struct transfer *transfer, struct chronos_result *res
 
 /* Adds a doubt about a success, or that a redirect has turned the POST into a GET. A success gets it as a warning. */
 void outcome_add_warning(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
+/* Names executors.http.proxy if the hop got no connection, and the environment has a proxy. */
+void outcome_add_proxy_advice(const struct transfer *transfer, char *message);
 
 #endif

@@ -11,12 +11,14 @@ static const void *current_connection(CURL *easy)
     return session != NULL ? session->internals : NULL;
 }
 
-static void note_goaway(const struct stream *reader, int64_t last_id)
+static void note_goaway(struct stream *reader, int64_t last_id)
 {
     const void *connection = current_connection(reader->easy);
     if (connection == NULL)
         return;
 
+    reader->goaway_connection = connection;
+    reader->goaway_last_id = last_id;
     for (struct line_item *item = reader->watched->first; item != NULL; item = item->behind) {
         struct stream *stream = (struct stream *)item;
         /* A new connection can have the address of one that has just broken. */
@@ -30,10 +32,19 @@ static void note_opened(struct stream *stream, int64_t id)
 {
     stream->id = id;
     stream->connection = current_connection(stream->easy);
+    const bool follows_goaway = stream->connection != NULL && stream->connection == stream->goaway_connection;
+    if (follows_goaway && id > stream->goaway_last_id)
+        stream->is_unprocessed = true;
 
     /* Before 8.19, Curl_retry_request reports a refusal on a reused connection as a dead connection. This option turns
      * that branch off, and has no other effect on HTTP. A libcurl without RTSP lacks the option. */
     (void)curl_easy_setopt(stream->easy, CURLOPT_RTSP_REQUEST, (long)CURL_RTSPREQ_RECEIVE);
+}
+
+void stream_leave_connection(struct stream *stream)
+{
+    stream->connection = NULL;
+    stream->goaway_connection = NULL;
 }
 
 static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, void *arg)
@@ -59,7 +70,7 @@ static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, voi
         stream->needs_http_1_1 = true;
         break;
     case STREAM_ABANDONED:
-        stream->connection = NULL;
+        stream_leave_connection(stream);
         break;
     case STREAM_NO_EVENT:
         break;

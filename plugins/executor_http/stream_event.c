@@ -47,6 +47,7 @@ enum stream_event stream_event_parse(const char *line, size_t size, int64_t *ret
         {"HTTP/2 stream # refused by server", STREAM_REFUSED}, /* from 8.19 */
         {"Downgrades to HTTP/1.1", STREAM_NEEDS_HTTP_1_1},
         {"Connection died, ", STREAM_ABANDONED},
+        {"No connections available", STREAM_ABANDONED},
     };
 
     *ret_id = 0;

@@ -103,13 +103,14 @@ static bool will_redirect(const struct transfer *t, long status)
     return t->job.follow_redirects && t->has_location && is_redirect_status(status) && t->redirects < REDIRECTS_MAX;
 }
 
-/* Keeps the beginning of the content if the job has assertions or outputs. */
+/* Keeps the beginning of the content for assertions, for outputs, and for the check of a notification. */
 static void keep_answer(struct transfer *t, const char *data, size_t size)
 {
     size_t room = t->answer_room == 0 ? 4096 : t->answer_room;
 
     size = size < ANSWER_CHECKED_MAX - t->answer_size ? size : ANSWER_CHECKED_MAX - t->answer_size;
-    if ((!assertions_exist(&t->job.assertions) && t->job.outputs.count == 0) || t->answer_lost) {
+    const bool is_needed = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0 || t->is_notification;
+    if (!is_needed || t->answer_lost) {
         return;
     }
     while (room <= t->answer_size + size) {
@@ -215,6 +216,7 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
     struct transfer *t = arg;
 
     t->is_resolved = true;
+    stream_leave_connection(&t->stream);
     if (networks_deny(&t->settings->networks, &address->addr, t->denied)) {
         return CURL_SOCKET_BAD;
     }
@@ -569,7 +571,8 @@ bool transfer_repeat(struct transfer *t, CURLcode code)
     stream_unwatch(&t->stream);
     t->is_handle_clean = code == CURLE_OK;
 
-    const bool may_repeat = code != CURLE_OPERATION_TIMEDOUT && t->repeats < REPEATS_MAX;
+    const bool has_failed = code != CURLE_OK && code != CURLE_OPERATION_TIMEDOUT;
+    const bool may_repeat = has_failed && t->repeats < REPEATS_MAX;
     if (!may_repeat || !transfer_is_unprocessed(t)) {
         t->repeats = 0;
         t->needs_new_connection = false;

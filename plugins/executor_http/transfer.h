@@ -25,9 +25,10 @@ enum queue_limit { LIMIT_NONE, LIMIT_HOST, LIMIT_NODE, LIMIT_PROBE };
 /* Settings of the instance, the same for every transfer. */
 struct transfer_settings {
     const struct chronos_host *host;
-    const char *proxy;    /* "": no proxy */
-    const char *no_proxy; /* "": no exceptions */
-    struct line *streams; /* see stream.h */
+    const char *proxy;         /* "": no proxy */
+    const char *no_proxy;      /* "": no exceptions */
+    const char *ignored_proxy; /* the name of a proxy variable that is set while `proxy` is not; or NULL */
+    struct line *streams;      /* see stream.h */
     struct networks networks;
     const struct chronos_defer *defer; /* NULL: the host does not have it */
 };

@@ -27,9 +27,9 @@ pid pid;
 events {{ worker_connections 1000; }}
 http {{
     client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-    log_format short '$http_idempotency_key $request_method $server_protocol $pid';
+    log_format short '$http_idempotency_key $request_method $server_protocol';
     access_log requests short;
-    keepalive_requests 100;
+    keepalive_requests {limit};
     server {{
         listen 127.0.0.1:{port} ssl http2;
         ssl_certificate cert.pem;
@@ -66,8 +66,8 @@ class Peer(socketserver.BaseRequestHandler):
         self.close(stream)
 
     def serve_http_2(self, source):
-        source.read(24)
         self.send(SETTINGS, 0)
+        source.read(24)
         while head := source.read(9):
             kind, flags, stream = struct.unpack(">BBI", head[3:])
             source.read(int.from_bytes(head[:3], "big"))
@@ -161,10 +161,20 @@ class Http2Test(TestCase):
     def test_a_server_that_demands_http_1_1_gets_it(self):
         self.expect(self.serve(lambda peer, stream: peer.reset(stream, HTTP_1_1_REQUIRED)), "success", [1, "HTTP/1.1"])
 
-    @unittest.skipUnless(NGINX, "needs nginx")
-    def test_nginx_gets_each_request_once(self):
+    # These two stay apart: a reload resets a connection that has just reached the limit, and so can destroy its GOAWAY.
+    def test_nginx_gets_each_request_once_through_reloads(self):
+        self.send_to_nginx(limit=100000, reloads=True)
+
+    def test_nginx_gets_each_request_once_with_a_limit(self):
+        self.send_to_nginx(limit=100, reloads=False)
+
+    def send_to_nginx(self, limit, reloads):
+        if not NGINX:
+            self.skipTest("needs nginx")
         port, log, errors = free_port("127.0.0.1"), self.work / "requests", self.work / "errors"
-        (self.work / "nginx.conf").write_text(NGINX_CONFIG.format(port=port))
+        log.write_text("")
+        errors.write_text("")
+        (self.work / "nginx.conf").write_text(NGINX_CONFIG.format(port=port, limit=limit))
         nginx = self.enterContext(subprocess.Popen([NGINX, "-p", self.work, "-c", "nginx.conf", "-e", errors, "-g", "error_log errors notice;"]))
         self.addCleanup(nginx.terminate)
         wait_for((self.work / "pid").exists, "nginx to listen")
@@ -172,7 +182,7 @@ class Http2Test(TestCase):
         size, bursts = 250, 40 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 2
         first = self.create(port)
         for _ in range(size - 1):
-            self.create(port, schedule=None, after=[first])
+            self.create(port, schedule=None, depends_on=[first])
 
         def ended_runs():
             runs = self.node.get(f"/api/v1/executions?limit={size}").json["executions"]
@@ -180,15 +190,16 @@ class Http2Test(TestCase):
 
         for burst in range(bursts):
             start = self.node.trigger(first)["id"]
-            wait_for(lambda sent=burst * size: log.read_text().count("\n") > sent + 1, "the burst to begin")
-            nginx.send_signal(signal.SIGHUP)
+            if reloads:
+                wait_for(lambda sent=burst * size: log.read_text().count("\n") > sent + 1, "the burst to begin")
+                nginx.send_signal(signal.SIGHUP)
+                wait_for(lambda count=burst: errors.read_text().count("gracefully shutting down") > count, "the reload")
             runs = wait_for(ended_runs, "the burst to end")
             self.assertEqual([run["error"] for run in runs if run["status"] != "success"], [])
-            wait_for(lambda count=burst: errors.read_text().count("exited with code") > count, "the old worker to exit")
 
-        nginx.send_signal(signal.SIGQUIT)
+        nginx.terminate()
         nginx.wait(DEADLINE_S)
-        keys, methods, protocols, _ = zip(*(line.split() for line in log.read_text().splitlines()), strict=True)
+        keys, methods, protocols = zip(*(line.split() for line in log.read_text().splitlines()), strict=True)
         self.assertEqual(collections.Counter(collections.Counter(keys).values()), {1: size * bursts})
         self.assertEqual({*methods, *protocols}, {"POST", "HTTP/2.0"})
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "node/config/values.h"
 
 static const char prefix[] = "CHRONOS_";
@@ -153,6 +154,24 @@ static void refuse_unknown(struct loader *loader, const char *name)
                             "unknown environment variable; \"CHRONOS_\" is reserved for keys of the configuration");
 }
 
+/* Sets the proxy of webhooks, because a container often has no configuration file. False: it is another variable. */
+static bool apply_proxy(struct loader *loader, const char *name, const char *value)
+{
+    const bool is_proxy = strcmp(name, "CHRONOS_EXECUTORS_HTTP_PROXY") == 0;
+    if (!is_proxy && strcmp(name, "CHRONOS_EXECUTORS_HTTP_NO_PROXY") != 0)
+        return false;
+
+    cJSON *options = json_get(loader->config->executors.options, "http");
+    if (options == NULL)
+        return true; /* The file has unloaded the executor. */
+
+    const char *option = is_proxy ? "proxy" : "no_proxy";
+    cJSON_DeleteItemFromObjectCaseSensitive(options, option);
+    if (cJSON_AddStringToObject(options, option, value) == NULL)
+        (void)loader_out_of_memory(loader);
+    return true;
+}
+
 static void apply_variable(struct loader *loader, const char *name, const char *value, bool within_a_run)
 {
     uint32_t index = find_key(loader, name);
@@ -161,6 +180,8 @@ static void apply_variable(struct loader *loader, const char *name, const char *
         apply_text(loader, &config_keys[index], value);
         return;
     }
+    if (apply_proxy(loader, name, value))
+        return;
     /* Variables of chronosctl, and of the launcher in the service unit. */
     bool is_of_others = strcmp(name, "CHRONOS_TOKEN") == 0 || strcmp(name, "CHRONOS_JOBS_USER") == 0;
     if (begins(name, "CHRONOS_TEST_") || is_of_others || is_service_link(name, value) ||
