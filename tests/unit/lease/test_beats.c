@@ -10,9 +10,10 @@
 #include "replication/lease/lease_internal.h"
 
 enum { LEADER = 1, FOLLOWER = 2, LEASE_MS = 30000, SESSION = 77, FRAMES = 400 };
-/* The fields at the end of a beat that older nodes do not send: the time, the disk, and whether the session is
- * announced. */
-enum { TIME_SIZE = sizeof(int64_t), DISK_SIZE = 1, ANNOUNCED_SIZE = 1, BEHIND_TIME = DISK_SIZE + ANNOUNCED_SIZE };
+/* The fields at the end of a beat that older nodes do not send: the time, the disk, whether the session is
+ * announced, and whether inodes are low. */
+enum { TIME_SIZE = sizeof(int64_t), DISK_SIZE = 1, ANNOUNCED_SIZE = 1, INODES_SIZE = 1 };
+enum { BEHIND_DISK = ANNOUNCED_SIZE + INODES_SIZE, BEHIND_TIME = DISK_SIZE + BEHIND_DISK };
 /* The same for an answer, after its time: two commit indexes of the leader. */
 enum { COMMIT_SIZE = sizeof(uint64_t), INDEXES_SIZE = 2 * COMMIT_SIZE };
 
@@ -280,7 +281,8 @@ static void cut_short(void **state)
     struct pair *pair = *state;
     uint32_t frame = beat(pair);
     for (size_t size = 0; size < world.frames[frame].size; size++)
-        if (size + ANNOUNCED_SIZE != world.frames[frame].size && size + BEHIND_TIME != world.frames[frame].size &&
+        if (size + INODES_SIZE != world.frames[frame].size && size + BEHIND_DISK != world.frames[frame].size &&
+            size + BEHIND_TIME != world.frames[frame].size &&
             size + BEHIND_TIME + TIME_SIZE != world.frames[frame].size)
             assert_false(heard(pair, world.frames[frame].data, size));
     assert_int_equal(world.read_count, 0);
@@ -306,7 +308,7 @@ static void flags_of_no_meaning(void **state)
     data[world.frames[frame].size - BEHIND_TIME] = DISK_CRITICAL + 1;
     assert_false(heard(pair, data, world.frames[frame].size));
     memcpy(data, world.frames[frame].data, world.frames[frame].size);
-    data[world.frames[frame].size - ANNOUNCED_SIZE] = 2;
+    data[world.frames[frame].size - BEHIND_DISK] = 2;
     assert_false(heard(pair, data, world.frames[frame].size));
     memset(data, 0, sizeof data); /* session 0 */
     assert_false(heard(pair, data, world.frames[frame].size));
@@ -524,7 +526,9 @@ static void what_a_beat_tells(void **state)
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_OK);
     world.announces = true;
     NOW(&pair->follower.config)->disk = DISK_LOW;
+    NOW(&pair->follower.config)->lacks_inodes = true;
     (void)answer(pair);
+    assert_true(disks_find(disks, FOLLOWER, world.now_ms)->lacks_inodes);
     assert_true(world.is_announced && !world.is_behind);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_LOW);
     NOW(&pair->follower.config)->disk = DISK_CRITICAL;
