@@ -47,7 +47,7 @@ FILTERS = {
     "./work 0 news": DONE, "./work 0 noise": NOTHING, "./work 2 error": WARNING, "./work 2 noise": FAILED,
     "./tar 1 noise": WARNING, "./tar 1 news": WARNING, "./tar 2 noise": FAILED, "nice ./rsync 24 noise": WARNING, "./rsync 23 noise": FAILED,
     "./tar 1 noise 2>&1 | ./work 3": FAILED, "diff work /etc/passwd": DONE, "diff work absent": WARNING, "pgrep -x absent": NOTHING,
-    "{ ./work 2 error || [ $? = 2 ]; }": DONE,
+    "{ ./work 2 error || [ $? = 2 ]; }": DONE, "cmp work /etc/passwd": DONE, "cmp work absent": WARNING,
 }
 
 
@@ -105,6 +105,12 @@ class Guards(CtlCase):
                 advice, = re.findall("`(.*?)`", said)
                 results = [self.result(advice.replace("COMMAND", f"{start} {code} {message} 2>&1") + " | grep -v noise") for code in (3, 0, 4)]
                 self.assertEqual(results, [accepted, accepted, FAILED if key == "error" else WARNING], advice)
+
+    def test_no_advice_accepts_a_program_that_cannot_start(self):
+        for program, cause in ("./absent", "127: a program was not found"), ("./taken", "126: a program could not be executed"):
+            said = self.run_command(f"{program} 2>&1 | grep noise")["error"]
+            self.assertIn(cause, said)
+            self.assertNotIn("harmless", said)
 
     def test_the_advice_can_be_followed_twice(self):
         command = "./work $CODE 2>&1"

@@ -139,6 +139,16 @@ bool guard_notices_excuse_output(const struct guard_notices *notices)
 
 bool guard_notices_describe(const struct guard_notices *notices, char *ret, size_t size)
 {
+    enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127 }; /* the shell's codes; accepting them would hide that nothing ran */
+    const bool has_not_started = notices->failed_code == NOT_EXECUTABLE || notices->failed_code == NOT_FOUND;
+    if (notices->has_pipe_failure && has_not_started) {
+        const char *cause = notices->failed_code == NOT_FOUND ? "was not found; check its name and the job's PATH"
+                                                              : "could not be executed; check its permissions";
+        (void)snprintf(ret, size, "a command before grep exited with code %d: a program %s", notices->failed_code,
+                       cause);
+        return true;
+    }
+
     /* The advice keeps each other code. `|| [ $? = 3 ]` would turn them all into 1, which a user might accept next. */
     if (notices->has_pipe_failure)
         (void)snprintf(ret, size,

@@ -650,7 +650,7 @@ static const char *harmless_codes(const struct script_command *command)
     struct script_call call = main_call_of(command);
     while (call.program != NULL && is_program(call.program, " flock ") && call.text == NULL)
         script_next_call(&call);
-    const bool answers_with_1 = call.program != NULL && is_program(call.program, GREPS "diff pgrep ");
+    const bool answers_with_1 = call.program != NULL && is_program(call.program, GREPS "cmp diff pgrep ");
     return answers_with_1 ? "0|141|1" : "0|141";
 }
 
