@@ -54,6 +54,16 @@ class OneNode(CleanupCase):
                 self.assert_succeeds(node, node.executions("cleanup")[0])
                 self.assertFalse((node.data_dir / "ballast").exists())
 
+    def test_the_client_says_why_it_waits(self):
+        node = self.small_disk("64m").start()
+        node.create(name="cleanup", schedule="@manually", command="true")
+        self.make_critical(node)
+        command = [CTL, "--server", f"127.0.0.1:{node.port}", "job", "trigger", "cleanup"]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as client:
+            said = client.stderr.readline()
+            client.kill()
+        self.assertIn("disk is nearly full; trying again", said)
+
     def test_few_inodes_alert_and_stop_nothing(self):
         node, alert = self.alert_of("64m,nr_inodes=2000", use_inodes)
         self.assertIn("inodes", alert)

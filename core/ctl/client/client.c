@@ -12,6 +12,7 @@
 #include <openssl/x509_vfy.h>
 
 #include "ctl/client/servers.h"
+#include "ctl/terminal/problem.h"
 #include "lib/base/clock.h"
 #include "lib/base/id.h"
 #include "lib/base/system_clock.h"
@@ -718,6 +719,8 @@ enum status client_call(struct client *client, const struct request *request, st
         if (wait_ms < 0)
             break;
         client->is_doubtful = client->is_doubtful || (response.status != 503 && response.status != 429);
+        if (response.status == 503 && has_code(&response, "\"DISK_FULL\""))
+            complain(NULL, "a node's disk is nearly full; trying again in %d s", (int)(wait_ms / 1000));
         sleep_ms(wait_ms);
         client->current = (client->current + 1) % client->server_count; /* another server may know the outcome */
     }
