@@ -32,7 +32,7 @@ for place in /*; do
         mount --rbind "$place" "$inside"
     fi
 done
-if [ ! -d "$root$build" ]; then
+if [ ! -d "$root$build/bin" ]; then
     mkdir -p "$root$build"
     mount --bind "$build" "$root$build"
 fi
