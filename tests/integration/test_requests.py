@@ -41,7 +41,7 @@ class Requests(TestCase):
         self.problem(self.put_new("new", schedule="wrong"), 412, "VERSION_MISMATCH")
         self.assertEqual(self.node.get(f"{JOBS}/new").json["description"], "first")
         self.problem(self.put_new("other", name="another"), 422, "INVALID", field="/name")
-        self.problem(self.put_new("other"), 422, "INVALID", field="/name")
+        self.assertEqual(self.put_new("other").json["name"], "other")
         self.assertEqual(self.node.put(f"{JOBS}/dry?dry_run=true", {**QUIET, "name": "dry"}, headers={"If-None-Match": "*"}).status, 200)
         self.problem(self.node.get(f"{JOBS}/dry"), 404, "NOT_FOUND")
 
