@@ -126,11 +126,16 @@ class Renewal(TokenCase):
         self.out("token", "create", "ci", "--role", "editor", "--save", path)
         path.chmod(0o640)
         old = path.read_text()
-        self.err("token", "renew", "typo", "--save", path, code=NOT_FOUND)
+        self.err("token", "renew", "typo", code=NOT_FOUND)
+        self.out("token", "create", "other", "--role", "viewer")
+        self.assertIn("another token", self.err("token", "renew", "other", "--save", path, code=REFUSED))
+        self.err("token", "renew", "ci", "--overlap", "999d", "--save", path, code=REFUSED)
         self.err("token", "renew", "ci", "--save", self.file("env", f"TOKEN={old}"), code=REFUSED)
         self.assertEqual((path.read_text(), self.write(old.strip()).status), (old, 201))
         self.assertIn("The old secret has ended", self.out("token", "renew", "ci", "--save", path))
         self.assertEqual((self.write(path.read_text().strip()).status, path.stat().st_mode & 0o777), (201, 0o640))
+        self.out("token", "renew", "ci")
+        self.out("token", "renew", "ci", "--save", path)  # over a secret that has ended
 
     def test_a_new_token_takes_the_name_of_a_renewable_token(self):
         old = self.used("ci", 30)

@@ -382,9 +382,10 @@ static bool make_headers(const struct client *client, bool has_token, const stru
     char match[160], accept[160];
     (void)snprintf(accept, sizeof accept, "Accept: %s, application/problem+json, */*",
                    request->accept != NULL ? request->accept : "application/json");
+    const char *authorization = request->authorization != NULL ? request->authorization : client->authorization.data;
     bool made = add_header(headers, request->body != NULL ? "Content-Type: application/json" : "Content-Type:") &&
                 add_header(headers, accept) && add_header(headers, "Expect:") &&
-                (!has_token || add_header(headers, client->authorization.data)) &&
+                (!has_token || add_header(headers, authorization)) &&
                 (client->key_header[0] == '\0' || add_header(headers, client->key_header));
     if (made && strcmp(request->method, "GET") != 0) /* a deletion or cancel then lists the work that it drops */
         made = add_header(headers, "Prefer: return=representation");
@@ -442,7 +443,8 @@ static CURLcode try_server(struct client *client, const struct server *server, c
     client->sent = false;
     client->save_error.code = STATUS_OK;
     CURLcode code = CURLE_OUT_OF_MEMORY;
-    bool has_token = client->authorization.size > 0 && (!client->is_for_owner || server_is_of(server, client->owner));
+    const bool knows_token = client->authorization.size > 0 || request->authorization != NULL;
+    bool has_token = knows_token && (!client->is_for_owner || server_is_of(server, client->owner));
     response->is_untold = !has_token && server->is_loopback;
     response->is_not_of_owner = client->is_for_owner && !server->is_loopback;
     response->withheld = !has_token && client->withheld[0] != '\0' ? client->withheld : NULL;

@@ -18,11 +18,12 @@ enum {
 };
 
 struct request {
-    const char *method;   /* "GET" */
-    const char *path;     /* with the query, percent-encoded: "/api/v1/jobs?limit=5" */
-    const char *body;     /* JSON, or NULL */
-    const char *if_match; /* NULL: no header */
-    const char *accept;   /* media type of the answer; NULL: JSON */
+    const char *method;        /* "GET" */
+    const char *path;          /* with the query, percent-encoded: "/api/v1/jobs?limit=5" */
+    const char *body;          /* JSON, or NULL */
+    const char *if_match;      /* NULL: no header */
+    const char *authorization; /* a whole header line, which replaces the token of the client; may be NULL */
+    const char *accept;        /* media type of the answer; NULL: JSON */
     /* NULL: not used. Otherwise the body of a 2xx response goes to this file. The timeout then counts only time without
      * progress. */
     struct file_draft *save;

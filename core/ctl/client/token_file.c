@@ -13,7 +13,9 @@
 #include "ctl/terminal/problem.h"
 #include "lib/auth/token.h"
 #include "lib/base/encoding.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/file.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 /* --- a text that holds one token --- */
@@ -156,7 +158,31 @@ int token_file_create(const char *path)
     return -1;
 }
 
-int token_file_reopen(const char *path)
+/* Asks the server whether the secret is, or was, that of the token `name`. */
+static enum status check_secret(struct client *client, const char *name, struct bytes secret, struct error *err)
+{
+    if (!token_is_sound(secret))
+        return error_set(err, STATUS_EXISTS, "the file exists, and its content is not a token; choose another name");
+
+    char header[sizeof "Authorization: Bearer " + TOKEN_MAX];
+    (void)snprintf(header, sizeof header, "Authorization: Bearer %.*s", (int)secret.size, (const char *)secret.data);
+    const struct request request = {.method = "GET", .path = "/api/v1/session", .authorization = header};
+    struct response response;
+    const enum status status = client_call(client, &request, &response, err);
+    explicit_bzero(header, sizeof header);
+    TRY(status);
+
+    /* The refusal of an expired or replaced secret has its token as the subject. */
+    auto_json cJSON *body = cJSON_ParseWithLength(response.body.data, response.body.size);
+    const cJSON *owner = response.is_problem ? json_get(body, "subject") : body;
+    response_deinit(&response);
+    if (json_has_string(owner, "name", name))
+        return STATUS_OK;
+    return error_set(err, STATUS_EXISTS,
+                     "the file holds another token than \"%s\"; check that name, or choose another file", name);
+}
+
+int token_file_reopen(struct client *client, const char *name, const char *path)
 {
     /* With O_CREAT, the kernel refuses a file that another user has put into /tmp (fs.protected_regular). */
     const int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -167,16 +193,18 @@ int token_file_reopen(const char *path)
 
     char text[2 * TOKEN_MAX];
     const ssize_t size = pread(fd, text, sizeof text, 0);
-    const bool has_token = size > 0 && token_is_sound(trimmed((struct bytes){text, (size_t)size}));
+    const struct bytes content = {text, size > 0 ? (size_t)size : 0};
+    struct error err;
+    const enum status status = check_secret(client, name, trimmed(content), &err);
     explicit_bzero(text, sizeof text);
-    if (!has_token) {
-        complain(NULL, "--save %s: the file exists, and its content is not a token; choose another name", path);
+    if (status != STATUS_OK) {
+        complain(NULL, "--save %s: %s", path, err.message);
         (void)close(fd); /* nothing was written */
         return -1;
     }
 
     if (file_is_open_to_others(path))
-        complain(NULL, "warning: others can read or change the token in %s; chmod 600 it", path);
+        warn_user(NULL, "others can read or change the token in %s; chmod 600 it", path);
     return fd;
 }
 

@@ -25,9 +25,10 @@ const char *token_of_installation_hint(const struct response *response);
 
 /* Creates a new file of mode 600 for a token, so that no existing one is overwritten. -1: the reason was reported. */
 int token_file_create(const char *path);
-/* Opens a file that holds only a token, to overwrite it in place: it keeps its owner, mode and mounts. -1: the reason
- * was reported. */
-int token_file_reopen(const char *path);
+/* Opens a file that holds only a secret of the token `name`, to overwrite it in place: it keeps its owner, mode and
+ * mounts. -1: the reason was reported. */
+struct client;
+int token_file_reopen(struct client *client, const char *name, const char *path);
 /* Writes the token and closes the file; NULL removes it. Returns an exit code. */
 int token_file_finish(int fd, const char *path, const char *token);
 

@@ -102,7 +102,7 @@ static int fetch_secret(struct invocation *invocation, const cJSON *body, bool i
     const bool overwrites = is_renewal && path != NULL && access(path, F_OK) == 0;
     int file = -1;
     if (path != NULL) { /* first, because the server shows the token only once */
-        file = overwrites ? token_file_reopen(path) : token_file_create(path);
+        file = overwrites ? token_file_reopen(invocation->client, name, path) : token_file_create(path);
         if (file < 0)
             return EXIT_CODE_REFUSED;
     }
