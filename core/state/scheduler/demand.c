@@ -203,6 +203,7 @@ static struct demand *demand_with_job(struct scheduler *s, const struct job *job
     parts.head.home_source = own->head.home_source;
     parts.head.is_in_hurry = own->head.is_in_hurry;
     parts.head.is_manual = own->head.is_manual;
+    parts.head.on_full_disk = own->head.on_full_disk;
     if (own->head.home_source == HOME_OF_NOBODY) { /* a call */
         parts.head.patience = 0;
         parts.head.may_await_node = parts.head.needs_fit_node = false;
@@ -244,6 +245,7 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const s
     const bool is_command = executor_uses_node_files(row->executor);
     own.head.is_in_hurry = is_command && run_is_in_hurry(row);
     own.head.is_manual = is_command && row->trigger == TRIGGER_MANUAL;
+    own.head.on_full_disk = row->extras.on_full_disk != 0;
     own.executor = row->executor;
     if (row->pinned)
         own.node = row->node;
@@ -493,6 +495,8 @@ static bool leaves_sandbox(const struct scheduler *s, const struct demand_parts 
 /* Only the job's own placement releases it from its home. A missing executor or an edit of its team does not. */
 static bool stays_at_home(const struct scheduler *s, const struct demand_parts *parts, const struct demand *demand)
 {
+    if (parts->head.on_full_disk && (demand->home & demand->nodes) != 0)
+        return true;
     if (parts->head.stay_rule == STAYS_NOT || parts->home[0] == '\0')
         return false;
     if (demand->home != 0 && !is_selected(s, &s->nodes[__builtin_ctz(demand->home)], parts))

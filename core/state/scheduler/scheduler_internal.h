@@ -82,10 +82,11 @@ struct demand_head {
     uint8_t has_left_sandbox : 1;
     uint8_t has_own_user : 1; /* the overrides of the run name it */
     uint8_t home_source : 2;
-    uint8_t stay_rule : 2;   /* state/homes/staying.h */
-    uint8_t is_internal : 1; /* of a notifier or the backups */
-    uint8_t is_bound : 7;    /* placement and tags are those of an approval, and follow no edit */
-    uint8_t is_on_hosts;     /* 1: it needs no node, so only its team can keep it waiting */
+    uint8_t stay_rule : 2;    /* state/homes/staying.h */
+    uint8_t is_internal : 1;  /* of a notifier or the backups */
+    uint8_t on_full_disk : 1; /* of a run: nodes/full_disk.h */
+    uint8_t is_bound : 6;     /* placement and tags are those of an approval, and follow no edit */
+    uint8_t is_on_hosts;      /* 1: it needs no node, so only its team can keep it waiting */
     /* state/homes/failover.h. The struct is a key, so it has no padding. */
     int32_t patience;
     uint8_t may_await_node;         /* its runs say for which absent node they wait */

@@ -1,8 +1,8 @@
 /* Runs that a person has triggered with `on_full_disk`, usually to free that disk (feature level 8).
  *
  * The first attempt of such a run is exempt from the rule that a nearly full disk starts nothing. These attempts start
- * one at a time, and never leave the job's home, because another machine has another disk. Locks, teams and
- * `concurrency` apply as usual, and retries are ordinary attempts. */
+ * one at a time. No attempt of the run leaves the job's home, because another machine has another disk. Locks, teams
+ * and `concurrency` apply as usual, and later attempts wait for free space. */
 #ifndef CHRONOS_STATE_SCHEDULER_NODES_FULL_DISK_H
 #define CHRONOS_STATE_SCHEDULER_NODES_FULL_DISK_H
 
