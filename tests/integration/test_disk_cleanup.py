@@ -54,6 +54,14 @@ class OneNode(CleanupCase):
                 self.assert_succeeds(node, node.executions("cleanup")[0])
                 self.assertFalse((node.data_dir / "ballast").exists())
 
+    def test_the_views_say_that_the_disk_stops_runs(self):
+        node = self.small_disk("64m", clock=Clock()).start()
+        node.create(name="tick", schedule="@every 5s", command="true")
+        self.make_critical(node)
+        node.clock.step_until(lambda: b"so it starts no runs" in node.get("/api/v1/problems").body, "the problem", LOOK_S)
+        due = node.get(f"{JOBS}/tick").json["next_run"]
+        self.assertIn(b"a leader with a full disk", node.get(f"{JOBS}/tick/explain?at={due}").body)
+
     def test_the_client_says_why_it_waits(self):
         node = self.small_disk("64m").start()
         node.create(name="cleanup", schedule="@manually", command="true")
@@ -132,7 +140,8 @@ class ThreeNodes(CleanupCase):
             self.mount(node, "64m,nr_inodes=2000")
             self.addCleanup(node.close)
         home, other, _ = cluster.nodes
-        write(home.start(), name="cleanup", schedule="@manually", command="true", failover_after="0s")
+        write(home.start(), name="cleanup", schedule="@manually", command="true", failover_after="0s",
+              retry_policy={"max_attempts": 2, "initial_interval": "1s"})
         write(home, name="everywhere", schedule="@manually", command="true", placement="all")
         self.assert_succeeds(home, home.trigger("cleanup"))
         for node in cluster.nodes[1:]:
@@ -147,6 +156,14 @@ class ThreeNodes(CleanupCase):
             self.assertEqual(self.assert_succeeds(node, node.trigger("cleanup", **FLAG))["node_id"], home.name)
         runs = [self.assert_succeeds(other, {"id": run}) for run in other.trigger("everywhere", **FLAG)["executions"]]
         self.assertCountEqual([run["node_id"] for run in runs], [node.name for node in cluster.nodes])
+
+        # A success on another node would hide that the disk is still full.
+        retried = other.trigger("cleanup", config={"command": "false"}, **FLAG)["id"]
+        wait_for(lambda: (run := other.execution(retried)).get("awaited_node") and run.get("attempts") or run["status"] == "failed", "the retry")
+        run = other.execution(retried)
+        self.assertEqual((run["status"], run.get("awaited_node")), ("pending", home.name), run)
+        (home.data_dir / "ballast").unlink()
+        self.assertEqual([attempt["node_id"] for attempt in other.ended(retried)["attempts"]], [home.name] * 2)
 
 
 if __name__ == "__main__":

@@ -451,6 +451,16 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     return STATUS_OK;
 }
 
+/* Adds a sentence at the first problem of a disk. It names no node, because the caller may see only some jobs. */
+static bool say_low_disk(void *verdict, const struct problem *problem)
+{
+    if (system_kind_of(problem->key.serial) != SYSTEM_NODE_DISK)
+        return true;
+
+    verdict_say(verdict, "A node is low on disk space, and a leader with a full disk starts no runs.");
+    return false;
+}
+
 static enum status judge_undecided(const struct explain_context *e, struct verdict *verdict)
 {
     struct restores restores;
@@ -460,7 +470,8 @@ static enum status judge_undecided(const struct explain_context *e, struct verdi
     if (!status && e->timetable.spec.rules.hosts.size > 0 &&
         restore_is_recent(restores_newest_ms(&restores), e->now_ms))
         verdict_say(verdict, "After a restore it waits until the hosts have reported, for at most two minutes.");
-    return status;
+    TRY(status);
+    return state_walk_system_problems(e->timetable.view, say_low_disk, verdict, e->err);
 }
 
 static enum status say_restore_of_due_time(const struct explain_context *e, int64_t due_time_ms,

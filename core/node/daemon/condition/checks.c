@@ -226,6 +226,9 @@ static void check_disk(const struct cluster_member *member, struct findings *fin
         say(finding,
             "its disk has few free inodes (df -i); delete files there, because without inodes it loses output, "
             "cannot restart, and stops starting runs");
+    else if (member->disk == DISK_CRITICAL)
+        say(finding, "its disk is full or nearly full, so it starts no runs; %s" FULL_DISK_ADVICE,
+            member->lacks_inodes ? "the disk has few free inodes (df -i); " : "");
     else if (member->lacks_inodes)
         say(finding, "its disk is nearly full, and has few free inodes (df -i); " FULL_DISK_ADVICE);
     else
