@@ -255,6 +255,21 @@ class Log(Case):
             self.logged(node, f"a job cannot start.*/{name} {fault}")
         self.assertNotIn("/good ", notes + node.log())
 
+    def test_the_error_and_the_warning_of_a_webhook(self):
+        receiver = self.enterContext(Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"ok":false}')))
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        webhooks = {"refused": 'url: "http://127.0.0.1:9/hush?key=hush"', "doubted": f'url: "{receiver.url}"',
+                    "hangs": f'url: "https://127.0.0.1:{silent.getsockname()[1]}/hush", connect_timeout: 100ms'}
+        text = "jobs:\n" + "".join(f'- {{name: {name}, schedule: "{RARE}", webhook: {{{options}}}}}\n' for name, options in webhooks.items())
+        node = self.make(text, name="jobs.yaml", environment={"https_proxy": "http://me:hush@127.0.0.1:9"}).start()
+        self.logged(node, "jobs file applied")
+        for name in webhooks:
+            node.trigger(name)
+        self.logged(node, "run ended +job=refused .*error=.*Connection refused.*CHRONOS_EXECUTORS_HTTP_PROXY")
+        self.logged(node, "run ended +job=hangs status=timeout .*error=.*CHRONOS_EXECUTORS_HTTP_PROXY")
+        self.logged(node, "run ended +job=doubted status=success .*warning=")
+        self.assertNotIn("hush", node.log())
+
     def test_an_edit_over_the_due_time(self):
         clock = self.enterContext(Clock(instant("2031-01-01T02:00:00Z")))
         node = self.make("0 3 * * * echo keep 7\n0 3 * * * date\n0 9 * * * id -u\n0 3 * * * pwd\n", clock=clock, arguments=["--dialect", "cron"]).start()
@@ -412,7 +427,8 @@ class Guest(Case):
                  "bare": "* * * * * root\n",
                  "user": "@daily nobody date\n", "yaml": yaml, "jobs/a.yaml": yaml, "jobs/crontab": "#\n61 * * * * date\n", "only/a": "@daily date\n"}
         work = self.make(None, files=files).work
-        for words, code, wanted in (("good --fail-on warning", 0, ""), ("percent", 1, "percent:1.*--dialect"), ("percent --dialect cron", 0, ""),
+        for words, code, wanted in (("good --fail-on warning", 0, ""), ("percent", 1, "percent:1.*--dialect busybox"),
+                                    ("percent --dialect busybox", 0, ""), ("percent --dialect cron", 0, ""),
                                     ("zone", 1, "zone:2.*Mars"), ("user", 0, "--user-column"), ("user --user-column --fail-on warning", 0, ""),
                                     ("yaml", 0, "DATABASE_URL"), ("jobs/a.yaml --jobs --fail-on advice", 0, ""), ("only", 0, ""),
                                     ("bare", 1, "bare:1.*no command"), ("user", 0, r"\A[^`]*add --user-column to --jobs[^`]*\Z"),

@@ -94,7 +94,14 @@ static enum status log_closed(struct state_view *view, const struct job_spec *sp
     if (status == STATUS_OK)
         TRY(document_parse_members(row.json, result_fields, &run, err));
 
-    /* The error of another executor can quote its options, such as a URL. */
+    /* A webhook's messages have only the scheme, host and port of its URL. They get fields of their own, because the
+     * reason omits them after a timeout or a response. */
+    static const char *const message_fields[] = {"error", "warning", NULL};
+    auto_json cJSON *messages = NULL;
+    if (status == STATUS_OK && strcmp(spec->executor, "http") == 0)
+        TRY(document_parse_members(row.json, message_fields, &messages, err));
+
+    /* The error of another executor can quote its options. */
     if (strcmp(spec->executor, "shell") != 0)
         cJSON_DeleteItemFromObjectCaseSensitive(run, "error");
     struct result_words words = {.detail = ""};
@@ -107,7 +114,8 @@ static enum status log_closed(struct state_view *view, const struct job_spec *sp
         duration_format(later(change->completed_ms - change->started_ms, 0), took);
     ECHO_INFO(change->status == RUN_SKIPPED ? "run skipped" : "run ended", LOG_STRING("job", spec->name),
               LOG_STRING("status", run_status_name(change->status)), LOG_STRING("reason", words.detail),
-              LOG_STRING("took", took), LOG_STRING("run", id));
+              LOG_STRING("took", took), LOG_STRING("run", id), LOG_STRING("error", json_get_text(messages, "error")),
+              LOG_STRING("warning", json_get_text(messages, "warning")));
     return STATUS_OK;
 }
 
