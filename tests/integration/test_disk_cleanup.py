@@ -142,6 +142,7 @@ class ThreeNodes(CleanupCase):
         home, other, _ = cluster.nodes
         write(home.start(), name="cleanup", schedule="@manually", command="true", failover_after="0s",
               retry_policy={"max_attempts": 2, "initial_interval": "1s"})
+        write(home, name="anywhere", schedule="@manually", command="true", placement="spread")
         write(home, name="everywhere", schedule="@manually", command="true", placement="all")
         self.assert_succeeds(home, home.trigger("cleanup"))
         for node in cluster.nodes[1:]:
@@ -154,6 +155,7 @@ class ThreeNodes(CleanupCase):
         for node in (home, other):
             node.get(f"{JOBS}?consistent=true")
             self.assertEqual(self.assert_succeeds(node, node.trigger("cleanup", **FLAG))["node_id"], home.name)
+        self.assertEqual(self.assert_succeeds(other, other.trigger("anywhere", **FLAG))["node_id"], home.name)
         runs = [self.assert_succeeds(other, {"id": run}) for run in other.trigger("everywhere", **FLAG)["executions"]]
         self.assertCountEqual([run["node_id"] for run in runs], [node.name for node in cluster.nodes])
 

@@ -484,7 +484,7 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
     return choose_for_job(s, job, asking, ret_reason) >= 0;
 }
 
-/* For a run that may start on a full disk. It waits for the job's home, if the job has one. */
+/* For a run that may start on a full disk. It waits for the job's home; without a home, it prefers a full node. */
 static int choose_for_exempt(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
     struct asking asking = {.demand = run->demand, .job = run->job, .share = run->share};
@@ -497,6 +497,7 @@ static int choose_for_exempt(const struct scheduler *s, const struct run *run, e
 
     const uint32_t fitting = demand_nodes(s, run->demand); /* also updates the home */
     asking.nodes = prefer(fitting, run->demand->home) & (placeable_nodes(s) | asking.full_nodes);
+    asking.nodes = prefer(asking.nodes, asking.full_nodes);
     return choose(s, &asking, ret_reason);
 }
 
