@@ -1,4 +1,5 @@
 """What a script with curl or chronosctl relies on: upserts, the short routes of a job, and lists that say when they are cut."""
+import json
 import re
 import unittest
 
@@ -30,6 +31,31 @@ class Api(TestCase):
 
     def active_pauses(self):
         return [pause["jobs"] for pause in self.call(200, "GET pauses").json["pauses"] if pause["state"] == "active"]
+
+    def advice(self, status, guess, **names):
+        """Returns the request and the body that the refusal of a guess names."""
+        detail = self.call(status, guess).json["detail"].rstrip("?")
+        found = re.search(r"([A-Z]+) /api/v1/(\S+)(?: with (.*))?", detail)
+        self.assertTrue(found, detail)
+        return f"{found[1]} {found[2].format(**names)}", json.loads(found[3] or "null")
+
+    def test_wrong_guesses_lead_to_the_call(self):
+        request, _ = self.advice(405, "POST notifiers", notifier="ops")
+        self.call(201, request, {"executor": "shell", "config": {"command": "true"}})
+        self.call(204, *self.advice(405, "DELETE notifiers", notifier="ops"))
+        self.assertNotIn("did you mean", self.call(405, "POST executors").json["detail"])
+
+        self.node.create(name="a", **JOB)
+        runs = [self.call(200, "POST jobs/a/run?wait=1m").json["id"] for _ in range(2)]
+        for guess in ("GET jobs/a/runs/latest", "GET runs/last"):
+            [run] = self.call(200, *self.advice(404, guess, job="a")).json["executions"]
+            self.assertEqual(run["id"], runs[-1])
+
+        [node] = self.call(200, *self.advice(405, "GET nodes/any")).json["nodes"]
+        for verb, is_drained in (("drain", True), ("undrain", False)):
+            self.call(204, *self.advice(404, f"POST nodes/{node['id']}/{verb}", node=node["id"]))
+            self.assertEqual(self.call(200, "GET nodes").json["nodes"][0]["drained_at"] is not None, is_drained)
+            self.assertEqual(self.advice(404, f"POST hosts/web/{verb}", host="web"), ("PATCH hosts/web", {"draining": is_drained}))
 
     def test_upsert(self):
         self.node.create(name="backup1", **JOB)  # A similar name must not replace the advice.

@@ -74,8 +74,8 @@ static void answer_no_route(struct api *api, const struct http_request *request,
     (void)snprintf(path, sizeof path, "%.*s",
                    (int)(request->path.size < PATH_SHOWN_MAX ? request->path.size : PATH_SHOWN_MAX),
                    (const char *)request->path.data);
+    auto_buffer struct buffer hint = {.limit = sizeof detail};
     if (status != STATUS_METHOD_NOT_ALLOWED) {
-        auto_buffer struct buffer hint = {.limit = sizeof detail};
         route_hint_append(api_routes()->items, api_routes()->count, request->method, path, &hint);
         if (hint.size > 0)
             (void)snprintf(detail, sizeof detail, "there is no %s; did you mean %s?", path, hint.data);
@@ -84,8 +84,10 @@ static void answer_no_route(struct api *api, const struct http_request *request,
         answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND, detail, NULL);
         return;
     }
-    (void)snprintf(detail, sizeof detail, "%s is not for %s; it takes %.*s", path, http_method_name(request->method),
-                   (int)(allow->size < PATH_SHOWN_MAX ? allow->size : PATH_SHOWN_MAX), allow->data);
+    route_hint_append_for_method(api_routes()->items, api_routes()->count, request->method, path, &hint);
+    (void)snprintf(detail, sizeof detail, "%s is not for %s; it takes %.*s%s", path, http_method_name(request->method),
+                   (int)(allow->size < PATH_SHOWN_MAX ? allow->size : PATH_SHOWN_MAX), allow->data,
+                   hint.size > 0 ? hint.data : "");
     buffer_init(&body, 4096);
     buffer_init(&headers, 512);
     buffer_appendf(&headers, "Allow: %.*s\r\n", (int)allow->size, allow->data);

@@ -288,6 +288,10 @@ static const struct synonym synonyms[] = {
     {SYNONYM_ROUTE_HINT, "cluster leader", "GET /api/v1/cluster/status", "top"},
     {SYNONYM_ROUTE_HINT, "retry", "POST /api/v1/executions/{execution}/replay, or POST /api/v1/jobs/{job}/retry",
      "run"},
+    {SYNONYM_ROUTE_HINT, "drain cordon", "PATCH /api/v1/nodes/{node} with {\"drained\": true}", "node"},
+    {SYNONYM_ROUTE_HINT, "undrain uncordon", "PATCH /api/v1/nodes/{node} with {\"drained\": false}", "node"},
+    {SYNONYM_ROUTE_HINT, "drain cordon", "PATCH /api/v1/hosts/{host} with {\"draining\": true}", "host"},
+    {SYNONYM_ROUTE_HINT, "undrain uncordon", "PATCH /api/v1/hosts/{host} with {\"draining\": false}", "host"},
     {SYNONYM_ROUTE_HINT, "docs swagger swagger.json openapi.yaml", "/api/v1/openapi.json", "top"},
 };
 static const struct synonym *const synonyms_end = synonyms + sizeof synonyms / sizeof *synonyms;

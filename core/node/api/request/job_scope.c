@@ -10,11 +10,14 @@
 /* In "/jobs/:job/executions/:execution" it is the second parameter. */
 enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err)
 {
-    struct bytes text = match->params[strstr(match->route->pattern, "/:job/") != NULL];
+    const bool has_job = strstr(match->route->pattern, "/:job/") != NULL;
+    struct bytes text = match->params[has_job];
     if (id_parse(EXECUTION_ID_PREFIX, text.data, text.size, ret))
         return STATUS_OK;
-    return error_set(err, STATUS_NOT_FOUND, "\"%.*s\" is not the id of a run: " EXECUTION_ID_PREFIX "... and 26 digits",
-                     (int)(text.size < 64 ? text.size : 64), (const char *)text.data);
+    return error_set(err, STATUS_NOT_FOUND,
+                     "\"%.*s\" is not the id of a run: " EXECUTION_ID_PREFIX "... and 26 digits; "
+                     "GET /api/v1%s/runs?limit=1 returns the newest run",
+                     (int)(text.size < 64 ? text.size : 64), (const char *)text.data, has_job ? "/jobs/{job}" : "");
 }
 
 /* --- paths --- */

@@ -85,15 +85,28 @@ static const struct synonym *find_job_hint(const struct segments *asked)
     return synonym_next(SYNONYM_ROUTE_HINT, "", verb->meant, NULL);
 }
 
-/* Finds the fixed hint for a path of one word, such as /dashboard, or for an action on a run or a job. */
+/* Returns the place in the table of synonyms that has the hints for the path's last word, or NULL. */
+static const char *find_place(const struct segments *asked)
+{
+    if (asked->count == 1)
+        return "top";
+    if (asked->count == 3 && strcmp(asked->items[0], "executions") == 0)
+        return "run";
+    if (asked->count == 3 && strcmp(asked->items[0], "hosts") == 0)
+        return "host";
+    if (asked->count == 4 && strcmp(asked->items[1], "nodes") == 0)
+        return "node";
+    return NULL;
+}
+
+/* Finds the fixed hint for a path of one word, such as /dashboard, or for an action on a run, host, node or job. */
 static const struct synonym *find_hint(const struct segments *asked)
 {
-    const bool is_of_run = asked->count == 3 && strcmp(asked->items[0], "executions") == 0;
-    if (asked->count != 1 && !is_of_run)
+    const char *place = find_place(asked);
+    if (place == NULL)
         return find_job_hint(asked);
 
-    const char *word = asked->items[asked->count - 1];
-    const struct synonym *hint = synonym_next(SYNONYM_ROUTE_HINT, is_of_run ? "run" : "top", word, NULL);
+    const struct synonym *hint = synonym_next(SYNONYM_ROUTE_HINT, place, asked->items[asked->count - 1], NULL);
     const bool is_about_job = hint != NULL && hint->places[0] == '\0';
     return is_about_job ? NULL : hint;
 }
@@ -124,4 +137,36 @@ void route_hint_append(const struct route *routes, size_t count, enum http_metho
     if (best->method != method)
         buffer_appendf(out, "%s ", http_method_name(best->method));
     append_pattern(best->pattern, out);
+}
+
+/* Whether `pattern` is the path of a list, followed by one parameter. */
+static bool is_item_of(const char *pattern, const char *list)
+{
+    const size_t size = strlen(list);
+    if (strncmp(pattern, list, size) != 0 || strncmp(pattern + size, "/:", 2) != 0)
+        return false;
+    return strchr(pattern + size + 1, '/') == NULL;
+}
+
+void route_hint_append_for_method(const struct route *routes, size_t count, enum http_method method, const char *path,
+                                  struct buffer *out)
+{
+    struct segments asked;
+    split(path, &asked);
+    const bool is_node = asked.count == 3 && strcmp(asked.items[1], "nodes") == 0;
+    if (is_node && method == METHOD_GET) {
+        buffer_append_string(out, "; GET /api/v1/nodes lists the nodes");
+        return;
+    }
+
+    /* A list without POST gets new items by PUT. */
+    const enum http_method meant = method == METHOD_POST ? METHOD_PUT : method;
+    for (size_t i = 0; i < count; i++) {
+        if (routes[i].method != meant || !is_item_of(routes[i].pattern, path))
+            continue;
+        buffer_appendf(out, "; did you mean %s ", http_method_name(meant));
+        append_pattern(routes[i].pattern, out);
+        buffer_append_string(out, "?");
+        return;
+    }
 }

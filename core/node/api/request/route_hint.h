@@ -8,4 +8,8 @@
 void route_hint_append(const struct route *routes, size_t count, enum http_method method, const char *path,
                        struct buffer *out);
 
+/* For a path that exists, but not with this method: appends "; " and the request that does the task, or nothing. */
+void route_hint_append_for_method(const struct route *routes, size_t count, enum http_method method, const char *path,
+                                  struct buffer *out);
+
 #endif
