@@ -3,7 +3,7 @@ import json
 import re
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from world import Clock, CtlCase, Fleet, Node, listens
 
 from harness import TestCase, wait_for
 
@@ -46,16 +46,18 @@ class Api(TestCase):
         self.assertNotIn("did you mean", self.call(405, "POST executors").json["detail"])
 
         self.node.create(name="a", **JOB)
-        runs = [self.call(200, "POST jobs/a/run?wait=1m").json["id"] for _ in range(2)]
+        runs = [self.call(202, "POST jobs/a/run?wait=1m").json["id"] for _ in range(2)]
         for guess in ("GET jobs/a/runs/latest", "GET runs/last"):
             [run] = self.call(200, *self.advice(404, guess, job="a")).json["executions"]
             self.assertEqual(run["id"], runs[-1])
 
+        self.enterContext(Fleet(self.node)).add("web")
         [node] = self.call(200, *self.advice(405, "GET nodes/any")).json["nodes"]
         for verb, is_drained in (("drain", True), ("undrain", False)):
             self.call(204, *self.advice(404, f"POST nodes/{node['id']}/{verb}", node=node["id"]))
             self.assertEqual(self.call(200, "GET nodes").json["nodes"][0]["drained_at"] is not None, is_drained)
-            self.assertEqual(self.advice(404, f"POST hosts/web/{verb}", host="web"), ("PATCH hosts/web", {"draining": is_drained}))
+            host = self.call(200, *self.advice(404, f"POST hosts/web/{verb}", host="web")).json
+            self.assertEqual(host["draining"], is_drained)
 
     def test_upsert(self):
         self.node.create(name="backup1", **JOB)  # A similar name must not replace the advice.
@@ -191,6 +193,15 @@ class Lists(CtlCase):
                 self.node.clock.step(1.25)
             for words in ("round list", "host runs web-1", "job missed gaps"):
                 self.assertEqual(self.ctl(*words.split())[1], note, words)
+
+    def test_status_with_clock_skew(self):
+        self.node.create(name="broken", schedule="@yearly", command="false")
+        self.node.ended(self.node.trigger("broken")["id"])
+        behind = Clock(self.node.clock.now() - 30 * 86400)
+        out, err = self.ctl("status", "--check", "-o", "json", environment=behind.environment, code=4)
+        self.assertEqual([problem["job_name"] for problem in json.loads(out)["problems"]], ["broken"])
+        self.assertNotIn("starts_per_second", out)
+        self.assertIn("the time of this machine", err)
 
     def test_each_job_has_one_line(self):
         jobs = {"a" * 32: {"schedule": "0 2 * * *"}, "often": {"schedule": "5,20,35,50 8-18 * * mon-fri", "command": "false"},

@@ -100,8 +100,9 @@ static int read_late(struct invocation *invocation, struct overview *overview, c
     return code;
 }
 
-/* From the runs that were due in the last whole minute. */
-static int read_starts(struct invocation *invocation, double *ret, char *message)
+/* Returns the starts per second of the runs that were due in the last whole minute, or -1. A node refuses that minute
+ * if its clock differs by days, which must not hide its problems. */
+static double read_starts(struct invocation *invocation, bool warns)
 {
     static const char *const started[] = {"success", "failed", "running"};
     const int64_t until_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS;
@@ -111,13 +112,19 @@ static int read_starts(struct invocation *invocation, double *ret, char *message
     time_format(until_ms - MINUTE_MS, from);
     time_format(until_ms, until);
     (void)snprintf(path, sizeof path, "/api/v1/timeline?from=%s&until=%s&step_ms=60000", from, until);
-    int code = get(invocation, path, &answer, message);
+
+    char failure[OVERVIEW_MESSAGE_SIZE];
+    if (get(invocation, path, &answer, failure) != EXIT_CODE_OK) {
+        if (warns)
+            warn_user(NULL, "cannot count the starts until %s, the time of this machine: %s", until, failure);
+        return -1;
+    }
+
     const cJSON *bucket = cJSON_GetArrayItem(json_get(answer, "buckets"), 0);
     for (size_t i = 0; i < sizeof started / sizeof started[0]; i++)
         count += json_get_int(bucket, started[i], 0);
-    *ret = (double)count / 60;
     cJSON_Delete(answer);
-    return code;
+    return (double)count / 60;
 }
 
 static const cJSON *copy_counts_of(const cJSON *attention)
@@ -165,7 +172,7 @@ int overview_read(struct invocation *invocation, int64_t limit, struct overview 
     if (code == EXIT_CODE_OK)
         code = read_late(invocation, ret, message);
     if (code == EXIT_CODE_OK)
-        code = read_starts(invocation, &ret->starts_per_second, message);
+        ret->starts_per_second = read_starts(invocation, message == NULL);
     if (code == EXIT_CODE_OK && message == NULL)
         read_lines(invocation, ret);
     if (code != EXIT_CODE_OK)

@@ -39,7 +39,8 @@ static int show_values(struct invocation *invocation, struct overview *overview,
     const char *leader = json_get_string(overview->cluster, "leader_id");
     (void)cJSON_AddItemToObject(all, "leader_id", leader != NULL ? cJSON_CreateString(leader) : cJSON_CreateNull());
     (void)cJSON_AddItemToObject(all, "nodes", cJSON_DetachItemFromObjectCaseSensitive(overview->cluster, "nodes"));
-    (void)cJSON_AddNumberToObject(all, "starts_per_second", overview->starts_per_second);
+    if (overview->starts_per_second >= 0)
+        (void)cJSON_AddNumberToObject(all, "starts_per_second", overview->starts_per_second);
     (void)cJSON_AddNumberToObject(all, "late", (double)overview->late);
     for (size_t i = 0; i < sizeof same / sizeof *same; i++)
         (void)cJSON_AddItemToObject(all, same[i],
