@@ -39,6 +39,10 @@ class Api(TestCase):
         self.assertTrue(found, detail)
         return f"{found[1]} {found[2].format(**names)}", json.loads(found[3] or "null")
 
+    def test_health_and_version_are_also_below_the_api(self):
+        for name in ("health", "version"):
+            self.assertEqual(self.call(200, f"GET {name}").json, self.node.get(f"/{name}").json)
+
     def test_wrong_guesses_lead_to_the_call(self):
         request, _ = self.advice(405, "POST notifiers", notifier="ops")
         self.call(201, request, {"executor": "shell", "config": {"command": "true"}})

@@ -3,29 +3,28 @@
 #include <string.h>
 #include <strings.h>
 
+#define API_PREFIX "/api/v1"
+enum { PREFIX_SIZE = sizeof API_PREFIX - 1 };
+
 /* Each row applies to the result of the rows above it. */
 static const struct alias {
-    const char *beginning; /* of a path, in whole segments; "*" stands for one */
+    const char *beginning; /* of a path after API_PREFIX, in whole segments; "*" stands for one */
     const char *segment;   /* replaces its last segment */
 } aliases[] = {
-    {"/api/v1/runs", "executions"},
-    {"/api/v1/jobs/*/runs", "executions"},
-    {"/api/v1/notifiers/*/runs", "executions"},
-    {"/api/v1/jobs/*/run", "trigger"},
-    {"/api/v1/executions/*/logs", "output"},
-    {"/api/v1/jobs/*/executions/*/logs", "output"},
-    {"/api/v1/nodes", "cluster/nodes"},
+    {"/runs", "executions"},     {"/jobs/*/runs", "executions"},   {"/notifiers/*/runs", "executions"},
+    {"/jobs/*/run", "trigger"},  {"/executions/*/logs", "output"}, {"/jobs/*/executions/*/logs", "output"},
+    {"/nodes", "cluster/nodes"},
 };
 
 /* The number of bytes of the path that `beginning` matches; 0: it does not match. */
 static size_t match_beginning(const char *beginning, struct bytes path)
 {
     const char *text = path.data;
-    size_t at = 0;
+    size_t at = PREFIX_SIZE;
     for (; *beginning != '\0'; beginning++) {
         if (*beginning == '*') {
-            while (at < path.size && text[at] != '/')
-                at++;
+            const char *slash = memchr(text + at, '/', path.size - at);
+            at = slash != NULL ? (size_t)(slash - text) : path.size;
         } else if (at == path.size || text[at++] != *beginning) {
             return 0;
         }
@@ -33,8 +32,23 @@ static size_t match_beginning(const char *beginning, struct bytes path)
     return at == path.size || text[at] == '/' ? at : 0;
 }
 
+static bool is_path(struct bytes path, const char *text)
+{
+    return path.size == strlen(text) && memcmp(path.data, text, path.size) == 0;
+}
+
 static const struct http_request *resolve_path(const struct http_request *request, struct aliased_request *copy)
 {
+    if (request->path.size < PREFIX_SIZE || memcmp(request->path.data, API_PREFIX, PREFIX_SIZE) != 0)
+        return request;
+
+    const struct bytes below = {(const char *)request->path.data + PREFIX_SIZE, request->path.size - PREFIX_SIZE};
+    if (is_path(below, "/health") || is_path(below, "/version")) {
+        copy->request = *request;
+        copy->request.path = below;
+        return &copy->request;
+    }
+
     for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++) {
         const size_t end = match_beginning(aliases[i].beginning, request->path);
         if (end == 0)
