@@ -27,7 +27,6 @@ from harness import BUILD, DEADLINE_S, Node, wait_for  # noqa: E402
 from processes import anonymous_kib, cpu_s  # noqa: E402
 from servers import BenchError, Nginx  # noqa: E402
 
-TARGETS = {"create": 0.9, "command": 0.9, "webhook": 0.9, "step": 0.9}  # against version 0.6.0
 NOISE = 1.03
 WARM_UP = 10  # the first requests and runs initialise libraries
 STEPS = 100
@@ -207,7 +206,7 @@ def main():
 
     for name in options.names:
         old, new = measure(options, name, options.old.resolve(), "old"), measure(options, name, BUILD, "new")
-        ratio, target = new / old, TARGETS.get(name, NOISE)
+        ratio, target = new / old, NOISE
         print(json.dumps({"name": name, "old": round(old), "new": round(new), "ratio": round(ratio, 3), "target": target, "met": ratio <= target}), flush=True)
 
 

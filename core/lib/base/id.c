@@ -155,12 +155,6 @@ void id_format(const char *prefix, const struct id *id, char out[ID_TEXT_SIZE])
     digits[DIGITS] = '\0';
 }
 
-/* Bit offset of digit `index`: 26 digits are 130 bits, so the first digit holds only 3 of the 128. */
-static int first_bit(int index)
-{
-    return index * 5 - 2;
-}
-
 static int digit_value(char c)
 {
     const char *at = c ? strchr(alphabet, c) : NULL;
@@ -172,17 +166,18 @@ bool id_parse(const char *prefix, const char *text, size_t size, struct id *ret)
     size_t prefix_size = strlen(prefix);
     if (size != prefix_size + DIGITS || memcmp(text, prefix, prefix_size) != 0)
         return false;
-    struct id id = {{0}};
+    /* 26 digits are 130 bits, so the first digit holds only 3 of the 128. */
+    uint64_t high = 0, low = 0;
     for (int i = 0; i < DIGITS; i++) {
         int value = digit_value(text[prefix_size + (size_t)i]);
         if (value < 0 || (i == 0 && value > 7))
             return false;
-        for (int bit = 0; bit < 5; bit++) {
-            int at = first_bit(i) + bit;
-            if (at >= 0 && (value >> (4 - bit) & 1))
-                id.bytes[at / 8] |= (uint8_t)(0x80 >> at % 8);
-        }
+        high = high << 5 | low >> (64 - 5);
+        low = low << 5 | (uint64_t)value;
     }
+    struct id id;
+    store_be64(id.bytes, high);
+    store_be64(id.bytes + 8, low);
     if (id_is_zero(&id))
         return false; /* zero means "none" in every stored row */
     *ret = id;

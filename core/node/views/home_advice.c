@@ -180,14 +180,19 @@ enum status home_append_kept(struct state_view *view, uint64_t job, struct buffe
     const enum status status = state_get_spec(view, job, &spec, err);
     if (status)
         return or_absent(status); /* a plan shows jobs that are not stored yet */
+    return home_append_kept_of(view, &spec, out, err);
+}
 
+enum status home_append_kept_of(struct state_view *view, const struct job_spec *spec, struct buffer *out,
+                                struct error *err)
+{
     bool stays = false;
-    TRY(state_job_stays(view, &spec, &stays, err));
+    TRY(state_job_stays(view, spec, &stays, err));
     if (!stays)
         return STATUS_OK;
 
     struct kept_home kept;
-    TRY(state_get_kept_home(view, &spec, &kept, err));
+    TRY(state_get_kept_home(view, spec, &kept, err));
     if (kept.node[0] == '\0')
         TRY(name_only_node(view, &kept, err));
     if (kept.node[0] == '\0')

@@ -15,6 +15,9 @@ must_use enum status home_describe_failover(struct state_view *view, const struc
 
 /* Appends the member `stays_on` after a comma, if the job stays and has a home. */
 must_use enum status home_append_kept(struct state_view *view, uint64_t job, struct buffer *out, struct error *err);
+/* The same for a caller that has read the job. */
+must_use enum status home_append_kept_of(struct state_view *view, const struct job_spec *spec, struct buffer *out,
+                                         struct error *err);
 
 /* Whether the job runs outside the sandbox, and fails over only because it was stored before level 8. */
 must_use enum status home_needs_choice(struct state_view *view, const struct job_spec *spec, bool *ret,

@@ -169,16 +169,15 @@ static enum status write_join(struct joining *j, const struct job_tally *tally, 
     return status;
 }
 
-enum status job_join_append(struct state_view *view, uint64_t serial, const struct scope *scope, struct buffer *out,
-                            struct error *err)
+enum status job_join_append(struct state_view *view, const struct job_spec *spec, const struct scope *scope,
+                            struct buffer *out, struct error *err)
 {
     struct job_tally tally = {.collected = 0};
-    struct job_spec spec;
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status != STATUS_OK || spec.rules.depends_count < 2 || spec.rules.depends_any)
-        return status;
+    const uint64_t serial = spec->serial;
+    if (spec->rules.depends_count < 2 || spec->rules.depends_any)
+        return STATUS_OK;
     struct joining j = {.view = view, .scope = scope, .w = json_writer_on(out), .serial = serial, .err = err};
-    status = state_get_tally(view, serial, &tally, err);
+    enum status status = state_get_tally(view, serial, &tally, err);
     if (status == STATUS_OK && (status = collect_rounds(&j, serial)) == STATUS_OK)
         status = collect_sets(&j);
     if (status == STATUS_OK && (j.round_count + j.set_count > 0 || tally.collected > 0))

@@ -6,7 +6,7 @@
 #include "state/state.h"
 
 /* Appends the member `join` after a comma, if the job is a join that has the end of a parent. */
-must_use enum status job_join_append(struct state_view *view, uint64_t serial, const struct scope *scope,
+must_use enum status job_join_append(struct state_view *view, const struct job_spec *spec, const struct scope *scope,
                                      struct buffer *out, struct error *err);
 
 #endif

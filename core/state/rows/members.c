@@ -68,9 +68,12 @@ static void take_member(struct reader *fields, struct bytes value, const struct 
 
 void take_members(struct reader *fields, void *ret, const struct member_field *table, size_t count)
 {
+    enum { STRIDE = 8 }; /* most rows have few of their members, with long gaps between them */
     struct bytes value;
     const struct member_field *field = table, *const end = table + count;
     for (uint16_t tag = 0; field_take(fields, &tag, &value);) {
+        while (end - field > STRIDE && field[STRIDE].tag <= tag)
+            field += STRIDE;
         while (field < end && field->tag < tag)
             field++;
         if (field < end && field->tag == tag) {

@@ -252,7 +252,8 @@ enum status warnings_judge_run(struct apply *a, const struct open_run *run, cons
         success.place = (uint32_t)hash64(0, run->node, strlen(run->node)) | PLACE_OF_NODE;
     if ((run->extras.round_flags & ROUND_OF_SET) != 0)
         success.values = values_key(run->extras.params);
-    (void)snprintf(success.warning.place, sizeof success.warning.place, "%s", run->node);
+    _Static_assert(sizeof success.warning.place >= sizeof run->node, "a place can name a node");
+    (void)stpcpy(success.warning.place, run->node);
     TRY(or_absent(judge(a, &success)));
 
     if (needs_warning_for_output(&success))

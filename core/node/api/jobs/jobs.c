@@ -235,14 +235,17 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
     if (status == STATUS_OK && has_health && view != NULL && name[0] != '\0')
         status = managed_append(view, MANAGED_JOB, name, out, err);
+    struct job_spec spec;
     if (status == STATUS_OK && has_health && view != NULL)
-        status = home_append_kept(view, serial, out, err);
+        status = state_get_spec(view, serial, &spec, err);
+    if (status == STATUS_OK && has_health && view != NULL)
+        status = home_append_kept_of(view, &spec, out, err);
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)
         status = append_health(api, caller, view, serial, row->enabled, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
-        status = job_join_append(view, serial, &caller->scope, out, err);
+        status = job_join_append(view, &spec, &caller->scope, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
         status = copies_append_of_job(api, view, &caller->scope, id, is_autonomous, out, err);
     if (status != STATUS_OK)
