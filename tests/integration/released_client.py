@@ -54,9 +54,6 @@ job get slow
 
 # The results that were corrected since the release: a pattern for its output, and the replacement.
 CORRECTED = [
-    ("timed out: timed out", "timed out"),
-    ("runs on any node", "runs on node-1"),  # the job has a home
-    (r"(?m)^  execution: null$", '\\g<0>\nshown:\nstate: ok\nreason: ""\ntone: good'),  # a new field, for states that "ok" hid
 ]
 
 
