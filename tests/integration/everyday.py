@@ -42,6 +42,9 @@ class Everyday(InstalledCase):
         self.join(first, others)
         self.try_round("three nodes", others[0], [first])
 
+        for job in JOBS:
+            if job.user:  # a command outside the sandbox moves only on request
+                first.shell(f"chronosctl job update {job.name} --failover-after 5m")
         first.shell(f"chronosctl node drain {first.ask('cluster status')['node_id']} --wait")
         self.try_round("the first node is drained", first, others)
 
