@@ -44,7 +44,7 @@ class Everyday(InstalledCase):
 
         for job in JOBS:
             if job.user:  # a command outside the sandbox moves only on request
-                first.shell(f"chronosctl job update {job.name} --failover-after 5m")
+                first.shell(f"chronosctl job update {job.name} --failover-after 0s")
         first.shell(f"chronosctl node drain {first.ask('cluster status')['node_id']} --wait")
         self.try_round("the first node is drained", first, others)
 
