@@ -80,6 +80,8 @@ class Api(TestCase):
         self.call(400, put, JOB, **{"If-Match": '"2"'})
         self.call(400, f"PUT jobs/{first['id']}?upsert=true", JOB)
         self.call(404, "PUT jobs/new?upsert=false", JOB)
+        self.assertEqual(self.call(404, "PUT jobs/backup3", JOB).json["detail"],
+                         'there is no job "backup3"; to create it, add ?upsert=true; did you mean "backup2"?')
         self.assertNotIn("upsert", self.call(404, "PUT jobs/new", JOB, **{"If-Match": '"1"'}).json["detail"])
 
     def test_roles_and_scopes(self):

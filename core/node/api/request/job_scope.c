@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/messages/cause.h"
 #include "node/api/request/context.h"
 #include "node/api/request/query.h"
 #include "node/views/run_json.h"
@@ -51,11 +52,9 @@ enum status job_missing_for_put(struct bytes reference, struct error *err)
     if (id_parse(JOB_ID_PREFIX, reference.data, reference.size, &id))
         return status;
 
-    /* A similar name replaces the last clause (name_hints.h). */
-    (void)snprintf(err->message, sizeof err->message,
-                   "there is no job \"%s\"; to create it, add ?upsert=true; GET /api/v1/jobs lists the jobs",
+    (void)snprintf(err->message, sizeof err->message, "there is no job \"%s\"; to create it, add ?upsert=true",
                    err->cause.name);
-    return status;
+    return error_advise(err, "GET /api/v1/jobs lists the jobs");
 }
 
 static enum status check_run(struct state_view *view, const struct route_match *match, const struct scope *scope,
