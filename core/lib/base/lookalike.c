@@ -78,7 +78,7 @@ void lookalike_explain(char *message, size_t message_size, const char *text, siz
 {
     const struct lookalike *found = lookalike_find(text, size);
     const size_t used = strlen(message);
-    if (found == NULL || strstr(message, found->name) != NULL)
+    if (found == NULL)
         return;
     const int added = snprintf(message + used, message_size - used, "%s the text has %s; %s",
                                used > 0 && message[used - 1] == '?' ? "" : ";", found->name, found->advice);

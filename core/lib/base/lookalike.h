@@ -18,8 +18,8 @@ struct lookalike {
 const struct lookalike *lookalike_at(const char *text, size_t size);
 const struct lookalike *lookalike_find(const char *text, size_t size);
 
-/* If `text` has one, appends "; the text has an en dash (U+2013); write -" to `message`, unless the message names that
- * character already or is full. `text` may be the message itself. */
+/* If `text` has one, appends "; the text has an en dash (U+2013); write -" to `message`, unless the message is full.
+ * `text` may be the message itself. */
 void lookalike_explain(char *message, size_t message_size, const char *text, size_t size);
 
 #endif

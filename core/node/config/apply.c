@@ -17,14 +17,15 @@
 static uint32_t explain_lookalike(const struct tree *value, uint32_t line, char *sentence, size_t size)
 {
     const bool is_about_value = value && value->line == line;
-    if (is_about_value && value->key)
-        lookalike_explain(sentence, size, value->key, strlen(value->key));
-    if (is_about_value && value->kind == TREE_SCALAR && lookalike_find(value->text, strlen(value->text))) {
-        lookalike_explain(sentence, size, value->text, strlen(value->text));
-        return value->value_line;
-    }
-    lookalike_explain(sentence, size, sentence, strlen(sentence));
-    return line;
+    const char *key = is_about_value && value->key ? value->key : "";
+    const char *text = is_about_value && value->kind == TREE_SCALAR ? value->text : "";
+    const bool is_in_text = lookalike_find(text, strlen(text)) != NULL;
+
+    const char *suspect = is_in_text ? text : sentence;
+    if (lookalike_find(key, strlen(key)) != NULL)
+        suspect = key;
+    lookalike_explain(sentence, size, suspect, strlen(suspect));
+    return is_in_text ? value->value_line : line;
 }
 
 bool loader_refuse(struct loader *loader, const char *key, uint32_t line, const char *format, ...)

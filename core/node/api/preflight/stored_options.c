@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "exec/attempt/job.h"
 #include "exec/attempt/masker.h"
@@ -48,13 +47,9 @@ static struct check_result describe_refusal(const struct validation *validation)
     masker_clean(masker, cause.message, sizeof cause.message);
     masker_unref(masker);
 
-    /* A message of the schema already begins with its field. */
-    if (strncmp(cause.message, cause.field, strlen(cause.field)) == 0)
-        cause.field[0] = '\0';
-
     char text[2 * ERROR_MESSAGE_SIZE];
-    (void)snprintf(text, sizeof text, "the executor %s refuses the job's config: %s%s%s; edit the job",
-                   validation->executor->id, cause.field, cause.field[0] != '\0' ? ": " : "", cause.message);
+    (void)snprintf(text, sizeof text, "the executor %s refuses the job's config: %s; edit the job",
+                   validation->executor->id, cause.message);
     return check_result_make(CHECK_CANNOT_START, text);
 }
 
