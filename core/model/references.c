@@ -20,7 +20,7 @@ static const char bound_prefix[] = "${output:" JOB_ID_PREFIX;
 struct binding {
     const struct referrer *job;
     struct lineage above;
-    struct buffer known; /* texts: the values that the stored version uses */
+    struct bytes known; /* texts: the values that the stored version uses */
     struct buffer uses;
     struct buffer needed;           /* texts: those of `uses` that have a reference without a default */
     char pointer[ERROR_FIELD_SIZE]; /* in the config */
@@ -114,7 +114,7 @@ static void check_param(struct binding *b, const char *name)
 static bool may_use(struct binding *b, uint64_t serial, const char *use)
 {
     const struct scope *scope = b->job->defaults->scope;
-    return scope == NULL || texts_have(texts_of(&b->known), use) || scope_has_job(b->above.view, serial, scope);
+    return scope == NULL || texts_have(b->known, use) || scope_has_job(b->above.view, serial, scope);
 }
 
 static void warn_if_optional(struct binding *b, const struct job_spec *source, const char *name)
@@ -260,14 +260,6 @@ static void bind_config(struct binding *b, cJSON *config)
         report_reference(b, "%s", err.message);
 }
 
-static void read_known(struct binding *b, const struct id *job)
-{
-    struct job_spec spec;
-    struct error ignored; /* a new job */
-    if (job != NULL && state_get_spec_by_id(b->above.view, job, &spec, &ignored) == STATUS_OK)
-        buffer_append(&b->known, spec.rules.value_uses.data, spec.rules.value_uses.size);
-}
-
 static bool list_optional(const struct binding *b, struct buffer *out)
 {
     buffer_init(out, JOB_DOCUMENT_MAX);
@@ -283,23 +275,23 @@ bool references_bind(const struct referrer *job, cJSON *config)
     struct binding b = {.job = job,
                         .trusts_file = defaults->is_dry_run && has_any(member_of(job->document, "changing"))};
     struct state_view view = {.state = NULL};
+    struct job_spec stored;
     struct error ignored;
     if (defaults->state != NULL && state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return false;
-    buffer_init(&b.known, JOB_DOCUMENT_MAX);
     buffer_init(&b.uses, JOB_DOCUMENT_MAX);
     buffer_init(&b.needed, JOB_DOCUMENT_MAX);
     lineage_init(&b.above, &view, &parents_table);
     if (defaults->state != NULL) {
-        read_known(&b, defaults->job);
+        if (defaults->job != NULL && state_get_spec_by_id(&view, defaults->job, &stored, &ignored) == STATUS_OK)
+            b.known = stored.rules.value_uses;
         lineage_add_depends(&b.above, job->depends);
     }
     bind_config(&b, config);
-    const bool done = !b.no_memory && b.known.failed == STATUS_OK && b.uses.failed == STATUS_OK &&
-                      (job->uses == NULL || list_optional(&b, job->optional_uses));
+    const bool done =
+        !b.no_memory && b.uses.failed == STATUS_OK && (job->uses == NULL || list_optional(&b, job->optional_uses));
     lineage_deinit(&b.above);
     state_view_end(&view);
-    buffer_deinit(&b.known);
     buffer_deinit(&b.needed);
     if (job->uses != NULL)
         *job->uses = b.uses;

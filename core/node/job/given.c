@@ -38,7 +38,7 @@ void given_deinit(struct given_values *given)
 /* --- the declarations --- */
 
 struct taken {
-    uint64_t serial;
+    struct job_spec own;
     struct lineage above;
     cJSON *declarations; /* the job's own come first */
     int count, own_count;
@@ -47,7 +47,7 @@ struct taken {
     bool names_jobs;           /* an inherited one gets "job", which is null outside of the caller's scope */
     /* The caller learns nothing about a parameter of a job outside of its scope, unless this job gets it. */
     struct scope inherited;
-    struct buffer uses, hidden_defaults;
+    struct buffer hidden_defaults;
     struct buffer private_names; /* texts: it takes them, but the caller may not learn their rules and defaults */
 };
 
@@ -97,7 +97,7 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
     bool done = declared != NULL;
     for (cJSON *item = done ? declared->child : NULL; done && item != NULL && t->count < TAKEN_MAX; item = item->next) {
         if (cJSON_GetObjectItem(t->declarations, item->string) != NULL || /* in any case */
-            (!is_shown && !value_names_have(texts_of(&t->uses), item->string)))
+            (!is_shown && !value_names_have(t->own.rules.value_uses, item->string)))
             continue;
         cJSON *copy = cJSON_Duplicate(item, true);
         if (!(done = cJSON_AddItemToObject(t->declarations, item->string, copy)))
@@ -116,22 +116,18 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
                               bool names_jobs, struct error *err)
 {
     struct job_spec spec;
-    *t = (struct taken){
-        .serial = serial, .declarations = cJSON_CreateObject(), .scope = scope, .names_jobs = names_jobs};
-    buffer_init(&t->uses, JOB_DOCUMENT_MAX);
+    *t = (struct taken){.declarations = cJSON_CreateObject(), .scope = scope, .names_jobs = names_jobs};
     buffer_init(&t->private_names, JOB_DOCUMENT_MAX);
     buffer_init(&t->hidden_defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&t->set_names, JOB_DOCUMENT_MAX);
     lineage_init(&t->above, view, &parents_table);
-    enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : error_no_memory(err);
-    if (status == STATUS_OK) {
-        buffer_append(&t->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
-        status = t->uses.failed ? error_no_memory(err) : take_from(t, &spec, true, err);
-    }
-    if (status == STATUS_OK && spec.rules.depends_count > 0 && scope != NULL && !scope_is_all(scope))
+    enum status status = t->declarations != NULL ? state_get_spec(view, serial, &t->own, err) : error_no_memory(err);
+    if (status == STATUS_OK)
+        status = take_from(t, &t->own, true, err);
+    if (status == STATUS_OK && t->own.rules.depends_count > 0 && scope != NULL && !scope_is_all(scope))
         status = state_get_inheritance(view, serial, &t->inherited, err);
     t->own_count = t->count;
-    if (status == STATUS_OK && spec.rules.depends_count > 0)
+    if (status == STATUS_OK && t->own.rules.depends_count > 0)
         lineage_add_links(&t->above, serial);
     for (const struct relative *at = NULL; status == STATUS_OK && (at = lineage_next(&t->above, at)) != NULL;)
         if (lineage_read(&t->above, at->serial, &spec))
@@ -145,7 +141,6 @@ static void taken_deinit(struct taken *t)
     lineage_deinit(&t->above);
     cJSON_Delete(t->declarations);
     buffer_deinit(&t->set_names);
-    buffer_deinit(&t->uses);
     buffer_deinit(&t->private_names);
     buffer_deinit(&t->hidden_defaults);
 }
@@ -205,14 +200,12 @@ static enum status pick_sets(const struct job_rules *rules, const struct params 
 static enum status read_sets(const struct taken *t, const struct params *params, struct given_values *given,
                              bool *ret_has_sets, struct error *err)
 {
-    struct job_spec spec;
     const struct bytes names = t->set_names.failed ? (struct bytes){NULL, 0} : texts_of(&t->set_names);
     for (struct value value = {.name = NULL}; values_next(buffer_bytes(&given->params), &value);)
         if (value_names_have(names, value.name))
             values_set_distinct(&given->params, &value, true); /* as in the rounds of that set */
-    const enum status status = state_get_spec(t->above.view, t->serial, &spec, err);
-    *ret_has_sets = status == STATUS_OK && spec.rules.set_count > 0;
-    return *ret_has_sets ? pick_sets(&spec.rules, params, given, err) : status;
+    *ret_has_sets = t->own.rules.set_count > 0;
+    return *ret_has_sets ? pick_sets(&t->own.rules, params, given, err) : STATUS_OK;
 }
 
 static enum status read_params(const struct taken *t, const cJSON *given, bool may_lack, struct given_values *ret,
@@ -288,14 +281,11 @@ static enum status read_outputs(struct taken *t, const struct scope *scope, cons
 }
 
 /* From feature level 4 on, a trigger of a first job has the defaults. */
-static enum status find_inheritance(struct state_view *view, uint64_t serial, bool *ret, struct error *err)
+static enum status find_inheritance(const struct taken *t, bool *ret, struct error *err)
 {
-    struct job_spec spec;
     uint32_t level = 0;
-    enum status status = state_get_feature_level(view, &level, err);
-    if (status == STATUS_OK)
-        status = state_get_spec(view, serial, &spec, err);
-    *ret = status == STATUS_OK && (level < LEVEL_POLICY || spec.rules.depends_count > 0);
+    const enum status status = state_get_feature_level(t->above.view, &level, err);
+    *ret = status == STATUS_OK && (level < LEVEL_POLICY || t->own.rules.depends_count > 0);
     return status;
 }
 
@@ -308,7 +298,7 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     struct id broken;
     enum status status = taken_init(&taken, view, serial, scope, false, err);
     if (status == STATUS_OK && may_repair && taken.count > 0)
-        status = find_inheritance(view, serial, &ret->may_inherit, err);
+        status = find_inheritance(&taken, &ret->may_inherit, err);
     const bool repairs = status == STATUS_OK && ret->may_inherit && taken.own_count > 0 &&
                          cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&
                          state_find_round_to_repair(view, serial, &broken, err) == STATUS_OK;
@@ -352,13 +342,13 @@ enum status given_read_taken(struct state_view *view, uint64_t serial, const str
 
 /* --- for forms --- */
 
-static void write_outputs(struct taken *t, struct bytes uses, struct json_writer *w)
+static void write_outputs(struct taken *t, struct json_writer *w)
 {
     char text[JOB_NAME_TEXT_SIZE + KEY_SIZE];
     struct job_spec spec;
     json_key(w, "outputs");
     json_array_begin(w);
-    for (const char *use = NULL; (use = texts_next(uses, use)) != NULL;) {
+    for (const char *use = NULL; (use = texts_next(t->own.rules.value_uses, use)) != NULL;) {
         const char *dot = strrchr(use, '.');
         if (dot == NULL || !lineage_find(&t->above, (struct bytes){use, (size_t)(dot - use)}, &spec))
             continue;
@@ -373,17 +363,14 @@ enum status given_describe(struct state_view *view, uint64_t serial, const struc
 {
     struct json_writer w = json_writer_on(out);
     struct taken taken;
-    struct job_spec spec;
     enum status status = taken_init(&taken, view, serial, scope, true, err);
-    if (status == STATUS_OK)
-        status = state_get_spec(view, serial, &spec, err);
     if (status == STATUS_OK) {
         json_object_begin(&w);
-        if (spec.rules.set_count > 0)
-            sets_write(spec.rules.sets, &w);
+        if (taken.own.rules.set_count > 0)
+            sets_write(taken.own.rules.sets, &w);
         json_key(&w, "params");
         json_tree(&w, taken.declarations);
-        write_outputs(&taken, texts_of(&taken.uses), &w);
+        write_outputs(&taken, &w);
         json_object_end(&w);
     }
     if (status == STATUS_OK && out->failed != STATUS_OK)

@@ -3,10 +3,8 @@
 #include "node/api/jobs/jobs.h"
 #include "model/dependencies.h"
 
-static enum status read_document(const struct job_row *row, struct buffer *text, cJSON **ret, struct error *err)
+static enum status read_document(const struct job_row *row, cJSON **ret, struct error *err)
 {
-    if (text != NULL)
-        buffer_append(text, row->document.data, row->document.size);
     enum status status = json_parse(row->document.data, row->document.size, ret, err);
     return status == STATUS_OK ? status : error_wrap(err, "the stored job");
 }
@@ -19,8 +17,8 @@ static enum status read_spec(struct job_current *present, struct error *err)
     return depends_load(&present->view, present->row.serial, &present->depends, err);
 }
 
-enum status job_current_read(const struct state *state, struct bytes reference, struct buffer *text,
-                             struct job_current *ret, struct error *err)
+enum status job_current_read(const struct state *state, struct bytes reference, struct job_current *ret,
+                             struct error *err)
 {
     *ret = (struct job_current){.document = NULL};
     buffer_init(&ret->depends, DEPENDS_BYTES_MAX);
@@ -31,7 +29,7 @@ enum status job_current_read(const struct state *state, struct bytes reference, 
     if (status == STATUS_OK)
         status = state_get_job(&ret->view, &ret->id, &ret->row, err);
     if (status == STATUS_OK)
-        status = read_document(&ret->row, text, &ret->document, err);
+        status = read_document(&ret->row, &ret->document, err);
     if (status == STATUS_OK)
         status = read_spec(ret, err);
     if (status != STATUS_OK)

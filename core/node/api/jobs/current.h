@@ -13,10 +13,9 @@ struct job_current {
     cJSON *document;
 };
 
-/* `reference`: id or name. `text` (may be NULL) gets the stored
- * document. NOT_FOUND. After an error there is nothing to close. */
-must_use enum status job_current_read(const struct state *state, struct bytes reference, struct buffer *text,
-                                      struct job_current *ret, struct error *err);
+/* `reference`: id or name. NOT_FOUND. After an error there is nothing to close. */
+must_use enum status job_current_read(const struct state *state, struct bytes reference, struct job_current *ret,
+                                      struct error *err);
 void job_current_deinit(struct job_current *present);
 
 #endif

@@ -83,11 +83,11 @@ static enum status check_present(struct edit *edit, const struct job_current *pr
     return change_final(&edit->change, STATUS_CONFLICT);
 }
 
-enum status edit_read_present(struct edit *edit, struct buffer *text, struct job_current *ret, struct error *err)
+enum status edit_read_present(struct edit *edit, struct job_current *ret, struct error *err)
 {
     enum status status = edit_queue_enter(edit, err);
     if (status == STATUS_OK)
-        status = job_current_read(edit_state(edit), edit->reference, text, ret, err);
+        status = job_current_read(edit_state(edit), edit->reference, ret, err);
     if (status)
         return status;
     status = check_present(edit, ret, err);

@@ -123,10 +123,8 @@ must_use enum status edit_read(struct change *change, const struct http_request 
 void edit_deinit(struct change *change);
 must_use enum status edit_judge(struct change *change, struct state_view *view, struct error *err);
 
-/* The job in the path, when it is the edit's turn. `text` (may be NULL) gets the stored document. OK: close *ret with
- * job_current_deinit. */
-must_use enum status edit_read_present(struct edit *edit, struct buffer *text, struct job_current *ret,
-                                       struct error *err);
+/* The job in the path, when it is the edit's turn. OK: close *ret with job_current_deinit. */
+must_use enum status edit_read_present(struct edit *edit, struct job_current *ret, struct error *err);
 /* Due times that are still due under the old version. *ret_due NULL: none. */
 must_use enum status edit_find_due(struct edit *edit, uint64_t serial, struct decision *decision,
                                    const struct decision **ret_due, struct error *err);

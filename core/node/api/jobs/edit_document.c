@@ -836,7 +836,7 @@ static enum status replace(struct edit *edit, const struct job_current *present,
 static enum status build_version(struct edit *edit, cJSON *given, struct error *err)
 {
     struct job_current present;
-    enum status status = edit_read_present(edit, NULL, &present, err);
+    enum status status = edit_read_present(edit, &present, err);
     if (status == STATUS_NOT_FOUND && edit->upserts) /* deleted a moment ago */
         return change_wait(&edit->change, err);
     const struct change *change = &edit->change;

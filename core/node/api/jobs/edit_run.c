@@ -458,7 +458,7 @@ static enum status build_trigger(struct change *change, struct state_view *view,
     struct edit *edit = edit_of(change);
     struct job_current present;
     (void)view;
-    enum status status = edit_read_present(edit, NULL, &present, err);
+    enum status status = edit_read_present(edit, &present, err);
     if (status)
         return status;
     status = check_trigger(edit, &present, err);

@@ -145,13 +145,14 @@ static enum status build_allowance(struct change *change, struct state_view *vie
 static enum status build(struct change *change, struct state_view *view, struct error *err)
 {
     struct edit *edit = edit_of(change);
-    struct buffer *text = edit->kind != EDIT_DELETE ? &edit->written.document : NULL;
     struct job_current present;
     (void)view;
     buffer_clear(&edit->written.document);
-    enum status status = edit_read_present(edit, text, &present, err);
+    enum status status = edit_read_present(edit, &present, err);
     if (status)
         return status;
+    if (edit->kind != EDIT_DELETE)
+        buffer_append(&edit->written.document, present.row.document.data, present.row.document.size);
     if (edit->written.document.failed)
         status = error_no_memory(err);
     else if (edit->kind == EDIT_DELETE)
