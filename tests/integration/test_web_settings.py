@@ -12,6 +12,20 @@ from web_page import MARKUP, Guarded, PageCase
 
 
 class Settings(PageCase):
+    def test_the_port_and_encryption_of_a_mail_server(self):
+        with Node() as node:
+            addresses = {"to": ["ops@example.com"], "from": "chronos@example.com"}
+            node.put("/api/v1/notifiers/mail", {"executor": "smtp", "config": {**addresses, "host": "127.0.0.1", "port": 2525, "tls": "none"}})
+            page = self.show(node, "settings/notifiers/mail")
+            page.write("Mail server", "127.0.0.1:465")
+            page.press("Save")
+            page.sees("is 2525, but host has the port 465")
+            page.write("Port", "")
+            page.choose("Encryption", "TLS from the start (port 465)")
+            page.press("Save")
+            page.sees("mail is saved")
+            self.assertEqual(node.get("/api/v1/notifiers/mail").json["config"], {**addresses, "host": "127.0.0.1:465", "tls": "implicit"})
+
     def test_notifiers(self):
         with Node() as node:
             page = self.show(node)

@@ -37,13 +37,15 @@ const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless i
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
   ({description, executor, config, on, repeat, output: output || undefined, skip_empty: (on.includes("success") && skip_empty) || undefined, group_wait, notify_after_failures, notify_after, report, report_at, timezone});
 const SHARED = "Anybody who knows it can send messages, so store it as a secret.";
-// Members of the config with a field of their own: label, help, whether it may be empty.
+// Members of the config with a field of their own: label, help, whether it may be empty, and the type if it is not text.
 const FIELDS = {
   ...Object.fromEntries(FORMS.map(({name, member, addressLabel}) => [name, [[member, addressLabel, SHARED]]])),
   smtp: [
     ["to", "To"],
     ["from", "From"],
     ["host", "Mail server"],
+    ["port", "Port", "Empty: the port after the server's name, or the usual one for the encryption.", true, {type: "integer"}],
+    ["tls", "Encryption", "The default is STARTTLS.", true, {choices: ["starttls", "implicit", "none"], choice_labels: ["STARTTLS (port 587)", "TLS from the start (port 465)", "None (port 25)"]}],
     ["user", "User name", "Empty: the server asks for none.", true],
     ["password", "Password", "", true],
   ],
@@ -136,11 +138,11 @@ function Type({draft, set, errorOf}) {
     set({executor: types[next].executor, config: types[next].config, on: draft.on.filter((event) => !NOTES.includes(event) || next !== "pagerduty")});
   };
   const change = (name) => (value) => set({config: {...config, [name]: value}});
-  const fieldOf = ([name, label, help, isOptional = false]) => {
+  const fieldOf = ([name, label, help, isOptional = false, typed]) => {
     const common = {key: type + name, error: errorOf(`config/${name}`), onChange: change(name)};
     const described = {label, help, required: !isOptional};
     if (name === "to") return h(Texts, {...common, ...described, hint: "one address per line", value: [].concat(config.to ?? [])});
-    return h(Control, {...common, of: {...described, name: `${type}_${name}`, secret: help === SHARED || name === "password", rows: name === "command" ? 1 : 0}, value: config[name]});
+    return h(Control, {...common, of: {...described, ...typed, name: `${type}_${name}`, secret: help === SHARED || name === "password", rows: name === "command" ? 1 : 0}, value: config[name]});
   };
   return h(Fragment, null,
     h(Choice, {legend: "Type", name: "type", options: Object.entries(types).map(([one, {text}]) => [one, text]), chosen: type, onChange: choose}),
