@@ -195,6 +195,11 @@ class Suggestions(CtlCase):
             self.assertIn("--stop-after 1", self.ctl(*reboot)[1])
             self.assertNotIn("--stop-after", self.ctl(*reboot, "--stop-after", "1")[1])
 
+    def test_guessed_requests_lead_to_the_right_one(self):
+        self.assertRegex(self.node.get("/api/v1/alerts").json["detail"], "did you mean /api/v1/problems .*/api/v1/notifiers")
+        self.assertNotIn("problems", self.node.post("/api/v1/alerts", {}).json["detail"])
+        self.assertIn("expires_in", self.node.post("/api/v1/tokens", {"name": "ci", "role": "viewer", "ttl": "30d"}).json["detail"])
+
     def test_only_within_the_scope(self):
         token = self.node.post("/api/v1/tokens", {"name": "a", "role": "editor", "tags": {"team": "a"}}).json["token"]
 

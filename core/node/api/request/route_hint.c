@@ -116,6 +116,14 @@ void route_hint_append(const struct route *routes, size_t count, enum http_metho
 {
     struct segments asked;
     split(path, &asked);
+
+    /* A caller who reads alerts usually wants those that are firing, not their destinations. */
+    const bool reads_alerts = method == METHOD_GET && asked.count == 1 && strcmp(asked.items[0], "alerts") == 0;
+    if (reads_alerts) {
+        buffer_append_string(out, "/api/v1/problems (what needs attention), or /api/v1/notifiers (where alerts go)");
+        return;
+    }
+
     const struct synonym *hint = find_hint(&asked);
     if (hint != NULL) {
         buffer_append_string(out, hint->meant);
