@@ -167,6 +167,11 @@ class Owners(Case):
         self.assertEqual((node.output(""), node.job("")["concurrency"]), ("root / 1%\n", "forbid"))
         self.logged(node, "the lines start in /")
 
+    def test_busybox_replaces_the_home_of_the_container(self):
+        node = self.image({"etc/crontabs/root": f"{RARE} echo ~ $PWD\n"}, "--jobs=/etc/crontabs", "--dialect=busybox")
+        node.environment["HOME"] = "/tmp"
+        self.assertEqual(node.start().output(""), "/root /root\n")
+
     def test_a_zone_that_only_musl_finds(self):
         node = self.image({"etc/zoneinfo/Island": "", "etc/crontabs/root": "0 3 1 7 * date\n"}, "--jobs=/etc/crontabs")
         shutil.copy(f"{ZONES}/Asia/Tokyo", node.work / "etc/zoneinfo/Island")
@@ -424,11 +429,12 @@ class Guest(Case):
     def test_validate(self):
         yaml = "{name: a, schedule: '@daily', command: 'psql $DATABASE_URL'}\n"
         files = {"good": "A=1\n* * * * * root psql $DATABASE_URL\n", "percent": "* * * * * date +\\%F\n", "zone": "CRON_TZ=Mars\n@daily date\n",
-                 "bare": "* * * * * root\n",
+                 "bare": "* * * * * root\n", "later": "@daily date\nA=1\n",
                  "user": "@daily nobody date\n", "yaml": yaml, "jobs/a.yaml": yaml, "jobs/crontab": "#\n61 * * * * date\n", "only/a": "@daily date\n"}
         work = self.make(None, files=files).work
         for words, code, wanted in (("good --fail-on warning", 0, ""), ("percent", 1, "percent:1.*--dialect busybox"),
                                     ("percent --dialect busybox", 0, ""), ("percent --dialect cron", 0, ""),
+                                    ("later", 1, "later:1.*--dialect busybox"), ("later --dialect busybox", 0, ""),
                                     ("zone", 1, "zone:2.*Mars"), ("user", 0, "--user-column"), ("user --user-column --fail-on warning", 0, ""),
                                     ("yaml", 0, "DATABASE_URL"), ("jobs/a.yaml --jobs --fail-on advice", 0, ""), ("only", 0, ""),
                                     ("bare", 1, "bare:1.*no command"), ("user", 0, r"\A[^`]*add --user-column to --jobs[^`]*\Z"),

@@ -94,9 +94,7 @@ enum status crontab_check_entry(const struct crontab_entry *entry, struct error 
     TRY(crontab_check_command(entry->text, err));
     if (entry->dialect != CRON_DIALECT_UNNAMED || strcmp(cron_text_of(&entry->command), entry->text) == 0)
         return STATUS_OK;
-    return error_set(err, STATUS_INVALID,
-                     "cron %s, but supercronic runs the command as written" CRON_DIALECT_ADVICE
-                     "; for BusyBox's crond, use --dialect busybox",
+    return error_set(err, STATUS_INVALID, "cron %s, but supercronic runs the command as written" CRON_DIALECT_ADVICE,
                      entry->has_input ? "ends the command at % and sends the rest as input"
                                       : "removes a backslash before % or another backslash");
 }

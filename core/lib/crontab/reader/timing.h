@@ -20,7 +20,8 @@ static inline bool cron_dialect_has_supercronic_lines(enum cron_dialect dialect)
 {
     return dialect == CRON_DIALECT_SUPERCRONIC || dialect == CRON_DIALECT_BUSYBOX;
 }
-#define CRON_DIALECT_ADVICE "; choose with --dialect cron or --dialect supercronic"
+#define CRON_DIALECT_ADVICE                                                                                            \
+    "; choose with --dialect cron or --dialect supercronic; for BusyBox's crond, use --dialect busybox"
 
 enum { CRON_YEAR_FIRST = 1970, CRON_YEAR_LAST = 2099, CRON_YEAR_COUNT = CRON_YEAR_LAST - CRON_YEAR_FIRST + 1 };
 

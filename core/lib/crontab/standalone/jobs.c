@@ -301,6 +301,19 @@ static const char *directory_of_line(const struct reading *r, const struct cron_
     return is_own_user ? "~" : NULL;
 }
 
+/* BusyBox replaces the container's HOME, so `~` in a line is the directory in which the line starts. */
+static void write_own_home(const struct reading *r, struct buffer *environment)
+{
+    const char *home = r->jobs->origin.own_home;
+    if (r->jobs->dialect != CRON_DIALECT_BUSYBOX || home[0] == '\0')
+        return;
+    if (json_get(variables_of_line(r), "HOME") != NULL)
+        return;
+
+    buffer_appendf(environment, "HOME=%s", home);
+    buffer_append_char(environment, '\0');
+}
+
 static void compare_file_with_busybox(const struct reading *r)
 {
     if (lacks_home(r, r->owner == NULL) && json_get(r->all, "HOME") == NULL)
@@ -478,6 +491,8 @@ static enum status read_entry(const struct reading *r, const char *text)
 
     const bool inherits = user[0] == '\0';
     auto_buffer struct buffer environment = {.limit = CRON_ENTRY_SIZE_MAX};
+    if (inherits)
+        write_own_home(r, &environment);
     TRY(write_environment(r, inherits || owner_keeps_environment(r), &environment));
     const struct cron_entry entry = {.command = cron_text_of(&line.command),
                                      .input = cron_text_of(&line.input),

@@ -128,14 +128,20 @@ static bool lacks_home(const char *user)
     return stat(found->pw_dir, &home) != 0 || !S_ISDIR(home.st_mode);
 }
 
-static bool lacks_own_home(void)
+/* Sets `lacks_own_home` and `own_home`. */
+static void find_own_home(struct cron_origin *origin)
 {
     struct passwd entry, *found = NULL;
     char memory[PASSWD_ENTRY_SIZE];
     (void)getpwuid_r(geteuid(), &entry, memory, sizeof memory, &found); /* after a failure, `found` is NULL */
-    if (found == NULL)
-        return true;
-    return access(found->pw_dir, X_OK) != 0;
+    origin->lacks_own_home = found == NULL || access(found->pw_dir, X_OK) != 0;
+    if (origin->lacks_own_home)
+        return;
+
+    const char *inherited = getenv("HOME");
+    const bool differs = inherited != NULL && strcmp(inherited, found->pw_dir) != 0;
+    if (differs && strlen(found->pw_dir) < sizeof origin->own_home)
+        (void)snprintf(origin->own_home, sizeof origin->own_home, "%s", found->pw_dir);
 }
 
 /* It compares directories and not paths, because a path may be relative, and Alpine's spool is a link. */
@@ -159,13 +165,15 @@ struct cron_origin cron_process_find_origin(const char *path, bool has_busybox_d
         return (struct cron_origin){.owner = owner};
 
     const bool has_shell = shell != NULL && shell[0] != '\0';
-    return (struct cron_origin){.owner = owner,
-                                .is_of_busybox = true,
-                                .lacks_home = has_owner && lacks_home(name),
-                                .lacks_own_home = lacks_own_home(),
-                                .is_ignored = has_owner && file.st_uid != 0,
-                                .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash "),
-                                .search_path = getenv("PATH")};
+    struct cron_origin origin = {
+        .owner = owner,
+        .is_of_busybox = true,
+        .lacks_home = has_owner && lacks_home(name),
+        .is_ignored = has_owner && file.st_uid != 0,
+        .has_other_shell = has_shell && !command_is_among(command_base_name(shell), " sh ash "),
+        .search_path = getenv("PATH")};
+    find_own_home(&origin);
+    return origin;
 }
 
 enum cron_user cron_process_find_user(const char *name)

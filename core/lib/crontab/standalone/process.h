@@ -10,6 +10,8 @@
  * a warning, or NULL. Call it before any thread loads a zone. */
 const char *cron_process_zone(char name[CRON_ZONE_MAX + 1]);
 
+enum { CRON_HOME_SIZE = 256 };
+
 /* What the place of a crontab says about it. */
 struct cron_origin {
     const char *owner;                /* the name of a file in cron's spool or in /etc/crontabs; otherwise NULL */
@@ -18,6 +20,7 @@ struct cron_origin {
     bool lacks_own_home;              /* this process cannot enter the home directory of its user */
     bool is_ignored, has_other_shell; /* by BusyBox: root does not own the file; SHELL of this process is not sh */
     const char *search_path;          /* PATH of this process, or NULL */
+    char own_home[CRON_HOME_SIZE];    /* the home directory of this process's user if HOME differs; otherwise "" */
 };
 struct cron_origin cron_process_find_origin(const char *path, bool has_busybox_dialect); /* borrows from the path */
 
