@@ -58,6 +58,7 @@ class OneNode(CleanupCase):
         node = self.small_disk("64m", clock=Clock()).start()
         node.create(name="tick", schedule="@every 5s", command="true")
         self.make_critical(node)
+        self.assertIn(b"starts no runs, because its disk is full", node.get("/api/v1/cluster/status").body)
         node.clock.step_until(lambda: b"so it starts no runs" in node.get("/api/v1/problems").body, "the problem", LOOK_S)
         due = node.get(f"{JOBS}/tick").json["next_run"]
         self.assertIn(b"a leader with a full disk", node.get(f"{JOBS}/tick/explain?at={due}").body)

@@ -67,6 +67,18 @@ static void warn_of_disk(const struct cluster_member *member, struct warnings *w
             member->name);
 }
 
+/* A token with a scope sees no problems of nodes, so only this warning tells it why its jobs do not start. A follower
+ * knows only its own disk. */
+static void warn_of_full_disks(const struct cluster_status *status, struct warnings *w)
+{
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        const struct cluster_member *member = &status->members[i];
+        if (member->has_report && member->disk == DISK_CRITICAL)
+            warnings_add_about(w, "node_disk_full", "", SUBJECT("node", member->name),
+                               "node %s starts no runs, because its disk is full or nearly full", member->name);
+    }
+}
+
 static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now_ms, struct warnings *w)
 {
     char time[TIME_TEXT_SIZE];
@@ -100,6 +112,7 @@ void cluster_warnings_write(const struct api *api, const struct cluster_status *
     warn_of_machines(api->config.cluster, status, w);
     for (uint32_t i = 0; i < status->member_count; i++)
         warn_of_disk(&status->members[i], w);
+    warn_of_full_disks(status, w);
     warn_of_certificates(api, w);
     if (status->even_voters > 0)
         warnings_add(
