@@ -128,8 +128,8 @@ class FirstHour(CtlCase):
                 self.assertIn(hint, said)
 
     def test_hints_of_the_api(self):
-        for path, hint in (("jobs/a/execute", "mean /api/v1/jobs/{job}/trigger?"), ("jobs/a/suspend", "mean /api/v1/jobs/{job}/pause?"),
-                           ("cronjobs", "mean /api/v1/jobs?"), ("jobs/a/history", "mean GET /api/v1/jobs/{job}/executions?"),
+        for path, hint in (("jobs/a/fire", "mean /api/v1/jobs/{job}/trigger?"), ("jobs/a/suspend", "mean /api/v1/jobs/{job}/pause?"),
+                           ("cronjobs", "mean /api/v1/jobs?"), ("jobs/a/execution", "mean GET /api/v1/jobs/{job}/executions?"),
                            ("members", "/cluster/nodes?"), ("jobs/a/frobnicate", "openapi.json")):
             self.assertIn(hint, self.node.post("/api/v1/" + path, {}).json["detail"])
         for field, meant in (("concurrencyPolicy", "concurrency"), ("WorkingDirectory", "cwd"), ("labels", "tags")):

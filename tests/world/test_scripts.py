@@ -43,6 +43,43 @@ class Api(TestCase):
         for name in ("health", "version"):
             self.assertEqual(self.call(200, f"GET {name}").json, self.node.get(f"/{name}").json)
 
+    def test_second_spellings(self):
+        self.node.create(name="a", **{**JOB, "command": "echo done"})
+        self.assertIn("has no runs yet", self.call(404, "GET jobs/a/runs/latest").json["detail"])
+        run = self.call(202, "POST jobs/a/execute?wait=1m").json["id"]
+        for guess, path in (("jobs/a/history", "jobs/a/executions"), ("jobs/a/output", "jobs/a/logs"), ("jobs/a/runs/latest", f"runs/{run}"),
+                            ("jobs/a/runs/latest/logs", f"runs/{run}/output")):
+            self.assertEqual(self.call(200, f"GET {guess}").body, self.call(200, f"GET {path}").body)
+        self.assertEqual(len(self.call(200, "GET cluster/members").json["nodes"]), 1)
+        self.call(404, "GET jobs/a/runs/latest", **self.token("viewer", tags={"team": "other"}))
+        self.call(404, "POST jobs/a/runs/latest/cancel")
+
+        self.call(201, "POST jobs/a/pause")
+        self.call(200, "POST jobs/a/unpause")
+        self.assertEqual(self.active_pauses(), [])
+
+    def test_latest_is_no_older_success(self):
+        self.node.create(name="a", approval=True, **JOB)
+        first = self.call(202, "POST jobs/a/run").json["id"]
+        self.assertEqual(self.call(200, "GET jobs/a/runs/latest").json["id"], first)
+
+    def test_since_can_be_a_duration(self):
+        self.node.create(name="a", **JOB)
+        self.call(202, "POST jobs/a/run?wait=1m")
+        self.node.clock.step(7200)
+        for path, key in (("runs", "executions"), ("jobs/a/runs", "executions"), ("audit", "entries")):
+            self.assertEqual([bool(self.call(200, f"GET {path}?since={since}").json[key]) for since in ("1h", "3h", "36500d")], [False, True, True])
+        for wrong in ("yesterday", "-1h", "24"):
+            self.call(400, f"GET runs?since={wrong}")
+
+    def test_only_curl_may_send_json_as_a_form(self):
+        form, curl = {"Content-Type": "application/x-www-form-urlencoded"}, {"User-Agent": "curl/8.5.0"}
+        body = json.dumps({"name": "a", **JOB}).encode()
+        self.call(415, "POST jobs", body, **form, **{"User-Agent": "Mozilla/5.0 curl/8.5.0"})
+        self.call(415, "POST jobs", b"name=a", **form, **curl)
+        self.call(415, "POST jobs:import", body, **form, **curl)  # curl -d @FILE joins the lines
+        self.call(201, "POST jobs", body, **form, **curl)
+
     def test_wrong_guesses_lead_to_the_call(self):
         request, _ = self.advice(405, "POST notifiers", notifier="ops")
         self.call(201, request, {"executor": "shell", "config": {"command": "true"}})
@@ -51,7 +88,7 @@ class Api(TestCase):
 
         self.node.create(name="a", **JOB)
         runs = [self.call(202, "POST jobs/a/run?wait=1m").json["id"] for _ in range(2)]
-        for guess in ("GET jobs/a/runs/latest", "GET runs/last"):
+        for guess in ("GET jobs/a/runs/last", "GET runs/latest"):
             [run] = self.call(200, *self.advice(404, guess, job="a")).json["executions"]
             self.assertEqual(run["id"], runs[-1])
 

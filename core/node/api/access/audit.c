@@ -252,7 +252,7 @@ static enum status read_query(const struct api *api, const struct http_request *
     if (status == STATUS_OK)
         status = read_text(request, "job", query->job, sizeof query->job, err);
     if (status == STATUS_OK)
-        (void)query_time(request, "since", &query->since_ms, &status, err);
+        (void)query_since(request, cluster_wall_ms(api->config.cluster), &query->since_ms, &status, err);
     if (status == STATUS_OK)
         (void)query_time(request, "until", &query->until_ms, &status, err);
     if (status == STATUS_OK)

@@ -11,9 +11,10 @@ static const struct alias {
     const char *beginning; /* of a path after API_PREFIX, in whole segments; "*" stands for one */
     const char *segment;   /* replaces its last segment */
 } aliases[] = {
-    {"/runs", "executions"},     {"/jobs/*/runs", "executions"},   {"/notifiers/*/runs", "executions"},
-    {"/jobs/*/run", "trigger"},  {"/executions/*/logs", "output"}, {"/jobs/*/executions/*/logs", "output"},
-    {"/nodes", "cluster/nodes"},
+    {"/runs", "executions"},       {"/jobs/*/runs", "executions"},    {"/notifiers/*/runs", "executions"},
+    {"/jobs/*/run", "trigger"},    {"/executions/*/logs", "output"},  {"/jobs/*/executions/*/logs", "output"},
+    {"/nodes", "cluster/nodes"},   {"/cluster/members", "nodes"},     {"/jobs/*/execute", "trigger"},
+    {"/jobs/*/unpause", "resume"}, {"/jobs/*/history", "executions"}, {"/jobs/*/output", "logs"},
 };
 
 /* The number of bytes of the path that `beginning` matches; 0: it does not match. */
@@ -48,6 +49,10 @@ static const struct http_request *resolve_path(const struct http_request *reques
         copy->request.path = below;
         return &copy->request;
     }
+
+    /* The most frequent requests name one job, and have no alias. */
+    if (match_beginning("/jobs/*", request->path) == request->path.size)
+        return request;
 
     for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++) {
         const size_t end = match_beginning(aliases[i].beginning, request->path);

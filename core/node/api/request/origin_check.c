@@ -1,6 +1,5 @@
 /* A foreign web page in a browser must not post a job to a node on the same machine. So a request that changes state
- * needs a Host that names this node, an equal Origin if it has one, and a JSON body if it has one, which a plain form
- * cannot send. */
+ * needs a Host that names this node, an equal Origin if it has one, and a body that a plain form cannot send. */
 #include "node/api/request/origin_check.h"
 
 #include <arpa/inet.h>
@@ -98,6 +97,19 @@ static bool takes_lines(const struct http_request *request)
     return request->path.size == sizeof path - 1 && memcmp(request->path.data, path, sizeof path - 1) == 0;
 }
 
+static bool begins_with(struct bytes text, const char *front)
+{
+    return text.size >= strlen(front) && memcmp(text.data, front, strlen(front)) == 0;
+}
+
+/* Whether this is `curl -d` with JSON, which has a form's type. A web page cannot change the User-Agent of a form. */
+static bool is_json_of_curl(const struct http_request *request, struct bytes media)
+{
+    if (!equals(media, "application/x-www-form-urlencoded") || takes_lines(request))
+        return false;
+    return begins_with(http_header_get(request, "User-Agent"), "curl/") && begins_with(request->body, "{");
+}
+
 /* Probes and metrics reveal nothing about jobs, and load balancers send their own Host. */
 enum status origin_check_read(const struct api *api, const struct http_request *request, bool is_proven,
                               struct error *err)
@@ -121,6 +133,8 @@ enum status origin_check(const struct api *api, const struct http_request *reque
     if (equals(media, "application/json") ||
         (request->method == METHOD_PATCH && equals(media, "application/merge-patch+json")) ||
         (takes_lines(request) && equals(media, "application/x-ndjson")))
+        return STATUS_OK;
+    if (is_json_of_curl(request, media))
         return STATUS_OK;
     return error_set(err, STATUS_UNSUPPORTED_MEDIA,
                      "send the body as application/json (Content-Type: application/json)");

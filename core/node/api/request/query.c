@@ -129,6 +129,24 @@ bool query_time(const struct http_request *request, const char *name, int64_t *r
     return true;
 }
 
+bool query_since(const struct http_request *request, int64_t now_ms, int64_t *ret_ms, enum status *ret_status,
+                 struct error *err)
+{
+    char value[TIME_TEXT_SIZE];
+    struct error ignored; /* query_time refuses the value */
+    int64_t ago_ms = 0;
+    enum status status = query_text(request, "since", value, sizeof value, &ignored);
+    if (status == STATUS_OK)
+        status = duration_parse(value, strlen(value), &ago_ms, &ignored);
+    const bool is_duration = status == STATUS_OK && ago_ms > 0;
+    if (!is_duration)
+        return query_time(request, "since", ret_ms, ret_status, err);
+
+    *ret_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;
+    *ret_status = STATUS_OK;
+    return true;
+}
+
 enum status query_text(const struct http_request *request, const char *name, char *out, size_t size, struct error *err)
 {
     enum status status = STATUS_OK;

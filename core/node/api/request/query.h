@@ -17,5 +17,8 @@ must_use enum status query_text(const struct http_request *request, const char *
                                 struct error *err);
 bool query_time(const struct http_request *request, const char *name, int64_t *ret_ms, enum status *ret_status,
                 struct error *err);
+/* Reads the parameter `since`: a time, or a duration such as 24h, which counts back from `now_ms`. */
+bool query_since(const struct http_request *request, int64_t now_ms, int64_t *ret_ms, enum status *ret_status,
+                 struct error *err);
 
 #endif

@@ -8,6 +8,7 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/runs/approvals.h"
+#include "node/api/runs/newest.h"
 #include "node/api/runs/runs.h"
 #include "node/api/runs/wait.h"
 #include "node/views/deadlines.h"
@@ -154,6 +155,12 @@ static enum status begin_waiting(struct api *api, const struct http_request *req
 enum status execution_read_path(const struct api *api, const struct route_match *match, struct id *ret,
                                 struct error *err)
 {
+    static const char latest[] = "latest";
+    const struct bytes job = execution_job(match), run = match->params[job.size > 0];
+    const bool is_latest = run.size == strlen(latest) && memcmp(run.data, latest, run.size) == 0;
+    if (is_latest && job.size > 0)
+        return newest_run_find_any(api, job, ret, err);
+
     struct state_view view;
     enum status status = execution_parse(match, ret, err);
     if (status == STATUS_OK)

@@ -585,7 +585,8 @@ static enum status parse_more(const struct http_request *request, struct run_lis
     return parsed != STATUS_OK ? parsed : query_tags_read(request, &query->tags, err);
 }
 
-static enum status parse_filters(const struct http_request *request, struct run_list_query *query, struct error *err)
+static enum status parse_filters(const struct http_request *request, int64_t now_ms, struct run_list_query *query,
+                                 struct error *err)
 {
     static const char *const known[] = {"limit",   "cursor", "status",  "job",  "since",      "until",
                                         "trigger", "reason", "node",    "tag.", "consistent", "overview",
@@ -615,7 +616,7 @@ static enum status parse_filters(const struct http_request *request, struct run_
         return status;
     if (query->has_overview && query->is_csv)
         return error_set(err, STATUS_MALFORMED, "overview=true is for JSON: CSV always has the same columns");
-    if (query_time(request, "since", &query->since_ms, &status, err) && status != STATUS_OK)
+    if (query_since(request, now_ms, &query->since_ms, &status, err) && status != STATUS_OK)
         return status;
     if (query_time(request, "until", &query->until_ms, &status, err) && status != STATUS_OK)
         return status;
@@ -649,7 +650,7 @@ static void start_list(struct api *api, const struct http_request *request, stru
             memcpy(query->job_text, job.data, job.size);
     }
     if (status == STATUS_OK)
-        status = parse_filters(request, query, &err);
+        status = parse_filters(request, cluster_wall_ms(api->config.cluster), query, &err);
     if (status != STATUS_OK) {
         query_free(query);
         answer_error(api, request->token, request->request_id, &err);

@@ -82,3 +82,20 @@ enum status newest_run_find(const struct api *api, struct bytes job, struct id *
                      "no recent run of the job \"%s\" has started; GET /api/v1/jobs/%s/executions lists its runs",
                      spec.name, spec.name);
 }
+
+enum status newest_run_find_any(const struct api *api, struct bytes job, struct id *ret, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct id id;
+    struct job_spec spec;
+    struct job_marks marks;
+    TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
+    TRY(scope_lookup(&view, job, &api->caller.scope, &id, err));
+    TRY(state_get_spec_by_id(&view, &id, &spec, err));
+    TRY(state_get_marks(&view, spec.serial, &marks, err));
+
+    *ret = marks.newest;
+    if (id_is_zero(ret))
+        return error_set(err, STATUS_NOT_FOUND, "the job \"%s\" has no runs yet", spec.name);
+    return STATUS_OK;
+}

@@ -9,7 +9,7 @@ struct bytes execution_job(const struct route_match *match);
 /* NOT_FOUND if the path names a job and the run belongs to another one. */
 must_use enum status execution_check_owner(struct state_view *view, struct bytes job, const struct id *execution,
                                            struct error *err);
-/* The run in the path, after that check. */
+/* The run in the path, after that check. Below a job, `latest` stands for its newest run. */
 must_use enum status execution_read_path(const struct api *api, const struct route_match *match, struct id *ret,
                                          struct error *err);
 

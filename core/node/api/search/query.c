@@ -90,14 +90,15 @@ static enum status parse_job(struct api *api, const struct http_request *request
     return status;
 }
 
-static enum status parse_scalars(const struct http_request *request, struct search_query *query, struct error *err)
+static enum status parse_scalars(const struct http_request *request, int64_t now_ms, struct search_query *query,
+                                 struct error *err)
 {
     int64_t limit = SEARCH_MATCHES_DEFAULT, per_output = 0;
     enum status status = query_text(request, "node", query->node, sizeof query->node, err);
     if (status == STATUS_OK)
         status = parse_hosts(request, query, err);
     if (status == STATUS_OK)
-        (void)query_time(request, "since", &query->since_ms, &status, err);
+        (void)query_since(request, now_ms, &query->since_ms, &status, err);
     if (status == STATUS_OK)
         (void)query_time(request, "until", &query->until_ms, &status, err);
     if (status == STATUS_OK)
@@ -145,7 +146,7 @@ enum status search_query_parse(struct api *api, const struct http_request *reque
     if (status == STATUS_OK)
         status = parse_text(request, &ret->text, err);
     if (status == STATUS_OK)
-        status = parse_scalars(request, ret, err);
+        status = parse_scalars(request, cluster_wall_ms(api->config.cluster), ret, err);
     if (status == STATUS_OK)
         status = parse_statuses(request, &ret->statuses, err);
     if (status == STATUS_OK)
