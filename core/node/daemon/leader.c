@@ -15,6 +15,7 @@
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/scheduler/nodes/full_disk.h"
 #include "state/scheduler/nodes/roll_call.h"
 #include "state/scheduler/offers.h"
 #include "state/calls/calls.h"
@@ -257,10 +258,11 @@ static bool on_reported(void *arg, struct bytes command, uint64_t index)
 
 /* --- nodes --- */
 
-static bool on_beat(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind)
+static bool on_beat(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind, bool is_full)
 {
     struct leader *leader = arg;
-    return scheduler_node_beat(leader->scheduler, node, session, is_announced, is_behind,
+    scheduler_node_set_full(leader->scheduler, node, is_full);
+    return scheduler_node_beat(leader->scheduler, node, session, is_announced, is_behind || is_full,
                                clock_read_monotonic_ms(leader->clock));
 }
 

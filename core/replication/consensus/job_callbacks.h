@@ -28,8 +28,8 @@ struct leader_ops {
     /* Leader: it has appended this report of a node. True: `run` has something to do at once. May be NULL. */
     bool (*reported)(void *arg, struct bytes command, uint64_t index);
     /* Only with lease_timeout_ms. A member's heartbeat was confirmed. Returns false if its session is over; the answer
-     * tells the member. */
-    bool (*beat)(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind);
+     * tells the member. is_full: its disk is too full for new runs. */
+    bool (*beat)(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind, bool is_full);
     void (*silent)(void *arg, const char *node); /* the member cannot be reached */
     void (*reload)(void *arg);                   /* a snapshot has replaced the state: read everything again */
     bool (*watch)(void *arg);                    /* at least ten times per lease; true: `run` has something to do */

@@ -150,7 +150,7 @@ static void confirm(struct lease *lease, const struct heard_beat *beat)
     if (member == NULL || !standing(lease)->is_leader)
         return;
     bool lives =
-        leader->beat(leader->arg, member->name, beat->session, beat->is_announced, beat->is_behind || beat->is_full);
+        leader->beat(leader->arg, member->name, beat->session, beat->is_announced, beat->is_behind, beat->is_full);
     answer(lease, beat, !lives);
     consensus_wake(lease->config.consensus); /* runs may be waiting for a node */
 }
@@ -309,7 +309,7 @@ static bool beat_alone(struct lease *lease, const struct heard_beat *beat)
             runner->lease(runner->arg, lease_monotonic_ms(lease) + lease->config.lease_timeout_ms);
         return false;
     }
-    if (leader->beat(leader->arg, lease->config.node_id, beat->session, beat->is_announced, false))
+    if (leader->beat(leader->arg, lease->config.node_id, beat->session, beat->is_announced, false, false))
         runner->lease(runner->arg, INT64_MAX);
     else
         runner->session_over(runner->arg);

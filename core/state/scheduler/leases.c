@@ -74,7 +74,7 @@ void leases_begin(struct scheduler *s)
     for (uint32_t i = 0; i < s->node_count; i++) {
         if (s->nodes[i].health == NODE_FREE)
             continue;
-        s->nodes[i].is_watched = s->nodes[i].is_held = s->nodes[i].still_beats = false;
+        s->nodes[i].is_watched = s->nodes[i].is_held = s->nodes[i].still_beats = s->nodes[i].is_full = false;
         s->nodes[i].seen_session = 0;
         /* It may have started again since its row was written. Its first beat has not arrived yet. */
         s->nodes[i].health = s->nodes[i].lease_ms > 0 ? NODE_SILENT : NODE_PLACEABLE;
@@ -99,6 +99,8 @@ bool scheduler_node_beat(struct scheduler *s, const char *name, uint64_t session
     enum node_health health = is_behind ? NODE_SILENT : NODE_PLACEABLE;
     if (health == NODE_PLACEABLE && node->health != NODE_PLACEABLE)
         s->again = true; /* runs may be waiting for capacity there */
+    if (s->exempt_runs != NULL)
+        s->again = true; /* such a run may be waiting for a full node */
     node->health = health;
     node->still_beats = true;
     node->heard_ms = now_ms;

@@ -484,20 +484,23 @@ bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, en
     return choose_for_job(s, job, asking, ret_reason) >= 0;
 }
 
-/* For a run that may start on a full disk. It waits for the job's home; without a home, it prefers a full node. */
+/* For a run that may start on a full disk. It waits for the job's home; without a home, it waits for a full node,
+ * because on a node with free space it would succeed and free nothing. */
 static int choose_for_exempt(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
     struct asking asking = {.demand = run->demand, .job = run->job, .share = run->share};
+    uint32_t full = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         const struct node *node = &s->nodes[i];
-        const bool is_full = node->health == NODE_SILENT && node->still_beats;
-        const bool is_present = node_responds(node) && !node->is_held;
+        const bool is_full = node->health == NODE_SILENT && node->is_full;
+        const bool is_present = node->still_beats && node_responds(node) && !node->is_held;
+        full |= (uint32_t)is_full << i;
         asking.full_nodes |= (uint32_t)(is_full && is_present) << i;
     }
 
     const uint32_t fitting = demand_nodes(s, run->demand); /* also updates the home */
-    asking.nodes = prefer(fitting, run->demand->home) & (placeable_nodes(s) | asking.full_nodes);
-    asking.nodes = prefer(asking.nodes, asking.full_nodes);
+    const uint32_t wanted = prefer(prefer(fitting, run->demand->home), full);
+    asking.nodes = wanted & (placeable_nodes(s) | asking.full_nodes);
     return choose(s, &asking, ret_reason);
 }
 

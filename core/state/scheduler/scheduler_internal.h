@@ -335,6 +335,7 @@ struct node {
     bool is_held;     /* is to leave: no new runs, in any session */
     bool is_drained;  /* state/nodes/maintenance.h */
     bool still_beats; /* if it is NODE_SILENT, then only because its disk is full or it lags */
+    bool is_full;     /* its disk, by its newest beat */
     bool is_watched;  /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;

@@ -109,14 +109,14 @@ static const struct clock leader_clock = {.monotonic_ns = monotonic_ns, .wall_ms
 static const struct clock follower_clock = {
     .monotonic_ns = monotonic_ns, .wall_ms = wall_ms, .arg = &follower_ahead_ms};
 
-static bool on_beat(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind)
+static bool on_beat(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind, bool is_full)
 {
     (void)arg;
     world.beats++;
     world.is_announced = is_announced;
     world.node = node;
     world.session = session;
-    world.is_behind = is_behind;
+    world.is_behind = is_behind || is_full;
     return world.lives;
 }
 

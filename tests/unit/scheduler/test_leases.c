@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/level.h"
+#include "state/scheduler/nodes/full_disk.h"
+
 #define LEASE (30 * SECOND)
 #define TENTH (LEASE / 10)
 
@@ -131,6 +134,39 @@ static void test_a_silent_node_gets_no_new_runs(void **state)
     beat(sim, 0);
     trigger(sim, job, 4);
     assert_int_equal(on_node(sim, "n1"), 5);
+}
+
+/* n1 lags, and n2 has a full disk. A cleanup on n1 would succeed and free nothing. */
+static void test_a_cleanup_waits_for_the_full_node(void **state)
+{
+    struct sim *sim = *state;
+    struct sim_job *job = manual(sim, NODE_LOSS_RETRY);
+    struct buffer command;
+    buffer_init(&command, ENTRY_SIZE_MAX);
+    feature_level_encode(FEATURE_LEVEL, &command);
+    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
+
+    scheduler_node_set_full(sim->scheduler, "n2", true);
+    for (uint32_t i = 0; i < 2; i++)
+        assert_true(
+            scheduler_node_beat(sim->scheduler, sim->nodes[i].name, sim->nodes[i].session, true, true, sim->real_ms));
+    scheduler_node_silent(sim->scheduler, "n2");
+
+    buffer_init(&command, ENTRY_SIZE_MAX);
+    trigger_run_encode(&(struct trigger_run){.job = job->id,
+                                             .execution = scheduler_new_id(sim->scheduler, sim_now(sim)),
+                                             .on_full_disk = true,
+                                             .reason = REASON_CAPACITY},
+                       &command);
+    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
+    sim_run_for(sim, SECOND);
+    beat(sim, 0);
+    sim_run_for(sim, SECOND);
+    assert_int_equal(on_node(sim, "n1"), 0);
+
+    assert_true(scheduler_node_beat(sim->scheduler, "n2", sim->nodes[1].session, true, true, sim->real_ms));
+    sim_run_for(sim, SECOND);
+    assert_int_equal(on_node(sim, "n2"), 1);
 }
 
 /* A node has started again, and its new session's row is on its way: a run for the old session would be lost. */
@@ -382,6 +418,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_at_most_once_is_lost, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_session_that_is_over_stays_so, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_silent_node_gets_no_new_runs, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_cleanup_waits_for_the_full_node, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_session_that_was_replaced_gets_no_new_runs, setup, teardown),
         cmocka_unit_test_setup_teardown(test_what_waited_goes_to_a_node_that_is_back, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_new_leader_counts_anew, setup, teardown),

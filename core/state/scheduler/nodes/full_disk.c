@@ -53,6 +53,13 @@ struct run *exempt_run_choose(struct scheduler *s, int *ret_node)
     return NULL;
 }
 
+void scheduler_node_set_full(struct scheduler *s, const char *name, bool is_full)
+{
+    const int node = node_find(s, name);
+    if (node >= 0)
+        s->nodes[node].is_full = is_full;
+}
+
 bool scheduler_find_exempt_run(const struct scheduler *s, struct id *ret)
 {
     for (const struct run *run = s->exempt_runs; run != NULL; run = run->exempt_next) {

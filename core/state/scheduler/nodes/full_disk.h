@@ -8,6 +8,8 @@
 
 #include "state/scheduler/scheduler.h"
 
+/* Leader: notes what the newest heartbeat of a node says about its disk. */
+void scheduler_node_set_full(struct scheduler *scheduler, const char *name, bool is_full);
 /* Finds such a run whose first attempt has not ended. Any node can ask. */
 bool scheduler_find_exempt_run(const struct scheduler *scheduler, struct id *ret);
 /* Finds an open run of the job that has no attempt in progress. A full disk would keep it in the way of a new run. */
