@@ -253,6 +253,30 @@ static void read_tags(const struct fields *fields, struct json_writer *w)
     tags_read(fields, w);
 }
 
+/* Sets the end of the pause if the request has a duration, which counts from the start. */
+static void read_duration(const struct fields *fields, int64_t now_ms, struct pause_times *times)
+{
+    const int64_t most_ms = INT64_C(86400000) * 3650, last_ms = INT64_C(253402300799999);
+    const char *text = field_string(fields, "duration", NULL);
+    if (text == NULL)
+        return;
+
+    struct error ignored; /* the message below has the range */
+    int64_t ms = 0;
+    const enum status status = duration_parse(text, strlen(text), &ms, &ignored);
+    const bool is_valid = status == STATUS_OK && ms > 0 && ms <= most_ms;
+    if (!is_valid)
+        field_refuse(fields, "duration", "must be a duration of at most 3650d, such as \"2h\"");
+    else if (times->until_ms != INT64_MAX)
+        field_refuse(fields, "duration", "cannot be combined with until");
+    else if (times->from_ms + ms <= now_ms)
+        field_refuse(fields, "duration", "ends in the past, because it counts from the field from");
+    else if (times->from_ms + ms > last_ms)
+        field_refuse(fields, "duration", "ends after the year 9999");
+    else
+        times->until_ms = times->from_ms + ms;
+}
+
 /* Both may be absent: from now on, and without end. */
 static struct pause_times read_times(const struct fields *fields, int64_t now_ms)
 {
@@ -262,6 +286,7 @@ static struct pause_times read_times(const struct fields *fields, int64_t now_ms
         field_refuse(fields, "until", "is in the past");
     else if (has_until && has_from && times.until_ms <= times.from_ms)
         field_refuse(fields, "until", "must be later than from");
+    read_duration(fields, now_ms, &times);
     return times;
 }
 
@@ -278,7 +303,7 @@ static void write_times(struct json_writer *w, const struct pause_times *times)
 
 bool pause_document(cJSON *input, const char *id, int64_t now_ms, struct buffer *out, struct field_errors *errors)
 {
-    static const char *const known[] = {"jobs", "tags", "from", "until", "reason", NULL};
+    static const char *const known[] = {"jobs", "tags", "from", "until", "duration", "reason", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     cJSON *tag;
     struct json_writer w = json_writer_on(out);

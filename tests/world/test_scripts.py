@@ -72,6 +72,24 @@ class Api(TestCase):
         for wrong in ("yesterday", "-1h", "24"):
             self.call(400, f"GET runs?since={wrong}")
 
+    def test_a_pause_takes_a_duration(self):
+        self.node.create(name="a", **JOB)
+        for wrong in ({"duration": "2"}, {"duration": "0s"}, {"duration": "1h", "until": LATER}, {"duration": "1h", "from": "2020-01-01T00:00:00Z"},
+                      {"duration": "2d", "from": "9999-12-31T00:00:00Z"}):
+            self.assertEqual(self.call(422, "POST jobs/a/pause", wrong).json["errors"][0]["field"], "/duration")
+        self.assertEqual(self.call(201, "POST pauses", {"from": LATER, "duration": "2h"}).json["until"], "2035-06-01T02:00:00.000Z")
+
+        self.call(201, "POST jobs/a/pause", {"duration": "2h"})
+        for pauses in ([["a"]], []):
+            self.node.clock.step(3700)
+            self.assertEqual(self.active_pauses(), pauses)
+        self.call(201, "POST jobs/a/pause")
+        self.call(409, "POST jobs/a/pause", {"duration": "2h"})
+
+    def test_a_token_that_only_reads(self):
+        for role in ("readonly", "read-only"):
+            self.assertEqual(self.call(201, "POST tokens", {"name": role, "role": role}).json["role"], "viewer")
+
     def test_only_curl_may_send_json_as_a_form(self):
         form, curl = {"Content-Type": "application/x-www-form-urlencoded"}, {"User-Agent": "curl/8.5.0"}
         body = json.dumps({"name": "a", **JOB}).encode()

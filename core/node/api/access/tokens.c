@@ -67,6 +67,9 @@ static const char *read_name(const struct fields *fields)
 static enum role read_role(const struct fields *fields)
 {
     const char *text = field_string(fields, "role", "");
+    if (strcmp(text, "readonly") == 0 || strcmp(text, "read-only") == 0)
+        return ROLE_VIEWER;
+
     enum role role = ROLE_NONE;
     if (!role_parse(text, &role))
         field_refuse(fields, "role", "must be viewer, operator, editor or administrator");

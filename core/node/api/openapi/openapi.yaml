@@ -2699,10 +2699,12 @@ types:
     tags?: map 1..JOB_TAGS_MAX of text - tags that a job must have
     from?: time - default at once
     until?: time - default without end
+    duration?: duration - in place of until; it counts from the start, and is at most 3650d
     reason?: text 0..PAUSE_REASON_MAX
   JobPause:
     from?: time - default at once
     until?: time - default without end
+    duration?: duration - in place of until; it counts from the start, and is at most 3650d
     reason?: text 0..PAUSE_REASON_MAX
   Pause:
     id: PauseId
@@ -2887,7 +2889,7 @@ types:
     next_cursor: text or null
   NewToken:
     name: text 1..TOKEN_NAME_MAX - who uses the token
-    role: Role
+    role: Role - readonly and read-only also mean viewer
     tags?: map of text - the role is only for jobs with these tags
     name_prefix?: text 0..JOB_NAME_MAX - the role is only for jobs whose names have this prefix
     expires_in?: duration - 1m to 3650d; default no end

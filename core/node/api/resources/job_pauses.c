@@ -104,7 +104,7 @@ enum status job_pause_build(struct change *change, struct state_view *view, stru
     TRY(status);
 
     /* The job would stay paused after the time that the caller names. */
-    if (json_get_given(change->json, "until") != NULL)
+    if (json_get_given(change->json, "until") != NULL || json_get_given(change->json, "duration") != NULL)
         return error_set(err, STATUS_CONFLICT,
                          "the job \"%s\" has a pause without an end; end it first: POST /api/v1/jobs/%s/resume",
                          job.name, job.name);
