@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/messages/cause.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "model/fields.h"
@@ -269,6 +270,20 @@ static bool finish(struct notifier_document *document, const char *name, enum st
     return false;
 }
 
+static void refuse_job_list(const struct fields *fields)
+{
+    static const char *const guesses[] = {"job", "jobs"};
+    for (size_t i = 0; i < sizeof guesses / sizeof *guesses; i++) {
+        if (field_get(fields, guesses[i]) == NULL)
+            continue;
+        field_refuse(fields, guesses[i],
+                     "unknown field \"%s\"; a notifier with \"tags\" reports only on the jobs that have these tags, "
+                     "or that name it in their field \"notify\"",
+                     guesses[i]);
+        field_errors_set_cause(fields->errors, "unknown_field", NO_SUBJECT);
+    }
+}
+
 bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored, const struct job_defaults *defaults,
                              struct notifier_document *ret, enum status *ret_code, struct field_errors *errors)
 {
@@ -280,6 +295,7 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     if (strlen(name) > NOTIFIER_NAME_MAX)
         field_errors_add(errors, "/name", "has at most %d bytes", NOTIFIER_NAME_MAX);
     refuse_job_fields(&fields);
+    refuse_job_list(&fields);
     struct job_rules rules = {.tells = read_events(&fields, defaults->feature_level),
                               .tells_output = field_bool(&fields, "output", false),
                               .skips_empty = field_bool(&fields, "skip_empty", false),

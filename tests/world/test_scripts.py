@@ -48,7 +48,7 @@ class Api(TestCase):
         self.assertIn("has no runs yet", self.call(404, "GET jobs/a/runs/latest").json["detail"])
         run = self.call(202, "POST jobs/a/execute?wait=1m").json["id"]
         for guess, path in (("jobs/a/history", "jobs/a/executions"), ("jobs/a/output", "jobs/a/logs"), ("jobs/a/runs/latest", f"runs/{run}"),
-                            ("jobs/a/runs/latest/logs", f"runs/{run}/output")):
+                            ("jobs/a/next", "jobs/a/upcoming"), ("jobs/a/runs/latest/logs", f"runs/{run}/output")):
             self.assertEqual(self.call(200, f"GET {guess}").body, self.call(200, f"GET {path}").body)
         self.assertEqual(len(self.call(200, "GET cluster/members").json["nodes"]), 1)
         self.call(404, "GET jobs/a/runs/latest", **self.token("viewer", tags={"team": "other"}))
@@ -100,6 +100,8 @@ class Api(TestCase):
 
     def test_wrong_guesses_lead_to_the_call(self):
         request, _ = self.advice(405, "POST notifiers", notifier="ops")
+        self.assertEqual(self.advice(404, "POST alerts", notifier="ops")[0], request)
+        self.assertIn('with "tags" reports only', self.call(422, request, {"command": "true", "job": "a"}).json["detail"])
         self.call(201, request, {"executor": "shell", "config": {"command": "true"}})
         self.call(204, *self.advice(405, "DELETE notifiers", notifier="ops"))
         self.assertNotIn("did you mean", self.call(405, "POST executors").json["detail"])

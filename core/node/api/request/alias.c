@@ -15,6 +15,7 @@ static const struct alias {
     {"/jobs/*/run", "trigger"},    {"/executions/*/logs", "output"},  {"/jobs/*/executions/*/logs", "output"},
     {"/nodes", "cluster/nodes"},   {"/cluster/members", "nodes"},     {"/jobs/*/execute", "trigger"},
     {"/jobs/*/unpause", "resume"}, {"/jobs/*/history", "executions"}, {"/jobs/*/output", "logs"},
+    {"/jobs/*/next", "upcoming"},
 };
 
 /* The number of bytes of the path that `beginning` matches; 0: it does not match. */

@@ -118,9 +118,13 @@ void route_hint_append(const struct route *routes, size_t count, enum http_metho
     split(path, &asked);
 
     /* A caller who reads alerts usually wants those that are firing, not their destinations. */
-    const bool reads_alerts = method == METHOD_GET && asked.count == 1 && strcmp(asked.items[0], "alerts") == 0;
-    if (reads_alerts) {
+    const bool is_alerts = asked.count == 1 && strcmp(asked.items[0], "alerts") == 0;
+    if (is_alerts && method == METHOD_GET) {
         buffer_append_string(out, "/api/v1/problems (what needs attention), or /api/v1/notifiers (where alerts go)");
+        return;
+    }
+    if (is_alerts && method == METHOD_POST) {
+        buffer_append_string(out, "PUT /api/v1/notifiers/{notifier}");
         return;
     }
 
