@@ -20,6 +20,7 @@ static const struct {
     {"mailto", NULL, "a notifier mails when a job fails"},
     {"hosts", "placement", "write \"placement\": {\"hosts\": [\"web-*\"]}"},
     {"node", "placement", "write \"placement\": {\"node\": \"NAME\"}"},
+    {"retries", "retry_policy", "write \"retry_policy\": {\"max_attempts\": N}, where N includes the first attempt"},
     {"suspend", OPPOSITE_OF_ENABLED},
     {"suspended", OPPOSITE_OF_ENABLED},
     {"paused", OPPOSITE_OF_ENABLED},
