@@ -199,7 +199,7 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
 
     if (mailing.has_new)
         say_line(machine->invocation,
-                 "  A mail has only the last 10 lines of output. Each node needs a mail server on localhost.");
+                 "  A mail has only the last 10 lines of output. The mail server is localhost until you change it.");
     if (without_mailto > 0)
         say_line(machine->invocation,
                  "%s%d job%s no MAILTO, so Chronos only stores %s output. Alerts need another notifier.",
