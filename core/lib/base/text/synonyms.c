@@ -200,6 +200,7 @@ static const struct synonym synonyms[] = {
     {SYNONYM_SETTING_HINT, "parallelism", "max-concurrent", ""},
     {SYNONYM_SETTING_HINT, "expires", "end-at", ""},
     {SYNONYM_SETTING_HINT, "expires for duration", "until", ""},
+    {SYNONYM_SETTING_HINT, "ttl lifetime expires expiry expires-at valid-for", "expires-in", ""},
     {SYNONYM_SETTING_HINT, "comment", "reason", ""},
     {SYNONYM_SETTING_HINT, "executor-config", "config", ""},
     {SYNONYM_SETTING_HINT, "success-exit-code", "skip-exit-code", ""},

@@ -122,15 +122,6 @@ static enum status make_secret(struct change *change, char ret_digest[TOKEN_DIGE
     return status;
 }
 
-/* Lists the fields for any unknown name, because other products have many words for a lifetime or a scope. */
-static const char *advise_token_field(const char *name, const char *const *known, const char *const *more)
-{
-    (void)name;
-    (void)known;
-    (void)more;
-    return "a token has name, role, expires_in, tags and name_prefix";
-}
-
 static enum status write_document(struct resource_edit *edit, struct error *err)
 {
     static const char *const known[] = {"name", "role", "tags", "name_prefix", "expires_in", NULL};
@@ -138,8 +129,7 @@ static enum status write_document(struct resource_edit *edit, struct error *err)
     const struct fields fields = edit->change.body;
     char text[TOKEN_DIGEST_TEXT_SIZE];
     struct scope scope;
-    const struct field_names names = {.known = known, .more = nothing, .silent = nothing, .advise = advise_token_field};
-    fields_check_names(&fields, &names);
+    fields_check_known(&fields, known, nothing);
     const char *name = read_name(&fields);
     enum role role = read_role(&fields);
     int64_t end_ms = read_end(&fields, edit->change.now_ms);
