@@ -114,9 +114,7 @@ static bool is_json_of_curl(const struct http_request *request, struct bytes med
 enum status origin_check_read(const struct api *api, const struct http_request *request, bool is_proven,
                               struct error *err)
 {
-    static const char prefix[] = "/api/";
-    bool is_resource =
-        request->path.size >= sizeof prefix - 1 && memcmp(request->path.data, prefix, sizeof prefix - 1) == 0;
+    const bool is_resource = begins_with(request->path, "/api/");
     return is_resource && !is_proven ? check_host(api, request, err) : STATUS_OK;
 }
 
