@@ -38,7 +38,7 @@ static struct {
     /* what the callbacks of the two nodes got */
     uint32_t beats, overs, leases, silents;
     uint64_t session;
-    bool is_behind, announces, is_announced;
+    bool is_behind, is_full, announces, is_announced;
     int64_t until_ms;
     const char *node;
 } world;
@@ -117,6 +117,7 @@ static bool on_beat(void *arg, const char *node, uint64_t session, bool is_annou
     world.node = node;
     world.session = session;
     world.is_behind = is_behind || is_full;
+    world.is_full = is_full;
     return world.lives;
 }
 
@@ -349,6 +350,7 @@ static void one_that_applies_nothing(void **state)
                 NOW(&pair->follower.config)->applied_index++; /* it makes progress */
         }
         assert_true(world.is_behind);
+        assert_false(world.is_full);
     }
     uint32_t frame = beat(pair), reads = world.read_count, frames = world.frame_count;
     assert_true(heard(pair, world.frames[frame].data, world.frames[frame].size));
@@ -536,6 +538,7 @@ static void what_a_beat_tells(void **state)
     assert_true(heard(pair, world.frames[frame].data, world.frames[frame].size - BEHIND_TIME));
     confirm(world.read_count - 1, STATUS_OK);
     assert_true(!world.is_announced && world.is_behind);
+    assert_true(world.is_full);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_CRITICAL);
 }
 
