@@ -651,6 +651,20 @@ class Page(PageCase):
             page.press(other.name, "[role=alert] a")
             page.sees(f"(?s)short succeeded.*Answered by {other.name}")
 
+    def test_a_question_outlives_a_change_of_the_leader(self):
+        """The table loses its column Lag when this node stops leading."""
+        with Cluster().with_elections() as cluster:
+            here, other = cluster.leader(), cluster.followers()[0]
+            page = self.show(here, "cluster")
+            page.sees("Lag")
+            page.press(f"Drain {other.name}")
+            page.sees(rf"Drain {other.name}\?")
+
+            here.post("/api/v1/cluster/transfer-leadership", {"node_id": other.name})
+            self.assertTrue(page.until("return !document.querySelector('thead').innerText.includes('Lag')"))
+
+            self.assertIn(f"Drain {other.name}?", page.text())
+
     def test_cluster(self):
         with Cluster().with_elections() as cluster:
             left, old, last = [cluster.leader(), *cluster.followers()]

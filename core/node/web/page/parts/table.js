@@ -6,6 +6,7 @@ import {useSort} from "./sort-controls.js";
 
 /**
  * `rows`: each with a key, its cells, and `values` for sortRows. A column without a name has the actions.
+ * Each column needs a name of its own: a cell keeps its focus and its open dialog by that name while other columns come and go.
  * `isPlain`: cells say what they are, also without their column. `isPartial`: more rows can be loaded.
  */
 export function Table({columns, rows, isPlain = false, isPartial = false}) {
@@ -18,7 +19,7 @@ export function Table({columns, rows, isPlain = false, isPartial = false}) {
         sortRows(rows, columns, order).map(({key, cells: [first, ...others]}) =>
           h("tr", {key},
             h("th", {scope: "row"}, first),
-            others.map((cell, i) => h("td", {key: i, className: columns[i + 1] ? undefined : "do", "data-name": (cell !== "" && columns[i + 1]) || undefined}, cell)),
+            others.map((cell, i) => h("td", {key: columns[i + 1], className: columns[i + 1] ? undefined : "do", "data-name": (cell !== "" && columns[i + 1]) || undefined}, cell)),
           ),
         ),
       ),
