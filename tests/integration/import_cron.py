@@ -106,6 +106,11 @@ class ImportCron(InstalledCase):
         self.assertIn("changed or deleted: uname", self.shell(f": >/etc/cron.d/shop; {UNDO}"))
         self.assertEqual(self.schedulers()[1], {"uname": 1})
 
+    def test_the_undo_names_failed_work_before_it_asks(self):
+        self.shell(f"echo '0 0 1 1 * root ls /missing' >>/etc/cron.d/shop; {IMPORT}")
+        self.shell("chronosctl job trigger ls --wait", 1)
+        self.assertRegex(self.shell(UNDO), "failed or missed runs.*\n  /etc/cron.d/shop: ls\n")
+
     def test_what_would_run_twice_is_named(self):
         said = self.shell(f"sed -i '1i #Ansible: shop' /etc/cron.d/shop; {IMPORT}")
         self.assertRegex(said, "Warnings:\n  /etc/cron.d/shop: Ansible will write its lines again")

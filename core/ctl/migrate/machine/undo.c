@@ -53,7 +53,7 @@ static int check_line(const struct machine *machine, const struct machine_cronta
 /* --- the screen --- */
 
 struct sections {
-    cJSON *jobs, *edited, *without_job;
+    cJSON *jobs, *edited, *unfinished, *without_job;
     size_t line_count;
 };
 
@@ -76,14 +76,20 @@ static void sort_line(const struct machine *machine, const struct machine_cronta
         group_add(sections->edited, "disabled or paused, but cron will run the line", "%s", name);
     else if (json_get_int(job, "version", 1) > 1)
         group_add(sections->edited, "edited, but cron will run the line as it was", "%s", name);
+
+    const cJSON *health = json_get(job, "health");
+    if (json_has_string(health, "state", "failing") || json_has_string(health, "state", "missed"))
+        group_add(sections->unfinished, crontab->label, "%s", name);
 }
 
 /* Counts the lines that go back in *ret_count. */
 static int show_lines(const struct machine *machine, size_t *ret_count)
 {
     auto_json cJSON *all = cJSON_CreateObject();
-    struct sections sections = {cJSON_AddObjectToObject(all, "jobs"), cJSON_AddObjectToObject(all, "edited"),
-                                cJSON_AddObjectToObject(all, "without"), 0};
+    struct sections sections = {.jobs = cJSON_AddObjectToObject(all, "jobs"),
+                                .edited = cJSON_AddObjectToObject(all, "edited"),
+                                .unfinished = cJSON_AddObjectToObject(all, "unfinished"),
+                                .without_job = cJSON_AddObjectToObject(all, "without")};
     for (const struct machine_crontab *crontab = machine->crontabs;
          crontab < machine->crontabs + machine->crontab_count; crontab++)
         for (size_t i = 0; i < crontab->lines.count; i++) {
@@ -96,6 +102,9 @@ static int show_lines(const struct machine *machine, size_t *ret_count)
 
     say_groups(machine->invocation, "These jobs are deleted, and cron runs their lines again:", sections.jobs);
     say_reasons(machine->invocation, "Changed since the import:", sections.edited);
+    say_groups(machine->invocation,
+               "These jobs have failed or missed runs, which cron does not repeat. Their alerts end with the deletion:",
+               sections.unfinished);
     say_groups(machine->invocation,
                "Cron also runs these lines again, although they have no job on this machine:", sections.without_job);
     say_jobs_without_line(machine);
