@@ -140,16 +140,20 @@ void failover_tell_before_growth(struct invocation *invocation)
         return;
 
     const bool is_single = json_get_int(failover, "nodes", 0) == 1;
-    complain(NULL, "your commands stay on %s, and run on another node only if it stays down or drained",
-             is_single ? "this machine" : "their present machine");
-    if (json_get_int(status, "feature_level", 0) >= LEVEL_OWNERS)
-        complain(NULL, "new commands outside the sandbox never move; to keep another job at home, such as a backup of "
-                       "local files: chronosctl job update JOB --failover-after never");
-    else
+    const char *home = is_single ? "this machine" : "their present machine";
+    if (json_get_int(status, "feature_level", 0) >= LEVEL_OWNERS) {
+        complain(NULL,
+                 "your commands stay on %s; imported crontab lines and new commands outside the sandbox never move",
+                 home);
+        complain(NULL, "other commands move if their machine stays down or drained; to keep a job at home, such as a "
+                       "backup of local files: chronosctl job update JOB --failover-after never");
+    } else {
+        complain(NULL, "your commands stay on %s, and run on another node only if it stays down or drained", home);
         complain(
             NULL,
             "pin a job that must never run elsewhere, such as a backup of local files: chronosctl job update JOB --node %s",
             is_single ? json_get_text(status, "node_id") : "NODE");
+    }
 
     auto_buffer struct buffer text = {.limit = TEXT_MAX};
     append_undecided(failover, &text);

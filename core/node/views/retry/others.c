@@ -47,10 +47,10 @@ enum status check_open_runs(struct retry_planner *p, const struct work_key *work
         plan_suggest(p, "run get %s", text);
         if (is_same)
             status =
-                error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
+                error_set(p->err, STATUS_CONFLICT, "the open run %s already has this work; wait for its end", text);
         else
             status = error_set_field(p->err, STATUS_CONFLICT, "/force",
-                                     "the run %s of %s is already doing this work for a later time; wait for its end, "
+                                     "the open run %s of %s already has this work for a later time; wait for its end, "
                                      "or retry with force (--force)",
                                      text, run.job_name);
     }
