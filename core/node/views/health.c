@@ -200,6 +200,15 @@ static enum status read_decline(struct state_view *view, uint64_t serial, bool *
     return STATUS_OK;
 }
 
+static enum status read_health(const struct health_reader *reader, struct state_view *view, struct problem_owner *owner,
+                               struct job_health *ret, struct error *err)
+{
+    TRY(job_health_walk(reader, view, owner, NULL, NULL, ret, err));
+    if (!owner->is_watched)
+        return STATUS_OK;
+    return or_absent(read_decline(view, owner->serial, &ret->is_declined, err));
+}
+
 enum status job_health_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
                             struct job_health *ret, struct error *err)
 {
@@ -207,11 +216,7 @@ enum status job_health_read(const struct health_reader *reader, struct state_vie
     const enum status status = problem_owner_read(reader, view, serial, &owner, err);
     *ret = owner.switched;
     TRY(status);
-
-    TRY(job_health_walk(reader, view, &owner, NULL, NULL, ret, err));
-    if (!owner.is_watched)
-        return STATUS_OK;
-    return or_absent(read_decline(view, serial, &ret->is_declined, err));
+    return read_health(reader, view, &owner, ret, err);
 }
 
 /* --- writing --- */
@@ -241,13 +246,19 @@ void job_health_json(const struct job_health *health, struct json_writer *w)
     json_object_end(w);
 }
 
-enum status job_health_append(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+enum status job_health_append(const struct health_reader *reader, struct state_view *view, const struct job_spec *spec,
                               struct buffer *out, struct error *err)
 {
     struct job_health health = {.state = HEALTH_OK};
-    const enum status status = view != NULL ? job_health_read(reader, view, serial, &health, err) : STATUS_OK;
-    if (status != STATUS_OK)
-        return or_absent(status); /* the answer to a change, after a deletion */
+    uint64_t serial = 0;
+    if (view != NULL) {
+        struct problem_owner owner;
+        TRY(problem_owner_of_job(reader, view, spec, &owner, err));
+        const enum status status = read_health(reader, view, &owner, &health, err);
+        if (status != STATUS_OK)
+            return or_absent(status);
+        serial = spec->serial;
+    }
 
     buffer_append_string(out, ",\"health\":");
     if (health.state == HEALTH_OK && !health.is_declined) { /* most jobs of a list */

@@ -64,8 +64,9 @@ must_use enum status job_health_read(const struct health_reader *reader, struct 
                                      struct job_health *ret, struct error *err);
 void job_health_json(const struct job_health *health, struct json_writer *w);         /* a value */
 void job_health_write_fields(const struct job_health *health, struct json_writer *w); /* into an open object */
-/* Appends the member `health` after a comma. `view` NULL: a new job that is enabled, while no pause is in force. */
-must_use enum status job_health_append(const struct health_reader *reader, struct state_view *view, uint64_t serial,
-                                       struct buffer *out, struct error *err);
+/* Appends the member `health` after a comma. `view` NULL: a new job that is enabled, while no pause is in force; `spec`
+ * is not read then. */
+must_use enum status job_health_append(const struct health_reader *reader, struct state_view *view,
+                                       const struct job_spec *spec, struct buffer *out, struct error *err);
 
 #endif

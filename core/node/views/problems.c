@@ -46,21 +46,34 @@ static enum status read_switches(const struct health_reader *reader, struct stat
     return STATUS_OK;
 }
 
+static struct problem_owner owner_without_job(uint64_t serial)
+{
+    return (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
+}
+
+enum status problem_owner_of_job(const struct health_reader *reader, struct state_view *view,
+                                 const struct job_spec *spec, struct problem_owner *ret, struct error *err)
+{
+    *ret = owner_without_job(spec->serial);
+    ret->id = spec->id;
+    ret->is_notifier = spec->rules.tells != 0;
+    ret->is_enabled = spec->enabled;
+    ret->is_watched = spec->rules.watched != 0;
+    ret->warn_after_ms = spec->rules.warn_after_ms;
+    (void)stpcpy(ret->name, spec->name + (ret->is_notifier ? strlen(NOTIFIER_PREFIX) : 0));
+    return spec->enabled && reader->pause_count == 0 ? STATUS_OK : read_switches(reader, view, ret, err);
+}
+
 enum status problem_owner_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
                                struct problem_owner *ret, struct error *err)
 {
     struct job_spec spec;
-    *ret = (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
     const enum status status = problem_serial_is_job(serial) ? state_get_spec(view, serial, &spec, err) : STATUS_OK;
-    if (status != STATUS_OK || !problem_serial_is_job(serial))
-        return status;
-    ret->id = spec.id;
-    ret->is_notifier = spec.rules.tells != 0;
-    ret->is_enabled = spec.enabled;
-    ret->is_watched = spec.rules.watched != 0;
-    ret->warn_after_ms = spec.rules.warn_after_ms;
-    (void)stpcpy(ret->name, spec.name + (ret->is_notifier ? strlen(NOTIFIER_PREFIX) : 0));
-    return spec.enabled && reader->pause_count == 0 ? STATUS_OK : read_switches(reader, view, ret, err);
+    if (status == STATUS_OK && problem_serial_is_job(serial))
+        return problem_owner_of_job(reader, view, &spec, ret, err);
+
+    *ret = owner_without_job(serial);
+    return status;
 }
 
 /* --- a slow run --- */

@@ -19,6 +19,9 @@ struct problem_owner {
 /* NOT_FOUND: the job is deleted. */
 must_use enum status problem_owner_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
                                         struct problem_owner *ret, struct error *err);
+/* The same for a job whose spec the caller has read from this view. */
+must_use enum status problem_owner_of_job(const struct health_reader *reader, struct state_view *view,
+                                          const struct job_spec *spec, struct problem_owner *ret, struct error *err);
 /* Visits the open problems, with a run that takes much longer than usual, which no row says. A job that a person has
  * disabled or paused has only unfinished work and deadlines. */
 must_use enum status problems_walk(const struct health_reader *reader, struct state_view *view,

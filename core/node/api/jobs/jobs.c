@@ -171,20 +171,34 @@ void job_write_next(const struct api *api, uint64_t serial, struct buffer *out)
     buffer_append_char(out, '}');
 }
 
-static enum status append_health(const struct api *api, const struct caller *caller, struct state_view *view,
-                                 uint64_t serial, bool is_enabled, struct buffer *out, struct error *err)
+/* Appends nothing if the job has been deleted since its creation. */
+static enum status append_stored_health(const struct api *api, const struct health_reader *reader, uint64_t serial,
+                                        struct buffer *out, struct error *err)
 {
-    struct state_view own = {.state = NULL};
+    struct state_view view;
+    TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
+
+    struct job_spec spec;
+    enum status status = state_get_spec(&view, serial, &spec, err);
+    if (status == STATUS_OK)
+        status = job_health_append(reader, &view, &spec, out, err);
+    state_view_end(&view);
+    return or_absent(status);
+}
+
+/* `spec` is from `view`. Without a view, the job is new, and `spec` is not read. */
+static enum status append_health(const struct api *api, const struct caller *caller, struct state_view *view,
+                                 const struct job_spec *spec, const struct job_row *row, struct buffer *out,
+                                 struct error *err)
+{
     struct health_reader reader;
     if (!health_reader_init(&reader, api->config.registry, api->config.scheduler, cluster_wall_ms(api->config.cluster),
                             &caller->scope))
         return error_no_memory(err);
-    bool needs_view = view == NULL && (!is_enabled || reader.pause_count > 0);
-    enum status status = needs_view ? state_view_begin(cluster_state(api->config.cluster), &own, err) : STATUS_OK;
-    if (status == STATUS_OK)
-        status = job_health_append(&reader, needs_view ? &own : view, serial, out, err);
-    if (needs_view)
-        state_view_end(&own);
+
+    const bool needs_view = view == NULL && (!row->enabled || reader.pause_count > 0);
+    const enum status status = needs_view ? append_stored_health(api, &reader, row->serial, out, err)
+                                          : job_health_append(&reader, view, spec, out, err);
     health_reader_deinit(&reader);
     return status;
 }
@@ -230,8 +244,9 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     const bool has_health = serial != 0 && !caller->is_old_chronosctl;
     const bool is_autonomous = view != NULL && says_autonomous(row->document);
     const struct bytes stored_name = document_member_text(row->document, "name");
-    char name[JOB_NAME_TEXT_SIZE];
-    (void)snprintf(name, sizeof name, "%.*s", (int)stored_name.size, (const char *)stored_name.data); /* fits */
+    char name[JOB_NAME_TEXT_SIZE] = "";
+    if (stored_name.size > 0 && stored_name.size < sizeof name)
+        memcpy(name, stored_name.data, stored_name.size);
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
     if (status == STATUS_OK && has_health && view != NULL && name[0] != '\0')
         status = managed_append(view, MANAGED_JOB, name, out, err);
@@ -243,7 +258,7 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)
-        status = append_health(api, caller, view, serial, row->enabled, out, err);
+        status = append_health(api, caller, view, &spec, row, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
         status = job_join_append(view, &spec, &caller->scope, out, err);
     if (status == STATUS_OK && has_health && view != NULL)

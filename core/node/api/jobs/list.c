@@ -149,6 +149,20 @@ static enum status first_keys(struct list *list)
 
 /* --- the page --- */
 
+static enum status append_health_and_home(struct list *list, uint64_t serial, struct buffer *out)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(list->view, serial, &spec, list->err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+
+    if (list->shows_health)
+        TRY(job_health_append(&list->health, list->view, &spec, out, list->err));
+    if (list->shows_home)
+        TRY(home_append_kept_of(list->view, &spec, out, list->err));
+    return STATUS_OK;
+}
+
 /* Writes the stored part of a job: the complete job as an open object, or the selected fields as a closed one. */
 static enum status write_stored(struct list *list, const struct job_key *key, const struct job_row *row,
                                 struct buffer *out)
@@ -156,10 +170,8 @@ static enum status write_stored(struct list *list, const struct job_key *key, co
     struct buffer *whole = list->fields.count > 0 ? &list->scratch : out;
     buffer_clear(&list->scratch);
     enum status status = job_write_stored(list->api, list->view, &key->id, row, list->reader, whole, list->err);
-    if (status == STATUS_OK && list->shows_health)
-        status = job_health_append(&list->health, list->view, row->serial, whole, list->err);
-    if (status == STATUS_OK && list->shows_home)
-        status = home_append_kept(list->view, row->serial, whole, list->err);
+    if (status == STATUS_OK && (list->shows_health || list->shows_home))
+        status = append_health_and_home(list, row->serial, whole);
     if (status != STATUS_OK || whole == out)
         return status;
     buffer_append_char(whole, '}');
