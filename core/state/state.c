@@ -501,14 +501,19 @@ enum status state_sync(struct state *state, struct error *err)
 
 /* --- views --- */
 
+enum status state_view_begin_without_position(const struct state *state, struct state_view *ret, struct error *err)
+{
+    *ret = (struct state_view){.state = state};
+    return store_begin(state->store, CHRONOS_TXN_READ, &ret->txn, err);
+}
+
 enum status state_view_begin(const struct state *state, struct state_view *ret, struct error *err)
 {
-    struct state_view view = {.state = state};
+    struct state_view view;
+    TRY(state_view_begin_without_position(state, &view, err));
+
     uint8_t applied[META_APPLIED_SIZE]; /* the only row that a view needs, because short reads must be fast */
-    enum status status = store_begin(state->store, CHRONOS_TXN_READ, &view.txn, err);
-    if (status)
-        return status;
-    status = get_meta(state, &view.txn, meta_applied, sizeof applied, applied, err);
+    const enum status status = get_meta(state, &view.txn, meta_applied, sizeof applied, applied, err);
     if (status) {
         store_abort(&view.txn);
         return status;

@@ -153,6 +153,10 @@ struct state_view {
     struct row_copy *copies; /* the bytes of the rows that own them (state/table.h) */
 };
 must_use enum status state_view_begin(const struct state *state, struct state_view *ret, struct error *err);
+/* Saves the read of `applied` and `stamp_ms`, which stay zero. Only for gets and scans of rows, on the path of each
+ * run. */
+must_use enum status state_view_begin_without_position(const struct state *state, struct state_view *ret,
+                                                       struct error *err);
 void state_view_end(struct state_view *view); /* accepts a closed view */
 
 /* NOT_FOUND leaves err unchanged. A spec, a job row and an open run stay valid as long as their variable and the view.

@@ -1,6 +1,7 @@
 #include "lib/schedule/interval.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/schedule/schedule_internal.h"
 
@@ -35,11 +36,28 @@ static bool member_repeats_within(const union member *member, int minutes)
     return member->kind == MEMBER_CRON && cron_repeats_within(&member->cron, minutes);
 }
 
+/* Whether the text begins with two numbers. Such a cron expression names one minute of the hour, with or without
+ * seconds. */
+static bool has_fixed_minute(const char *text)
+{
+    for (int field = 0; field < 2; field++) {
+        const size_t digits = strspn(text, "0123456789");
+        if (digits == 0 || text[digits] != ' ')
+            return false;
+        text += digits + 1;
+    }
+    return true;
+}
+
 bool schedule_texts_repeat_within(const char *const *texts, uint32_t count, const struct id *job, int minutes)
 {
     int64_t instants[JOB_SCHEDULES_MAX];
     uint32_t instant_count = 0;
     for (uint32_t i = 0; i < count && i < JOB_SCHEDULES_MAX; i++) {
+        /* Each run asks, so the usual nightly job and the usual step skip the parser. */
+        if (has_fixed_minute(texts[i]) || strcmp(texts[i], "@manually") == 0)
+            continue;
+
         union member member = {.cron = {.kind = MEMBER_MANUAL}};
         struct error ignored; /* such a job is held, and says why */
         if (schedule_parse_member(texts[i], 0, (struct schedule_options){.job = job}, &member, &ignored) != STATUS_OK)

@@ -237,7 +237,7 @@ enum status facts_collect(struct runner *runner, const struct job *job, const st
     memcpy(facts->timezone, job->timezone, sizeof facts->timezone);
 
     struct collector c = {.run = run, .facts = facts, .err = err};
-    TRY(state_view_begin(cluster_state(runner->cluster), &c.view, err));
+    TRY(state_view_begin_without_position(cluster_state(runner->cluster), &c.view, err));
     const enum status status = read_facts(&c, runner, job);
     state_view_end(&c.view);
     TRY(status);

@@ -198,7 +198,7 @@ enum status job_cache_get(struct job_cache *cache, const struct state *state, ui
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a job's document");
     job->key = wanted.key;
     job->references = 1;
-    enum status status = state_view_begin(state, &view, err);
+    enum status status = state_view_begin_without_position(state, &view, err);
     if (status == STATUS_OK) {
         status = read_version(&view, job, err);
         state_view_end(&view);

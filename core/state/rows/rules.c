@@ -264,10 +264,13 @@ void tally_empty_collection(struct job_tally *tally)
     tally->collected = tally->has_waited = tally->blocked_round = tally->blocked_ms = 0;
 }
 
-/* Most jobs have only zeros, which memcmp finds fastest. */
+/* Most commands have only stays_by_default, the last field. Most other jobs have only zeros, which memcmp finds
+ * fastest. */
 bool job_rules_are_used(const struct job_rules *rules)
 {
     static const struct job_rules none;
+    if (rules->stays_by_default != 0)
+        return true;
     return memcmp(rules, &none, sizeof none) != 0 && members_are_used(rules, rule_fields, COUNT(rule_fields));
 }
 

@@ -29,6 +29,7 @@ struct success {
     uint64_t values;
     bool is_command; /* the rule for silent commands applies */
     bool is_idle;    /* it had nothing to do */
+    bool has_job;    /* false: the job may be deleted */
     const struct run_report *report;
     struct run_warning warning; /* the caller sets what describes the run */
 };
@@ -59,7 +60,8 @@ static enum status count_silence(struct apply *a, const struct success *success,
     if (report->output_bytes > 0)
         return count > 0 ? apply_put_number(a, key, 0) : STATUS_OK; /* The row stays for the index of its host. */
 
-    TRY(apply_find(a, KEY(&sched_table, success->job)));
+    if (!success->has_job)
+        TRY(apply_find(a, KEY(&sched_table, success->job)));
     if (count == 0 && is_host(success->place))
         TRY(apply_put_key(a, KEY(&silent_by_host_table, success->place, success->job)));
     return apply_put_number(a, key, count + 1);
@@ -236,8 +238,8 @@ static bool needs_warning_for_output(const struct success *success)
     return success->warning.id[0] != '\0' && !report_has_warning(success->report);
 }
 
-enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct run_report *report,
-                               struct run_end *end)
+enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+                               const struct run_report *report, struct run_end *end)
 {
     if (!counts(a, run, end))
         return STATUS_OK;
@@ -245,6 +247,7 @@ enum status warnings_judge_run(struct apply *a, const struct open_run *run, cons
     struct success success = {
         .job = run->serial,
         .is_command = is_shell(run->executor),
+        .has_job = !marks->deleted,
         .is_idle = end->reason != REASON_NONE && !report->warning.is_filtered,
         .report = report,
         .warning = {.execution = run->execution, .due_ms = run->scheduled_ms, .completed_ms = end->completed_ms}};

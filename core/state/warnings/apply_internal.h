@@ -9,8 +9,8 @@ struct host_run;
 
 /* These two take the report that has ended a run on a node or a host. They open or end the job's warning, and give
  * the run a warning for output if its command is usually silent. */
-must_use enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct run_report *report,
-                                        struct run_end *end);
+must_use enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+                                        const struct run_report *report, struct run_end *end);
 must_use enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, const struct run_report *report);
 
 /* Call it before the row of an ended run is written. It ends the warnings of places where the job no longer runs. If

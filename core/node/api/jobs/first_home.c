@@ -259,9 +259,11 @@ enum status edit_choose_home(struct edit *edit, const struct job_current *presen
 
     if (cluster_feature_level(api->config.cluster) >= LEVEL_OWNERS)
         TRY(review_staying(edit, present, job, err));
-    job->spec.rules.first_home = texts_one(edit->first_home);
-    if (edit->first_home[0] != '\0')
+    if (edit->first_home[0] != '\0') {
+        job->spec.rules.first_home = texts_one(edit->first_home);
         return STATUS_OK;
+    }
+    job->spec.rules.first_home = (struct bytes){NULL, 0}; /* job_rules_are_used is fastest for zeros */
 
     const char *machine = present == NULL ? edit->change.caller->machine : "";
     const char *fallback = brings_allowed_user(present, job) ? cluster_node_id(api->config.cluster) : "";

@@ -28,8 +28,9 @@ static enum status set_home(struct apply *a, uint64_t job, const char *node)
         TRY(apply_exists(a, KEY(&nodes_table, home.node), &is_known));
         TRY(state_was_removed(&a->view, home.node, &is_removed, a->err));
     }
-    (void)snprintf(home.former, sizeof home.former, "%s", is_known || is_removed ? "" : home.node);
-    (void)snprintf(home.node, sizeof home.node, "%s", node);
+    _Static_assert(sizeof home.former == sizeof home.node, "both name a node");
+    (void)stpcpy(home.former, is_known || is_removed ? "" : home.node);
+    *(char *)mempcpy(home.node, node, strnlen(node, sizeof home.node - 1)) = '\0';
     return save_home(a, job, &home);
 }
 

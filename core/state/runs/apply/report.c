@@ -123,7 +123,7 @@ static enum status end_run(struct apply *a, const struct open_run *run, struct j
         .output_truncated = report->output_truncated,
         .outputs = report->outputs,
     };
-    TRY(warnings_judge_run(a, run, report, &end));
+    TRY(warnings_judge_run(a, run, marks, report, &end));
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);
 }
