@@ -201,7 +201,7 @@ class OnNodes(RetryCase):
         for is_retried in (False, True):
             self.say("job", "backfill", "bf", "--from", first)
             if is_retried:
-                self.assertRegex(self.say("retry", "bf", code=1), "already doing|backfill will still run")
+                self.assertRegex(self.say("retry", "bf", code=1), "already has this work|backfill will still run")
             self.node.clock.step(60)
             self.assertEqual(self.did(), ["00", "22", "23"])
         self.fail_for()
@@ -220,7 +220,7 @@ class OnNodes(RetryCase):
         self.node.create(name="rr", schedule="@manually", concurrency="queue", command="sleep 5; false")
         self.trigger("rr")
         self.node.trigger("rr")
-        self.assertIn("already doing this work", self.say("problem", "retry", "rr", code=1))
+        self.assertIn("already has this work", self.say("problem", "retry", "rr", code=1))
         self.assertRegex(self.say("retry", "rr", "--dry-run"), r"(?s)rr .*runs\n.*needs --force")
 
     def test_a_held_job_points_to_the_nodes(self):
