@@ -2,6 +2,7 @@
 import datetime
 import json
 import os
+import pwd
 import random
 import re
 import shlex
@@ -57,7 +58,8 @@ class Import(CtlCase):
             return job.get("failover_after"), job.get("catchup_window")
 
         def timer(more):
-            return f"# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n{more}\n# /etc/systemd/system/a.service\n[Service]\nExecStart=/a\n"
+            service = f"[Service]\nUser={pwd.getpwuid(os.geteuid()).pw_name}\nExecStart=/a\n"  # only root's node accepts other users
+            return f"# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n{more}\n# /etc/systemd/system/a.service\n{service}"
 
         self.assertEqual(fields("crontab", stdin="@daily /a\n"), ("never", "1h"))
         self.assertEqual(fields("crontab", "--placement-tag", "role=db", stdin="@daily /a\n"), (None, "1h"))
