@@ -108,8 +108,8 @@ class ImportCron(InstalledCase):
 
     def test_the_undo_names_failed_work_before_it_asks(self):
         self.shell(f"echo '0 0 1 1 * root ls /missing' >>/etc/cron.d/shop; {IMPORT}")
-        self.shell("chronosctl job trigger ls --wait", 1)
-        self.assertRegex(self.shell(UNDO), "failed or missed runs.*\n  /etc/cron.d/shop: ls\n")
+        self.shell("chronosctl job trigger ls-missing --wait", 4)
+        self.assertRegex(self.shell(UNDO), "failed or missed runs.*\n  /etc/cron.d/shop: ls-missing\n")
 
     def test_what_would_run_twice_is_named(self):
         said = self.shell(f"sed -i '1i #Ansible: shop' /etc/cron.d/shop; {IMPORT}")
