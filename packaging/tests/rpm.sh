@@ -30,7 +30,7 @@ machine_provides() {
 machine_package() {
     {
         printf 'Name: this-machine\nVersion: 1\nRelease: 1\nSummary: what is here\nLicense: none\nBuildArch: noarch\n'
-        printf 'Provides: %s\n' /bin/sh /usr/bin/pkg-config tzdata shadow-utils coreutils findutils grep systemd util-linux pam libcurl-full "rtld(GNU_HASH)"
+        printf 'Provides: %s\n' /bin/sh /usr/bin/env /usr/bin/pkg-config tzdata shadow-utils coreutils findutils grep systemd util-linux pam libcurl-full "rtld(GNU_HASH)"
         machine_provides | sed 's/^/Provides: /'
         printf '%%description\nnone\n%%files\n'
     } >"$work/machine.spec"
