@@ -24,7 +24,8 @@ def notices_of(notifier, message):
         return [Notice(notifier, message["dedup_key"], None, "resolve", message)]
     if "event_action" in message:
         return [Notice(notifier, message["dedup_key"], message["payload"]["source"], message["payload"].get("class"), message)]
-    events = sorted(reversed(message["events"]), key=lambda event: event["at"])  # a message lists the most serious one first
+    # A message lists the most serious event first. It has a recovery only if that is the newest event of its alert.
+    events = sorted(reversed(message["events"]), key=lambda event: (event["at"], event["event"] == "recovered"))
     return [Notice(notifier, event.get("alert_key", event["job"]), event["job"], event["event"], event) for event in events]
 
 

@@ -126,6 +126,12 @@ def follow(story):
         story.announced = instant(time) if time and instant(time) > story.asked_until else None
 
 
+def outlived_its_host(story, attempt):
+    """The removal of a host ends its runs, although their commands go on."""
+    is_removed = attempt.machine not in story.agents
+    return is_removed and story.ledger.met("gone", attempt.machine, Span(attempt.started.begin, attempt.ended.end))
+
+
 def violations(story):
     yield from paused_times_match(story)
     first = story.first
@@ -136,7 +142,7 @@ def violations(story):
     for attempt in (one for one in story.journal.attempts if one.job == first.key):
         if all(work.time != attempt.time for work in asked):
             yield f"nobody asked for the run for {rfc3339(attempt.time)}"
-        if not attempt.ended or story.ledger.may_be_lost(attempt):
+        if not attempt.ended or story.ledger.may_be_lost(attempt) or outlived_its_host(story, attempt):
             continue
         for work in asked:
             if work.origin == "schedule" and work.time != attempt.time and attempt.started.end < work.time < attempt.ended.begin + WAIT_S - 0.001:

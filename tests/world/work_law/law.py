@@ -66,8 +66,10 @@ def is_triggered_again(ledger, work):
 
 
 def awaits_backlog(story, work):
-    """The late results of an autonomous job count together, once the runs of that outage or absence have ended."""
-    away = story.ledger.spans["outage", None] + story.ledger.spans["absent", work.machine]
+    """The late results of an autonomous job count together, once the runs of that outage or absence have ended.
+
+    A run on all hosts is late as a whole if one of them was absent."""
+    away = [span for (what, _), spans in story.ledger.spans.items() if what in ("outage", "absent") for span in spans]
     return work.job.fields.get("autonomous") and work.origin == "schedule" and any(
         span.meets(work.open) and span.meets(other.open) and other.job is work.job for span in away for other in story.in_progress)
 
