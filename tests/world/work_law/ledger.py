@@ -176,8 +176,13 @@ class Ledger:
         """When its round may have begun. A later pause only delays a step, and a later disable leaves it missing, unless a parent blocks it."""
         is_late = step.origin in ("backfill", "call") or step.job.parent.fields.get("autonomous") or self.met("outage", None, step.open)
         if is_late or any(self.is_done(parent) != YES for parent in step.parents):
-            return [step.open]
+            return [step.open, *self.retries_of_parents(step)]
         return [Span(time, time) for time in (step.open.begin, *filter(step.open.has, self.retries))]
+
+    def retries_of_parents(self, step):
+        """A round that a retry resumes may end between two looks, so that the step is not seen open again."""
+        starts = [one.started for parent in step.parents for one in self.attempts(parent)]
+        return [Span(time, time) for time in self.retries if any(start.has(time) for start in starts)]
 
     def may_have_old_orders(self, work):
         """An agent learns of the start or the end of a pause only when it is back."""
@@ -207,10 +212,11 @@ class Ledger:
         open_beside = [other for other in self.others_in_line(work) if other.open.meets(moment)]
         if any(self.failures(other) or not work.job.fields.get("every_run_counts") for other in open_beside):
             answer = MAYBE  # a run that waits for its start or its retry does the same work
-        if work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}:  # a host waits for the others
+        takes_turns = work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}
+        if takes_turns:  # a host waits for the others
             others = self.attempts_in_line(replace(work, machine=None))
         is_plain = work.job.concurrency == "forbid" and not any(self.met(*what, work.open) for what in self.spans)
-        has_waited = "each" in work.job.fields and self.attempts(replace(work, machine=None))  # for a place, and then ran on another host
+        has_waited = (takes_turns or "each" in work.job.fields) and self.attempts(replace(work, machine=None))  # and then ran on another host
         if is_plain and not has_waited and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
             return YES
         if "each" in work.job.fields:  # a set has one run for all hosts
