@@ -166,6 +166,9 @@ class Ledger:
                 has_ended = all(span.end < math.inf for span in self.spans["paused", job.key] if span.has(work.time))
                 return NO if has_ended and step.job.fields.get("every_run_counts") else MAYBE
             return YES
+        has_begun = work.machine and self.attempts(replace(work, machine=None))  # a disable then skips its waiting hosts, as for any run
+        if job.parent and has_begun and not self.attempts(work) and self.met("disabled", job.key, work.open):
+            return MAYBE
         if job.parent:
             waits_in_pause = work.origin in ("backfill", "call") or job.fields.get("every_run_counts")
             switches = ("disabled",) if waits_in_pause else ("paused", "disabled")
