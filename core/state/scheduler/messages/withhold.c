@@ -301,6 +301,18 @@ struct review {
     int64_t withheld, released, fresh; /* troubles; `fresh` ones have lasted long enough only since told_ms */
 };
 
+/* Whether the trouble has lasted long enough only since the last message. */
+static bool is_fresh(const struct review *r, struct trouble_age trouble)
+{
+    if (threshold_reached_ms(r->threshold, trouble) > r->told_ms)
+        return true;
+
+    /* A mute can cover the end of the wait. If the number of failures is reached later, that is no news either. */
+    const bool is_counted = trouble.kind == EVENT_FAILED && trouble.streak > 0;
+    const bool has_waited = trouble.opened_ms + r->threshold.wait_ms <= r->s->wall_ms;
+    return is_counted && has_waited && trouble.opened_ms > r->told_ms;
+}
+
 static void review_trouble(struct review *r, struct trouble_age trouble, int64_t muted_until_ms)
 {
     const int64_t now_ms = r->s->wall_ms, bit = INT64_C(1) << trouble.kind;
@@ -309,7 +321,7 @@ static void review_trouble(struct review *r, struct trouble_age trouble, int64_t
     const struct delivery delivery = delivery_judge(&facts, now_ms);
     if (delivery.state == DELIVERY_DUE) {
         r->released |= bit;
-        r->fresh |= threshold_reached_ms(r->threshold, trouble) > r->told_ms ? bit : 0;
+        r->fresh |= is_fresh(r, trouble) ? bit : 0;
         return;
     }
 
