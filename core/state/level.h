@@ -10,9 +10,9 @@
 
 #include "lib/base/error.h"
 
-enum { FEATURE_LEVEL = 8 };
+enum { FEATURE_LEVEL = 9 };
 enum { LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6, LEVEL_MACHINES = 7 };
-enum { LEVEL_OWNERS = 8 };
+enum { LEVEL_OWNERS = 8, LEVEL_ALERTS = 9 };
 
 /* The newest level that this node supports: FEATURE_LEVEL, or the value of CHRONOS_TEST_FEATURE_LEVEL (1 to 99). Any
  * thread. */
