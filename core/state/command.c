@@ -384,13 +384,34 @@ static void put_report_more(struct buffer *out, const struct run_report *report)
     put_u8(out, report->is_output_lost);
 }
 
+static bool has_error_lines(const struct reported_warning *warning)
+{
+    return warning->error_lines.beyond_kind != 0 || warning->error_lines.beyond_id != 0;
+}
+
+static void put_warning(struct buffer *out, const struct reported_warning *warning)
+{
+    put_u32(out, warning->kind);
+    put_u32(out, warning->lines_hash);
+    put_u32(out, warning->output_hash);
+
+    const uint8_t flags = warning->is_filtered ? REPORTED_IS_FILTERED : 0;
+    if (!has_error_lines(warning)) {
+        put_u8(out, flags);
+        return;
+    }
+    put_u8(out, flags | REPORTED_HAS_ERROR_LINES);
+    put_u32(out, warning->error_lines.beyond_kind);
+    put_u32(out, warning->error_lines.beyond_id);
+}
+
 void put_report(struct buffer *out, const struct run_report *report)
 {
     const bool has_more =
         report->attachment != 0 || report->handle.size > 0 || report->cause.size > 0 || report->is_output_lost;
     const bool has_usage = report->usage.cpu_ms != 0 || report->usage.peak_memory_bytes != 0;
-    const bool has_warning =
-        report->warning.kind != 0 || report->warning.output_hash != 0 || report->warning.is_filtered;
+    const bool has_warning = report->warning.kind != 0 || report->warning.output_hash != 0 ||
+                             report->warning.is_filtered || has_error_lines(&report->warning);
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
     put_u64(out, report->session);
@@ -420,12 +441,8 @@ void put_report(struct buffer *out, const struct run_report *report)
         put_i64(out, report->usage.cpu_ms);
         put_i64(out, report->usage.peak_memory_bytes);
     }
-    if (has_warning) {
-        put_u32(out, report->warning.kind);
-        put_u32(out, report->warning.lines_hash);
-        put_u32(out, report->warning.output_hash);
-        put_u8(out, report->warning.is_filtered);
-    }
+    if (has_warning)
+        put_warning(out, &report->warning);
 }
 
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out)
@@ -683,14 +700,17 @@ void backfill_encode(const struct backfill *command, struct buffer *out)
 
 void ping_encode(const struct ping *command, struct buffer *out)
 {
+    const struct bytes broken = command->broken_expectation;
     put_tagged_header(out, COMMAND_PING);
     put_u64(out, command->serial);
-    put_u8(out, (uint8_t)command->kind);
+    put_u8(out, (uint8_t)(command->kind | (broken.size > 0 ? PING_HAS_BROKEN_EXPECTATION : 0)));
     put_u32(out, (uint32_t)command->exit_code);
     put_i64(out, command->due_time_ms);
     put_id(out, &command->execution);
     put_blob(out, command->output.data, command->output.size);
     put_u64(out, command->output_bytes);
+    if (broken.size > 0)
+        put_blob(out, broken.data, broken.size);
     size_t begin = fields_begin(out);
     uint8_t rid[8];
     store_le64(rid, (uint64_t)command->rid);

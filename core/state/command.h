@@ -294,12 +294,21 @@ enum report_kind {
      * started again, at most TAKEOVERS_MAX times; `reason` is that of the lost run after that. */
     REPORT_DETACHED = 7
 };
+/* Level 9: hashes of the lines of output that have an error word; 0: there is no such line. The two differ only if the
+ * run has another warning. state/warnings/kinds.h says which one counts. */
+struct error_lines {
+    uint32_t beyond_kind; /* without the lines that cause a warning of the report's kind */
+    uint32_t beyond_id;   /* without all lines that the id of the report's warning stands for */
+};
 /* Level 8: what the machine of a success knows about its warning and its output (state/warnings/kinds.h). */
 struct reported_warning {
-    uint32_t kind;        /* enum warning_kind */
-    uint32_t lines_hash;  /* of the lines of output that have caused the warning; 0: unknown */
-    uint32_t output_hash; /* of all output of a command, also if it has no warning; 0: unknown */
-    bool is_filtered;     /* it counts as having had nothing to do only because its last grep found no line */
+    uint32_t kind;                  /* enum warning_kind */
+    uint32_t lines_hash;            /* of the lines of output that have caused the warning; 0: unknown */
+    uint32_t output_hash;           /* of all output of a command, also if it has no warning; 0: unknown */
+    bool is_filtered;               /* it counts as having had nothing to do only because its last grep found no line */
+    struct error_lines error_lines; /* all zero below level 9 */
+    /* Never in the log: the probe that has declined the run, counted from 1 (lib/shell/guard_script.h); 0: none. */
+    uint32_t declined_probe;
 };
 struct run_report {
     struct id execution;
@@ -332,6 +341,8 @@ struct run_report {
     struct run_usage usage; /* FINISHED; a negative value counts as 0 */
     struct reported_warning warning; /* all zero below level 8: see report_fit_warning */
 };
+/* The bits of the last byte of a report's warning. HAS_ERROR_LINES: those two hashes follow. */
+enum { REPORTED_IS_FILTERED = 1, REPORTED_HAS_ERROR_LINES = 2, REPORTED_FLAGS_END = 4 };
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out);
 
 struct cancel_run {
@@ -484,7 +495,11 @@ struct ping {
     /* Level 3: */
     struct bytes tail; /* the end of the body, if `output` cannot hold it; at most PING_OUTPUT_MAX bytes */
     int64_t rid;       /* hash of the id that the sender gives its run; 0: none */
+    /* Level 9, only with PING_SUCCESS: the body breaks the job's `expect`, so the run fails with this error. It is a
+     * text of at most RUN_ERROR_MAX bytes. */
+    struct bytes broken_expectation;
 };
+enum { PING_HAS_BROKEN_EXPECTATION = 0x80 }; /* in the byte of the kind: that text follows output_bytes as a blob */
 void ping_encode(const struct ping *command, struct buffer *out);
 
 /* PING_KEY: replaces the key of a job's ping_url. The job keeps its version. NOT_FOUND, VERSION_MISMATCH; CONFLICT:

@@ -282,6 +282,20 @@ static int64_t take_amount(struct reader *r)
     return amount > 0 && amount < INT64_C(1) << 53 ? amount : 0;
 }
 
+static void take_warning(struct reader *r, struct reported_warning *ret)
+{
+    ret->kind = take_u32(r);
+    ret->lines_hash = take_u32(r);
+    ret->output_hash = take_u32(r);
+
+    const uint8_t flags = take_enum(r, REPORTED_FLAGS_END);
+    ret->is_filtered = (flags & REPORTED_IS_FILTERED) != 0;
+    if ((flags & REPORTED_HAS_ERROR_LINES) == 0)
+        return;
+    ret->error_lines.beyond_kind = take_u32(r);
+    ret->error_lines.beyond_id = take_u32(r);
+}
+
 void take_report(struct reader *r, struct run_report *ret)
 {
     *ret = (struct run_report){.execution = take_known_id(r)};
@@ -313,12 +327,8 @@ void take_report(struct reader *r, struct run_report *ret)
         ret->usage.cpu_ms = take_amount(r);
         ret->usage.peak_memory_bytes = take_amount(r);
     }
-    if (kind & REPORT_HAS_WARNING) {
-        ret->warning.kind = take_u32(r);
-        ret->warning.lines_hash = take_u32(r);
-        ret->warning.output_hash = take_u32(r);
-        ret->warning.is_filtered = take_bool(r);
-    }
+    if (kind & REPORT_HAS_WARNING)
+        take_warning(r, &ret->warning);
     if (ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
@@ -522,12 +532,17 @@ struct backfill_due_time take_backfill_due_time(struct reader *due_times, uint32
 struct ping take_ping(struct reader *r)
 {
     struct ping ping = {.serial = take_u64(r)};
-    ping.kind = (enum ping_kind)take_enum(r, PING_LOG + 1);
+    const uint8_t kind = take_u8(r);
+    const bool breaks_expectation = kind == (PING_SUCCESS | PING_HAS_BROKEN_EXPECTATION);
+    r->failed |= kind > PING_LOG && !breaks_expectation;
+    ping.kind = breaks_expectation ? PING_SUCCESS : (enum ping_kind)kind;
     ping.exit_code = (int32_t)take_u32(r);
     ping.due_time_ms = take_i64(r);
     ping.execution = take_known_id(r);
     ping.output = take_blob(r);
     ping.output_bytes = take_u64(r);
+    if (breaks_expectation)
+        ping.broken_expectation = cut_text(take_blob(r), RUN_ERROR_MAX);
     r->failed |= ping.kind < PING_START || ping.output.size > PING_OUTPUT_MAX || ping.output_bytes < ping.output.size;
     return ping;
 }

@@ -104,6 +104,9 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, report.warning.lines_hash),
     FIELD(NUMBER, protocol_report, report.warning.output_hash),
     FIELD(BOOL, protocol_report, report.warning.is_filtered),
+    FIELD(NUMBER, protocol_report, report.warning.error_lines.beyond_kind),
+    FIELD(NUMBER, protocol_report, report.warning.error_lines.beyond_id),
+    FIELD(NUMBER, protocol_report, report.warning.declined_probe),
     {0},
 };
 static const struct field range_fields[] = {

@@ -133,6 +133,7 @@ struct attempt {
     bool is_of_shell;
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
     bool has_default_directory; /* neither cwd nor the command chooses one */
+    bool runs_ssh;              /* the work continues on the other machine if the command is stopped */
     enum script_errors script_errors;
 
     /* For the dispatcher, under its lock. */

@@ -22,6 +22,7 @@ struct guard_notices {
     bool has_declined;       /* a guard or the last grep has found nothing to do */
     bool has_guard_declined; /* a guard has, so the work has not run */
     bool is_output_of_guard; /* and the output is only the answer of the guards */
+    uint32_t declined_probe; /* the number of the probe that has declined; 0: none has */
     bool has_pipe_failure;   /* of a command before the last grep */
     int failed_code;         /* of the first such command */
     int doubtful_code;       /* GUARD_TAR_CHANGED or GUARD_RSYNC_VANISHED; 0: no command had one */

@@ -29,6 +29,9 @@ void report_record_put(const struct run_report *report, bool needs_store, struct
     put_u32(out, report->warning.lines_hash);
     put_u32(out, report->warning.output_hash);
     put_u8(out, report->warning.is_filtered);
+    put_u32(out, report->warning.error_lines.beyond_kind);
+    put_u32(out, report->warning.error_lines.beyond_id);
+    put_u32(out, report->warning.declined_probe);
 }
 
 bool report_record_take(struct reader *r, struct run_report *report, bool *ret_needs_store)
@@ -66,6 +69,11 @@ bool report_record_take(struct reader *r, struct run_report *report, bool *ret_n
         report->warning.lines_hash = take_u32(r);
         report->warning.output_hash = take_u32(r);
         report->warning.is_filtered = take_u8(r) != 0;
+    }
+    if (r->at < r->end) {
+        report->warning.error_lines.beyond_kind = take_u32(r);
+        report->warning.error_lines.beyond_id = take_u32(r);
+        report->warning.declined_probe = take_u32(r);
     }
     return !r->failed;
 }

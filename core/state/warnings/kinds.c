@@ -20,6 +20,11 @@ const char *warning_kind_name(enum warning_kind kind)
     return names[kind];
 }
 
+uint32_t warning_kind_level(enum warning_kind kind)
+{
+    return kind >= WARNING_ERROR_WORD ? LEVEL_ALERTS : LEVEL_OWNERS;
+}
+
 void warning_id_format(enum warning_kind kind, uint32_t hash, char ret[WARNING_ID_SIZE])
 {
     (void)snprintf(ret, WARNING_ID_SIZE, "%s-%08" PRIx32, names[kind], hash);
@@ -62,12 +67,38 @@ bool report_has_warning(const struct run_report *report)
            memcmp(report->cause.data, WARNING_CAUSE, report->cause.size) == 0;
 }
 
+/* Gives the warning SECOND_GUARD to a run that a probe has declined, unless the run has another warning. */
+static void warn_of_probe(struct run_report *report, uint32_t probe)
+{
+    static const char text[] = "a check after the first guard (grep -q, pgrep, pidof or cmp) was false, so the rest of "
+                               "the command did not run; that is harmless only if the check is a guard, too";
+    const bool is_declined = report->outcome == RUN_SUCCESS && report->reason == REASON_SKIPS_REST;
+    if (!is_declined || report_has_warning(report))
+        return;
+
+    report->cause = (struct bytes){WARNING_CAUSE, strlen(WARNING_CAUSE)};
+    report->error = (struct bytes){text, strlen(text)};
+    report->warning.kind = WARNING_SECOND_GUARD;
+    report->warning.lines_hash = probe;
+}
+
 void report_fit_warning(struct run_report *report, uint32_t feature_level)
 {
+    struct reported_warning *warning = &report->warning;
     if (feature_level < LEVEL_OWNERS) {
-        report->warning = (struct reported_warning){.kind = WARNING_NONE};
+        *warning = (struct reported_warning){.kind = WARNING_NONE};
         return;
     }
+
+    /* No machine of this version sends such a kind. A newer agent may. */
+    if (warning->kind >= WARNING_ERROR_WORD)
+        warning->kind = WARNING_EXECUTOR;
+    if (feature_level < LEVEL_ALERTS)
+        warning->error_lines = (struct error_lines){0, 0};
+    else if (warning->declined_probe != 0)
+        warn_of_probe(report, warning->declined_probe);
+    warning->declined_probe = 0;
+
     if (report->warning.kind != WARNING_NONE || !report_has_warning(report))
         return;
 

@@ -1,7 +1,23 @@
 /* The kinds of warnings that a success can have, and the ids by which a person accepts them. Pure; any thread.
  *
  * An id is the kind and a hash of the warning's text, such as "output-3f2a9c1b". Users store ids in their jobs, and
- * apply compares them, so neither a name nor the hash may ever change. */
+ * apply compares them, so neither a name nor the hash may ever change.
+ *
+ * ERROR_WORD is never the `kind` of a report, and gives a report neither a cause nor a text. The machine only sets
+ * `error_lines`, beside any other warning. Apply alone knows what the job has accepted, so it chooses:
+ *
+ *   the run's other warning                           the hash of ERROR_WORD's id (0: the run is not suspect)
+ *   none, or one whose kind is accepted               error_lines.beyond_kind
+ *   accepted by an id with lines_hash or with a text  error_lines.beyond_id
+ *   accepted by an id with the hash of all output     none, because a person has judged each line
+ *   not accepted                                      none, because the other warning stands
+ *
+ * The machine leaves `error_lines` zero for a run that had nothing to do, for a job whose `expect` judges its output,
+ * and for executors other than commands, programs and containers. So do agents and supervisors of 0.8.0. It does not
+ * know whether a job is a watched line.
+ *
+ * SECOND_GUARD is an ordinary warning in the log: report_fit_warning gives it a kind, a text and a lines_hash. Its run
+ * has the reason SKIPS_REST. */
 #ifndef CHRONOS_STATE_WARNINGS_KINDS_H
 #define CHRONOS_STATE_WARNINGS_KINDS_H
 
@@ -22,7 +38,9 @@
     X(RELATIVE_PATH,   "relative_path") \
     X(ACCESS_DENIED,   "access_denied")   /* its text can quote paths from the output */ \
     X(FAILED_IN_PIPE,  "failed_in_pipe")  /* this one and the next: before a last grep, with observe_guards */ \
-    X(CHANGED_FILES,   "changed_files")
+    X(CHANGED_FILES,   "changed_files") \
+    X(ERROR_WORD,      "error_word")      /* level 9, as the next one; only apply gives it */ \
+    X(SECOND_GUARD,    "second_guard")    /* a probe such as `grep -q` has declined the run after another guard */
 /* clang-format on */
 #define X(symbol, name) WARNING_##symbol,
 enum warning_kind { WARNING_KIND_TABLE(X) WARNING_KIND_COUNT };
@@ -31,6 +49,8 @@ enum warning_kind { WARNING_KIND_TABLE(X) WARNING_KIND_COUNT };
 enum { WARNING_ID_SIZE = 40 };
 
 const char *warning_kind_name(enum warning_kind kind);
+/* Returns the feature level from which the log and the documents of jobs may have the kind. */
+uint32_t warning_kind_level(enum warning_kind kind);
 void warning_id_format(enum warning_kind kind, uint32_t hash, char ret[WARNING_ID_SIZE]);
 /* Returns the kind of a text that is an id or the name of a kind, and WARNING_NONE for any other text. */
 enum warning_kind warning_id_kind(const char *text);
@@ -40,8 +60,8 @@ uint32_t warning_hash_add(uint32_t hash, struct bytes text);
 
 /* Whether the report is that of a success with a warning. */
 bool report_has_warning(const struct run_report *report);
-/* Prepares `warning` of a report for the log: below feature level 8 the log must not have it, and agents and
- * supervisors of 0.7.0 send a warning without its kind. */
+/* Prepares `warning` of a report for the log. It removes what the feature level does not have, turns `declined_probe`
+ * into a warning with static texts, and adds the kind that agents and supervisors of 0.7.0 do not send. */
 void report_fit_warning(struct run_report *report, uint32_t feature_level);
 
 #endif
