@@ -7,6 +7,7 @@ include(GNUInstallDirs)
 include(options)
 include(dependencies)
 include(modules)
+include(tests)
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 set(CHRONOS_PLUGIN_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib/chronos/plugins)

@@ -48,35 +48,46 @@ if(CHRONOS_SANITIZE)
   return() # the tests below do not run what was built
 endif()
 add_subdirectory(web)
-# Finds limits without a test, dead links, and messages that name unknown fields.
-add_test(NAME lint.limits COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/limits_check.sh ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.links COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/links_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.site COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/packaging/site/build.py ${PROJECT_BINARY_DIR}/site)
-add_test(NAME lint.messages COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.codes COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/codes_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.modules_rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_modules.py)
-add_test(NAME stages.suite COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
-add_test(NAME stages.parallelism COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_parallelism.py)
-add_test(NAME lint.tidy_cache COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_tidy.py -v)
-foreach(language c tidy javascript python shell)
-  add_test(NAME lint.${language} COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/lint.sh ${language})
-  set_tests_properties(lint.${language} PROPERTIES SKIP_RETURN_CODE 77 COST 600 ENVIRONMENT CHRONOS_BUILD=${PROJECT_BINARY_DIR})
+add_subdirectory(${PROJECT_SOURCE_DIR}/packaging/tests packaging)
+foreach(folder docker kubernetes year)
+  chronos_python_tests(${folder}/*.py)
 endforeach()
+# Finds limits without a test, dead links, and messages that name unknown fields.
+chronos_test(lint.limits tier=ci COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/limits_check.sh ${PROJECT_SOURCE_DIR})
+chronos_test(lint.links tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/links_check.py ${PROJECT_SOURCE_DIR})
+chronos_test(lint.site tier=ci COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/packaging/site/build.py ${PROJECT_BINARY_DIR}/site)
+chronos_test(lint.messages tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
+chronos_test(lint.codes tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/codes_check.py ${PROJECT_SOURCE_DIR})
+chronos_test(lint.modules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
+chronos_test(lint.modules_rules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_modules.py)
+chronos_test(stages.suite tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
+chronos_test(stages.parallelism tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_parallelism.py)
+chronos_test(lint.tidy_cache tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_tidy.py -v)
+chronos_test(lint.tiers tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/tiers_check.py ${PROJECT_BINARY_DIR})
+chronos_test(lint.tiers_rules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_tiers.py)
+set(lint sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/lint.sh)
+# For `long trixie_gate`. On Debian 12, which CI uses, a missing clang-format is a failure.
+chronos_test(lint.c tier=ci MAY_SKIP "only Debian 12 has clang-format 14, and other versions format differently" COMMAND ${lint} c)
+chronos_test(lint.tidy "tier=ci background" COMMAND ${lint} tidy)
+foreach(language javascript python shell)
+  chronos_test(lint.${language} tier=ci COMMAND ${lint} ${language})
+endforeach()
+set_tests_properties(lint.c lint.tidy lint.javascript lint.python lint.shell PROPERTIES SKIP_RETURN_CODE 77 COST 600
+  ENVIRONMENT CHRONOS_BUILD=${PROJECT_BINARY_DIR})
 if(CMAKE_SIZEOF_VOID_P EQUAL 8) # as the baseline
   foreach(gate check languages test_gates)
-    add_test(NAME abi.${gate} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/abi/gates/${gate}.py ${PROJECT_SOURCE_DIR})
+    chronos_test(abi.${gate} tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/abi/gates/${gate}.py ${PROJECT_SOURCE_DIR})
   endforeach()
 endif()
 if(TARGET chronos)
-  add_test(NAME lint.clock COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/clock_check.py ${PROJECT_SOURCE_DIR}
+  chronos_test(lint.clock tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/clock_check.py ${PROJECT_SOURCE_DIR}
     $<TARGET_FILE:chronos> $<TARGET_FILE:chronos-agent> $<TARGET_FILE:chronosctl> $<TARGET_FILE:chronos-plugin-host>
     $<TARGET_FILE:chronos-supervisor>)
-  add_test(NAME lint.statements COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/statements_check.py ${PROJECT_SOURCE_DIR}
+  chronos_test(lint.statements tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/statements_check.py ${PROJECT_SOURCE_DIR}
     $<TARGET_FILE_DIR:chronosctl>)
-  add_test(NAME lint.statements_test COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_statements.py $<TARGET_FILE_DIR:chronosctl>)
+  chronos_test(lint.statements_test tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_statements.py $<TARGET_FILE_DIR:chronosctl>)
 endif()
 if(TARGET chronos_api)
-  add_test(NAME lint.api_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM}
+  chronos_test(lint.api_calls tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM}
     "$<FILTER:$<TARGET_OBJECTS:chronos_api>,EXCLUDE,cmake_pch>")
 endif()

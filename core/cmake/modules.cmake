@@ -45,46 +45,6 @@ function(chronos_plugin name)
   install(TARGETS ${name} LIBRARY DESTINATION lib/chronos/plugins)
 endfunction()
 
-# `ctest -j` counts tests that wait; a test that computes takes this many places. tests/run.sh has 3 to 6 for each processor.
-set(CHRONOS_COMPUTES 3)
-# After so many seconds such a test counts as hanging. On a single processor it gets a tenth of the time, beside the other suites.
-set(CHRONOS_HANGS_AFTER 900)
-# For chronos-plugin-check as a test: the same cases each time, and limits that only a call that hangs reaches.
-set(CHRONOS_CHECK_ARGUMENTS --seed 1 --timeout-factor 20)
-set(CHRONOS_ONLY_TESTS "" CACHE STRING "Regular expression: build and run only the tests with these names; empty: all")
-
-# Sets `result` to whether CHRONOS_ONLY_TESTS selects the test.
-function(chronos_test_is_chosen name result)
-  set(${result} ON PARENT_SCOPE)
-  if(CHRONOS_ONLY_TESTS AND NOT name MATCHES "${CHRONOS_ONLY_TESTS}")
-    set(${result} OFF PARENT_SCOPE)
-  endif()
-endfunction()
-
-# The gate runs these unit tests without sanitizers only: the first two measure memory, and sanitizers make the others slow.
-set(chronos_release_unit_tests http_limits https_limits cluster_upgrade cluster_snapshots snapshot_rebuild state_snapshot
-  state_selection state_counts index_last_runs scheduler_host_limits scheduler_together https_table job_links)
-
-# chronos_unit_test(<name> SOURCES <file>... USES <library>... [ARGUMENTS <argument>...])
-function(chronos_unit_test name)
-  cmake_parse_arguments(arg "" "" "SOURCES;USES;ARGUMENTS" ${ARGN})
-  add_executable(test_${name} ${arg_SOURCES})
-  target_link_libraries(test_${name} PRIVATE chronos_flags chronos_invariants ${arg_USES} PkgConfig::CMOCKA)
-  # The sources of the test compile in a third of the time. -Wno-cpp: _FORTIFY_SOURCE has no effect then, and says so.
-  target_compile_options(test_${name} PRIVATE -O0 -g1 -Wno-cpp)
-  set_target_properties(test_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  chronos_test_is_chosen(unit.${name} is_chosen)
-  if(NOT is_chosen)
-    set_target_properties(test_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-    return()
-  endif()
-  add_test(NAME unit.${name} COMMAND test_${name} ${arg_ARGUMENTS})
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
-  if(NOT name IN_LIST chronos_release_unit_tests) # the gate runs it with sanitizers, too
-    set_tests_properties(unit.${name} PROPERTIES LABELS sanitized)
-  endif()
-endfunction()
-
 # chronos_gather(<target> <folder>): the target depends on what a plain build makes in and below the folder so far.
 function(chronos_gather target folder)
   get_directory_property(parts DIRECTORY ${folder} BUILDSYSTEM_TARGETS)

@@ -1,3 +1,4 @@
+# ctest: tier=long part=packages by=packaging/tests/run.sh
 """Tests packaging/kubernetes and the steps of docs/operation/kubernetes.md, with three pods as the manifests describe them (pods.py).
 
     packaging/tests/kubernetes.py FOLDER     as root; FOLDER holds the unpacked packages chronos and chronosctl (usr/bin/chronos, ...)

@@ -49,9 +49,9 @@ END
     chmod +x "$machine/share/init"
 }
 
-# tests/integration/uml.py says why io_uring is off.
+# tests/support/uml.py says why io_uring is off.
 boot_machine() {
-    memory=$(PYTHONPATH=tests/integration python3 -B -c "import scratch; print(scratch.fastest())")
+    memory=$(PYTHONPATH=tests python3 -B -c "from support import scratch; print(scratch.fastest())")
     TMPDIR=$memory timeout -k 5 300 linux.uml mem=1G rootfstype=hostfs "rootflags=$machine" rw init=/share/init con=null con0=null,fd:1 "uml_dir=$work" \
         sysctl.kernel.io_uring_disabled=2 </dev/null >"$work/console" 2>&1 || true
     if [ ! -e "$machine/share/code" ]; then

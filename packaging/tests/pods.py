@@ -13,16 +13,13 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/integration"), str(ROOT / "tests/integration/faults")]
-# pylint: disable=wrong-import-position
-import network as net
-from harness import Answer, instant, wait_for  # noqa: F401 (kubernetes.py takes them from here)
+from support import network as net
+from support.harness import Answer, instant, wait_for  # noqa: F401 (kubernetes.py takes them from here)
 
 MANIFESTS = ROOT / "packaging/kubernetes"
 # root, host name, then lines "source target how" on descriptor 3, then the command.

@@ -30,12 +30,12 @@ release() { # CLONE ARGUMENT...
 }
 
 check_amd64() {
-    release first amd64 && python3 -B tests/integration/old_systems.py "$out" amd64 || return
+    release first amd64 && python3 -B tests/integration/install/old_systems.py "$out" amd64 || return
     tar -C "$scratch" -xf "$out"/chronos-[0-9]*-linux-amd64.tar.gz || return
     # An archive has no programs with a stepped clock. The page for three machines sends mail.
-    for test in webhook.py https.py "tls.py Tls" sql.py mqtt.py; do
+    for test in plugins/test_webhook.py access/test_https.py "cluster/test_tls.py Tls" plugins/test_sql.py plugins/test_mqtt.py; do
         # shellcheck disable=SC2086 # a file and its class
-        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/test_$test || return
+        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/$test || return
     done
     python3 -B tests/bench/first_run.py "$out"
 }
@@ -49,20 +49,20 @@ check_again() (
 check_installer() {
     release first amd64 || return
     for name in test_installer three_machines; do
-        RELEASE_FOLDER=$out CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/$name.py || return
+        RELEASE_FOLDER=$out CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/install/$name.py || return
     done
 }
 
 check_layer() {
     release first layer && python3 -B tests/docker/beside_crond.py "$out" && RELEASE_FOLDER=$out /usr/bin/python3 -B tests/docker/layer.py &&
-        REAL_BUSYBOX=$(sh tests/docker/busybox.sh)/bin/busybox python3 -B tests/integration/test_guards.py -k busybox
+        REAL_BUSYBOX=$(sh tests/docker/busybox.sh)/bin/busybox python3 -B tests/integration/commands/test_guards.py -k busybox
 }
 
 # qemu comes from Debian 13: version 7.2 cannot map a file that is larger than the memory.
 check_arm64() {
     release first arm64 || return
     (cd "$scratch" && debian_apt "$work/first/build-release-work/apt" download qemu-user && dpkg -x qemu-user_*.deb qemu) &&
-        python3 -B tests/integration/old_systems.py "$out" arm64 "$scratch/qemu/usr/bin/qemu-aarch64"
+        python3 -B tests/integration/install/old_systems.py "$out" arm64 "$scratch/qemu/usr/bin/qemu-aarch64"
 }
 
 check_published() (
@@ -83,7 +83,7 @@ check_publishing() (
     version=$(sed -n 's/^version: //p' packaging/helm/Chart.yaml)
     export RELEASE_URL="http://github.localhost/Example/Chronos/releases/download/v$version" RELEASE_IMAGE=127.0.0.1:5000/example/chronos
     sh packaging/install-dependencies.sh publish && sh tests/docker/install.sh && release first amd64 image chart &&
-        RELEASE_FOLDER=$out python3 -B tests/integration/publishing.py
+        RELEASE_FOLDER=$out python3 -B tests/integration/install/publishing.py
 )
 
 passed=0 failed=0

@@ -19,7 +19,7 @@ try_released() {
     check "$released: remove gives the line back" line_is_back
 }
 
-cluster_upgraded() { PACKAGES=$packages CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/cluster_packages.py; }
+cluster_upgraded() { PACKAGES=$packages CHRONOS_TEST_DEADLINE=120 python3 -B tests/integration/cluster/cluster_packages.py; }
 
 cron_line='* * * * * root /bin/echo each-minute'
 

@@ -24,7 +24,7 @@ make_clean() {
     make_minimal "$1" "$(this_release)" --include=systemd,systemd-sysv
 }
 
-# make_server FOLDER RELEASE: a small server with what our packages and tests/integration/everyday_jobs.py need. Keeps an existing one.
+# make_server FOLDER RELEASE: a small server with what our packages and tests/support/everyday_jobs.py need. Keeps an existing one.
 make_server() {
     [ ! -d "$1" ] || return 0
     rm -rf --one-file-system "$1.new"
@@ -79,41 +79,17 @@ mount_overlay() {
     rm -f "$1/root/var/lib/man-db/auto-update" # saves minutes for an index of all man pages
 }
 
-# The folders of this process in the hierarchies that systemd manages.
-own_cgroups() {
-    awk 'NR == FNR {split($0, part, ":"); path[part[2]] = part[3]; next}
-        $3 == "cgroup2" {print $2 path[""]} $4 ~ /name=systemd/ {print $2 path["name=systemd"]}' /proc/self/cgroup /proc/self/mounts | grep ^/sys/fs/cgroup
-}
-
-# in_cgroup NAME COMMAND...: replaces this subshell by the command, in a new cgroup. Two systemds in one cgroup would end each other's services.
-in_cgroup() {
-    for parent in $(own_cgroups); do
-        mkdir "$parent/$1" && echo 0 >"$parent/$1/cgroup.procs" || exit 1
-    done
-    shift
-    exec "$@"
-}
-
 # boot FOLDER: boots systemd there up to basic.target, without the services of this machine.
 boot() {
     booted=$1
-    boots=${boots:-0}
-    in_cgroup "chronos-root-$$-$boots" \
-        systemd-nspawn --quiet --directory "$1" --machine "chronos-$$-$boots" --private-network --register=no --keep-unit --link-journal=no \
-        --bind-ro "$packages:/packages" --bind "$work/share:/share" --boot -- --unit=basic.target </dev/null >"$work/boot.log" 2>&1 &
+    boots=$((${boots:-0} + 1))
+    mkfifo "$work/init-$boots"
+    python3 -B tests/support/nspawn.py "chronos-$$-$boots" "$1" --private-network --bind-ro "$packages:/packages" --bind "$work/share:/share" \
+        </dev/null >"$work/init-$boots" 2>"$work/boot.log" &
     nspawn=$!
-    boots=$((boots + 1))
-    tries=0
-    # PID 1 of the root is the only child of systemd-nspawn.
-    until leader=$(pgrep -P "$nspawn" | head -1) && [ -n "$leader" ] && inside systemctl is-active -q basic.target 2>/dev/null; do
-        tries=$((tries + 1))
-        if [ "$tries" -gt 300 ] || ! kill -0 "$nspawn" 2>/dev/null; then
-            tail -20 "$work/boot.log" >&2
-            echo "systemd does not start in $1" >&2
-            return 1
-        fi
-        sleep 0.2
-    done
+    read -r leader <"$work/init-$boots" && inside systemctl start basic.target && return
+    tail -20 "$work/boot.log" >&2
+    return 1
 }
 
 # inside COMMAND...: runs it in the booted root, without rights that could change the machine, such as its clock.
@@ -125,13 +101,7 @@ inside() {
 
 halt() {
     [ -n "${nspawn:-}" ] || return 0
-    /bin/kill -s RTMIN+4 "$leader" 2>/dev/null || true # poweroff
-    tries=0
-    while kill -0 "$nspawn" 2>/dev/null && [ "$tries" -lt 100 ]; do
-        tries=$((tries + 1))
-        sleep 0.1
-    done
-    kill -9 "$nspawn" 2>/dev/null || true
+    kill "$nspawn" 2>/dev/null || true
     wait "$nspawn" 2>/dev/null || true
     nspawn=""
 }
@@ -141,9 +111,6 @@ leave() {
     trap - EXIT
     halt
     unmount_all
-    for parent in $(own_cgroups); do
-        find "$parent/chronos-root-$$-"* -depth -type d -delete 2>/dev/null
-    done
     [ "${KEEP:-}" ] || rm -rf --one-file-system "$work"
 }
 

@@ -146,7 +146,7 @@ on_server() {
 the_advice() {
     others="chronos-agent chronos-executor-container chronos-executor-kubernetes chronos-executor-mqtt chronos-executor-sql"
     # shellcheck disable=SC2086 # a list
-    apt_get install $others && /usr/bin/python3 -B tests/integration/advice_installed.py "$leader"
+    apt_get install $others && /usr/bin/python3 -B tests/integration/install/advice_installed.py "$leader"
     code=$?
     # shellcheck disable=SC2086 # a list
     apt_get purge $others && return $code
@@ -215,25 +215,25 @@ if [ "$mode" = upgrade ]; then
 fi
 if [ "$mode" = survival ]; then
     for release in bookworm trixie; do
-        check "commands survive on $release" on_server $release survival_guests.py
+        check "commands survive on $release" on_server $release commands/survival_guests.py
     done
     finish
 fi
 if [ "$mode" = everyday ]; then
     for release in bookworm trixie; do
-        check "everyday jobs on $release" on_server $release everyday.py
-        check "commands outside the sandbox on $release" on_server $release as_cron_guests.py
-        check "each subset of the processes is killed on $release" on_server $release test_killed_processes.py
+        check "everyday jobs on $release" on_server $release commands/everyday.py
+        check "commands outside the sandbox on $release" on_server $release commands/as_cron_guests.py
+        check "each subset of the processes is killed on $release" on_server $release commands/test_killed_processes.py
     done
     finish
 fi
 if [ "$mode" = leaving_cron ]; then
-    check "from cron and back" on_server bookworm leaving_cron.py
-    check "the first five pages of the manual" on_server bookworm five_pages.py
+    check "from cron and back" on_server bookworm cron/leaving_cron.py
+    check "the first five pages of the manual" on_server bookworm install/five_pages.py
     finish
 fi
 if [ "$mode" = patch_day ]; then
-    check "patch day" on_server bookworm patch_day.py
+    check "patch day" on_server bookworm cluster/patch_day.py
     finish
 fi
 if [ "$mode" = ansible ]; then

@@ -12,7 +12,7 @@ add_dependencies(executor_shell chronos-shell-guardian)
 install(TARGETS chronos-shell-guardian RUNTIME DESTINATION libexec/chronos) # packaging/install.cmake makes the link beside the plugin
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
-  add_test(NAME conformance.shell COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --job [[{"command": "echo done"}]]
+  chronos_test(conformance.shell tier=main COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --job [[{"command": "echo done"}]]
     --job [[{"command": "echo begun; trap : TERM; while :; do sleep 0.1; done"}]] $<TARGET_FILE:executor_shell>)
   set_tests_properties(conformance.shell PROPERTIES TIMEOUT 300)
 endif()

@@ -3,6 +3,6 @@ chronos_plugin(storage_lmdb
   USES PkgConfig::LMDB Threads::Threads)
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
-  add_test(NAME conformance.lmdb COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} $<TARGET_FILE:storage_lmdb>)
+  chronos_test(conformance.lmdb tier=main COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} $<TARGET_FILE:storage_lmdb>)
   set_tests_properties(conformance.lmdb PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endif()

@@ -6,6 +6,6 @@ chronos_plugin(storage_sqlite
   USES PkgConfig::SQLITE Threads::Threads)
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
-  add_test(NAME conformance.sqlite COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} $<TARGET_FILE:storage_sqlite>)
+  chronos_test(conformance.sqlite tier=main COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} $<TARGET_FILE:storage_sqlite>)
   set_tests_properties(conformance.sqlite PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endif()

@@ -44,12 +44,12 @@ target_link_libraries(abi_layout PRIVATE chronos_flags chronos_sdk)
 add_dependencies(abi_fixtures abi_layout)
 
 if(TARGET chronos_plugin_check AND NOT CHRONOS_SANITIZE) # the simulators use it with sanitizers
-  add_test(NAME conformance.memory COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict $<TARGET_FILE:abi_storage_memory>)
+  chronos_test(conformance.memory tier=ci COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict $<TARGET_FILE:abi_storage_memory>)
   set_tests_properties(conformance.memory PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
-  add_test(NAME conformance.two_entries COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --cases file.exports $<TARGET_FILE:abi_good_executor>)
-  add_test(NAME conformance.threadless COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --job [[{"command": "echo done"}]]
+  chronos_test(conformance.two_entries tier=ci COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --cases file.exports $<TARGET_FILE:abi_good_executor>)
+  chronos_test(conformance.threadless tier=ci COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --job [[{"command": "echo done"}]]
     --job [[{"command": "echo begun; trap : TERM; while :; do sleep 0.1; done"}]] $<TARGET_FILE:abi_executor_threadless>)
-  add_test(NAME conformance.detached COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --include "executor[.](run|cancel|detach)$" --job {}
+  chronos_test(conformance.detached tier=ci COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --include "executor[.](run|cancel|detach)$" --job {}
     --job [[{"stays": true}]] $<TARGET_FILE:abi_executor_detached>)
   set_tests_properties(conformance.threadless conformance.detached PROPERTIES TIMEOUT 300)
 endif()

@@ -5,14 +5,11 @@ guardian. $COMMANDS (1000) and $ROUNDS (3) change the size. With $SYSTEM and $PA
 import json
 import os
 import statistics
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from guests import main
-from installed import InstalledCase, Machine
+from support.guests import main
+from support.installed import InstalledCase, Machine
 
 COMMANDS, ROUNDS = int(os.environ.get("COMMANDS", "1000")), int(os.environ.get("ROUNDS", "3"))
 COMMAND = "date +%s.%N >>/srv/starts"

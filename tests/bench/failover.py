@@ -20,12 +20,12 @@ from datetime import datetime
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "integration"), str(HERE.parent / "integration" / "faults")]
+sys.path.insert(0, str(HERE.parent / "integration" / "faults"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-import network as net # noqa: E402
-from harness import wait_for # noqa: E402
-from network import Network # noqa: E402
+from support import network as net # noqa: E402
+from support.harness import wait_for # noqa: E402
+from support.network import Network # noqa: E402
 from nodes import Cluster # noqa: E402
 
 PATIENCE_S = 60

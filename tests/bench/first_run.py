@@ -7,9 +7,8 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from bare_root import FIRST_RUN, BareRoot, isolate, old_glibc
+from support.bare_root import FIRST_RUN, BareRoot, isolate, old_glibc
 
 ROUNDS, TARGET_S = 5, 10
 

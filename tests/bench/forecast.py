@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from lists import JOBS, LINES, Client
 
-from harness import Node, rfc3339, wait_for
+from support.harness import Node, rfc3339, wait_for
 
 DAY_S = 86400
 TARGET_S_PER_JOB_DAY = 2 / (10000 * 30)

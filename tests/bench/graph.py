@@ -13,10 +13,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
-
-from browser import Browser # noqa: E402
-from harness import Node, wait_for # noqa: E402
+from support.browser import Browser # noqa: E402
+from support.harness import Node, wait_for # noqa: E402
 from page import Client # noqa: E402
 from suite import build_noop # noqa: E402
 

@@ -8,16 +8,12 @@ latest start of 30 jobs that are due just after a follower, or the leader, has f
 import argparse
 import json
 import signal
-import sys
 import time
 from collections import Counter
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import instant, rfc3339, wait_for
-from members import Cluster
+from support.harness import instant, rfc3339, wait_for
+from support.members import Cluster
 
 
 def create_jobs(node, count, schedule):

@@ -12,10 +12,9 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node, wait_for  # noqa: E402
+from support.harness import Node, wait_for  # noqa: E402
 from load import alternate, wrk  # noqa: E402
 from stuck import lateness  # noqa: E402
 

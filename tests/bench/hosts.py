@@ -6,13 +6,11 @@ Prints one line of JSON for each figure. The exit code says whether everything c
 """
 import argparse
 import json
-import sys
 import tempfile
 import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
 import hosts_autonomous  # noqa: E402

@@ -2,7 +2,7 @@
 import statistics
 import time
 
-from harness import instant, wait_for
+from support.harness import instant, wait_for
 from hosts_swarm import DEADLINE_S, OTHER_JOBS, Site, create_spread, end_jobs, state_bytes
 
 WEEK, SINGLES = 7 * 24 * 60, 200

@@ -14,7 +14,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from harness import wait_for
+from support.harness import wait_for
 
 SSH_PORT, NOMAD_PORT, NOMAD_SERVERS = 2222, 4000, 3
 DEADLINE_S, POLL_S = 90, 0.02

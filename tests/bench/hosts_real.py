@@ -9,10 +9,10 @@ import time
 from pathlib import Path
 
 import hosts_peers
-from agents import LISTENS, Agent, token
-from harness import BUILD, instant, wait_for
+from support.agents import LISTENS, Agent, token
+from support.harness import BUILD, instant, wait_for
 from hosts_swarm import create_spread, end_jobs
-from members import Cluster
+from support.members import Cluster
 from processes import anonymous_kib, family
 
 START_JOBS, WARM_UP_S = 10, 1

@@ -8,11 +8,11 @@ import statistics
 import subprocess
 import time
 
-from agents import LISTENS, token
-from harness import ENDED, Receiver, instant, wait_for
-from members import Cluster
+from support.agents import LISTENS, token
+from support.harness import ENDED, Receiver, instant, wait_for
+from support.members import Cluster
 from processes import anonymous_kib, cpu_s
-from swarm import Swarm
+from support.swarm import Swarm
 
 DEADLINE_S = 300
 OTHER_JOBS = 20

@@ -2,7 +2,7 @@
 import json
 import time
 
-from harness import Receiver, instant, wait_for
+from support.harness import Receiver, instant, wait_for
 from hosts_autonomous import until_quiet
 from hosts_swarm import DEADLINE_S, OTHER_JOBS, Site, create_spread, end_jobs, state_size
 

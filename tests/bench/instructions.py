@@ -18,12 +18,11 @@ from functools import partial
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 from measured_build import require_optimised  # noqa: E402
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "300")
 
-from harness import BUILD, DEADLINE_S, Node, wait_for  # noqa: E402
+from support.harness import BUILD, DEADLINE_S, Node, wait_for  # noqa: E402
 from processes import anonymous_kib, cpu_s  # noqa: E402
 from servers import BenchError, Nginx  # noqa: E402
 

@@ -10,16 +10,14 @@ import argparse
 import json
 import os
 import statistics
-import sys
 import time
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import BUILD, Node, wait_for  # noqa: E402
+from support.harness import BUILD, Node, wait_for  # noqa: E402
 
 PLUGINS = {"shell": BUILD / "lib" / "chronos" / "plugins" / "executor_shell.so", "noop": BUILD / "tests" / "abi" / "plugins" / "executor_noop.so"}
 CONFIGS = {"shell": {"command": "true"}, "noop": {}}

@@ -10,11 +10,10 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from cron import Cron
-from file_node import FileNode, isolate
-from harness import wait_for
+from support.cron import Cron
+from support.file_node import FileNode, isolate
+from support.harness import wait_for
 
 LINES, READY_S, MEMORY_MIB = 100, 0.2, 10
 

@@ -2,14 +2,11 @@
 """Times `chronosctl node join` until the node votes and is ready, and counts the log entries of the idle cluster."""
 import argparse
 import json
-import sys
 import time
 from contextlib import ExitStack
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from joining import Machine  # noqa: E402
+from support.joining import Machine  # noqa: E402
 
 BATCH = 1000
 

@@ -13,7 +13,7 @@ import measured_build  # noqa: F401 (it refuses a build without optimisation)
 import kube
 import cases
 import machine
-from harness import Node, wait_for
+from support.harness import Node, wait_for
 
 NAMESPACE = "bench"
 STEPS = {"job": f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs", "pod": f"/api/v1/namespaces/{NAMESPACE}/pods"}

@@ -13,16 +13,14 @@ import os
 import selectors
 import socket
 import statistics
-import sys
 import threading
 import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node, wait_for # noqa: E402
+from support.harness import Node, wait_for # noqa: E402
 
 REQUEST = b"GET /api/v1/events?topic=job HTTP/1.1\r\nHost: localhost\r\n\r\n"
 EVENT = b'"topic":"job"'

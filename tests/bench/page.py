@@ -19,10 +19,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
-from browser import Browser # noqa: E402
-from harness import Node, rfc3339, wait_for # noqa: E402
+from support.browser import Browser # noqa: E402
+from support.harness import Node, rfc3339, wait_for # noqa: E402
 from suite import build_noop # noqa: E402
 
 SPACE_S = 900  # between the runs of a job

@@ -12,7 +12,7 @@ import sys
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("kubernetes", "integration")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "kubernetes"))
 import kube
 import machine
 from load import say

@@ -7,9 +7,9 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from cron_guests import CronGuest, write
-from harness import wait_for
-from hosts import install
+from support.cron_guests import CronGuest, write
+from support.harness import wait_for
+from support.hosts import install
 from peers_trial import Start
 from processes import family
 
@@ -26,19 +26,10 @@ class Guest(CronGuest):
         """Boots once. The trial decides when it boots again."""
         self.process = self.nspawn("--boot", "--", "--unit=guest.target")
 
-    def init(self) -> int:
-        pid = self.process.pid
-        return int(Path(f"/proc/{pid}/task/{pid}/children").read_text())
-
     def boot(self) -> None:
         self.run()
         wait_for(self.has_booted, "the guest")
         self.shell("systemctl start guest.target")
-
-    def kill(self) -> None:
-        if self.process and self.process.poll() is None:
-            os.kill(self.init(), signal.SIGKILL)
-            self.process.wait()
 
 
 class InGuest:

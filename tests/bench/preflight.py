@@ -18,9 +18,9 @@ from pathlib import Path
 
 from lists import JOBS, Client
 
-from agents import LISTENS, token
-from harness import Node, wait_for
-from swarm import Swarm
+from support.agents import LISTENS, token
+from support.harness import Node, wait_for
+from support.swarm import Swarm
 
 TARGET_PERCENT = 2
 BATCH = 1000

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from lists import JOBS, Client, fill
 
-from harness import BUILD, Node, wait_for
+from support.harness import BUILD, Node, wait_for
 
 TARGET_MS = 100
 CLIENTS = 4

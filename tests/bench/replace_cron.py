@@ -4,15 +4,12 @@ Cron and then the agent run 100 lines for three minutes. The memory is that of k
 import json
 import re
 import statistics
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from cron_guests import CronGuest, write
-from guests import AGENT, GuestCase, main
-from agents import token
+from support.cron_guests import CronGuest, write
+from support.guests import AGENT, GuestCase, main
+from support.agents import token
 
 ROUNDS, DUE_LINES, IDLE_LINES, TARGET_MIB = 3, 100, 1000, 5
 OURS = ("chronos-agent", "chronos-network", "cron-stand-in", "sh")

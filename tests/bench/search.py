@@ -5,15 +5,13 @@ import json
 import random
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 from urllib.parse import urlencode
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node  # noqa: E402
+from support.harness import Node  # noqa: E402
 
 MIB, AT_ONCE, ROUNDS = 1 << 20, 8, 5
 WORDS = "copied checked skipped table index file row batch upload request retry connection to from of in the error warning done".split()

@@ -11,14 +11,12 @@ import re
 import shutil
 import statistics
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "300")
 
-from harness import BUILD, ROOT, Node, wait_for  # noqa: E402
+from support.harness import BUILD, ROOT, Node, wait_for  # noqa: E402
 
 WARM_UP = 10
 

@@ -17,10 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node, Receiver, instant, wait_for  # noqa: E402
+from support.harness import Node, Receiver, instant, wait_for  # noqa: E402
 
 JOBS, TARGET_MS = 1000, 100
 

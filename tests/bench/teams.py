@@ -14,16 +14,14 @@ import http.client
 import itertools
 import json
 import socket
-import sys
 import threading
 import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node, instant, rfc3339, wait_for  # noqa: E402
+from support.harness import Node, instant, rfc3339, wait_for  # noqa: E402
 
 ROOT_TOKEN, TARGET_MS, CLIENTS = f"chr_{1:064x}", 100, 4
 DAY_S = 86400

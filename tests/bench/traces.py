@@ -9,16 +9,14 @@ executor does nothing. Every span must arrive, or the exit code is 1.
 import argparse
 import json
 import statistics
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import BUILD, Node, Receiver  # noqa: E402
+from support.harness import BUILD, Node, Receiver  # noqa: E402
 from listeners import cpu_s  # noqa: E402
 
 

@@ -1,4 +1,4 @@
-"""Measures the longest turns of the event loop while each route gets its largest input (tests/integration/largest.py).
+"""Measures the longest turns of the event loop while each route gets its largest input (tests/support/largest.py).
 
     python3 -B tests/bench/turns.py [--store FOLDER]
 
@@ -13,11 +13,10 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
-from harness import Node
-from largest import ADMIN, LIMITS, Caller, fill, new_node, send_all
+from support.harness import Node
+from support.largest import ADMIN, LIMITS, Caller, fill, new_node, send_all
 
 TURN_MAX_MS = 50
 SHOWN = 10

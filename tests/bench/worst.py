@@ -11,15 +11,13 @@ import argparse
 import http.client
 import json
 import statistics
-import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
 import worst_products  # noqa: E402
-from harness import Node # noqa: E402
+from support.harness import Node # noqa: E402
 
 SIZE = 1 << 20
 JOB, JOBS, VALIDATE = "/api/v1/jobs/worst", "/api/v1/jobs", "/api/v1/schedules/validate"

@@ -6,9 +6,9 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from agents import LISTENS, token
-from harness import Node, wait_for
-from swarm import Swarm
+from support.agents import LISTENS, token
+from support.harness import Node, wait_for
+from support.swarm import Swarm
 
 JOBS = "/api/v1/jobs"
 DEADLINE_S = 600

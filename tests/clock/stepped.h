@@ -1,7 +1,7 @@
 /* The clocks and timers of lib/base/system_clock.h and lib/base/timer.h, for tests: they run as the machine's do, and a
  * test can step them. A program gets them by linking chronos_stepped_clock.
  *
- * STEPPED_CLOCK in the environment names a file with struct stepped_offsets, which tests/integration/clock.py writes.
+ * STEPPED_CLOCK in the environment names a file with struct stepped_offsets, which tests/support/clock.py writes.
  * All processes that name the same file have the same time. Without it, only stepped_clock_step moves the time. */
 #ifndef CHRONOS_TESTS_CLOCK_STEPPED_H
 #define CHRONOS_TESTS_CLOCK_STEPPED_H

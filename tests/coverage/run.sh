@@ -30,7 +30,7 @@ setfacl --default --modify user::rw,group::rw,other::rw $build/profiles
 
 # The linters and the ABI checks read sources and symbols; they run nothing of this build.
 status=0
-ctest --test-dir $build --output-on-failure --no-tests=error -j $((3 * $(nproc))) -LE long -E '^(lint|abi)\.' -R "${1:-.}" || status=$?
+ctest --test-dir $build --output-on-failure --no-tests=error -j $((3 * $(nproc))) -E '^(lint|abi)\.' -R "${1:-.}" || status=$?
 [ $# -gt 0 ] || sh tests/replay/world.sh $build || status=$?
 python3 -B tests/coverage/report.py $build
 [ $status -eq 0 ] || echo "Tests have failed, so the figures are incomplete." >&2

@@ -1,3 +1,4 @@
+# ctest: tier=long part=layer by=packaging/tests/release.sh
 """Crontabs under the layer and under BusyBox's crond: `beside_crond.py RELEASE [CRONTAB]...`, as root. Each file is named after its user.
 
 Both must start the same commands, as the same user, in the same directory, with the same PATH and at the same times, unless loading names a difference.
@@ -17,9 +18,8 @@ from bisect import bisect
 from datetime import datetime, timezone
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-from bare_root import ARCHITECTURE, isolate
-from harness import instant, wait_for
+from support.bare_root import ARCHITECTURE, isolate
+from support.harness import instant, wait_for
 
 BUSYBOX = subprocess.run(["sh", Path(__file__).with_name("busybox.sh")], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 FIRST = int(time.time()) // 60 * 60 + 3630

@@ -1,47 +1,31 @@
+# ctest: tier=long part=peers needs=long
 """Runs the sidecar of docs/guides/container-cron.md as it is written, under a real Docker. Part of `tests/run.sh long`.
 
 No registry is needed: the images are stand-ins, made of BusyBox, this build and this machine's libraries."""
 import os
 import re
-import shutil
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-import test_docker
-from test_docker import BUILD, WORK, call
+import engine
+from support import uml
+from support.cases import container as containers
+from engine import WORK, call
+from guide_blocks import COMPOSE, JOBS, ROOT, UP, copy, shell
+from support.harness import BUILD
 
-ROOT = Path(__file__).resolve().parents[2]
-BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/guides/container-cron.md").read_text(), re.DOTALL)
-CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP = BLOCKS
 PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
 PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
-# Debian 12 has Compose only as a program of its own.
-PRELUDE = 'docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }\n'
-
-
-def shell(script):
-    environment = {"PATH": os.environ["PATH"], "HOME": str(WORK), "DOCKER_HOST": test_docker.DOCKER[2], "ALERT_URL": "http://127.0.0.1:1/",
-                   "COMPOSE_HTTP_TIMEOUT": "600"}
-    done = subprocess.run(["sh", "-ec", PRELUDE + script], cwd=WORK / "shop", env=environment, text=True, check=False, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT)
-    assert done.returncode == 0, done.stdout
-    return done.stdout
 
 
 def log_until_a_run(container):
     return shell(f"docker logs --follow {container} 2>&1 | sed '/ job=/q'")
 
 
-def copy(source, target):
-    target.parent.mkdir(parents=True, exist_ok=True)
-    shutil.copy(source, target)
-
-
 def make_images():
     root = Path("/run/image")
-    test_docker.test_container.make_archive()
+    containers.make_archive()
     (root / "etc/alpine-release").write_text("3.stand-in\n")
     shell(f"tar -C {root} -c . | docker import - alpine:3")
 
@@ -62,8 +46,8 @@ def make_images():
 def setUpModule():
     (WORK / "shop/jobs").mkdir(parents=True)
     call("ip", "link", "set", "lo", "up")
-    test_docker.test_container.mount_own_folders()
-    test_docker.start_docker()
+    containers.mount_own_folders()
+    engine.start_docker()
     Path("/run/docker.sock").symlink_to(WORK / "docker.sock")  # /run belongs to this machine for tests
     make_images()
 
@@ -82,4 +66,4 @@ class Guide(unittest.TestCase):
 if __name__ == "__main__":
     if os.environ.get("IN_MACHINE"):
         unittest.main()
-    sys.exit(test_docker.run_in_machine(__file__, memory="3G") if test_docker.uml.is_available() else 0)
+    sys.exit(engine.run_in_machine(__file__, memory="3G") if uml.is_available() else 0)

@@ -1,3 +1,4 @@
+# ctest: tier=long part=published by=packaging/tests/release.sh
 """The image of a release under a real Docker: `image.py FOLDER`. packaging/tests/release.sh runs it."""
 import json
 import os
@@ -8,8 +9,10 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-import test_docker
-from test_docker import DOCKER, WORK, call, wait_for
+import engine
+from support.cases import container as containers
+from engine import DOCKER, WORK, call
+from support.harness import wait_for
 
 
 def sign_in(code):
@@ -44,9 +47,9 @@ class Image(unittest.TestCase):
 
     def test_one_docker_run(self):
         WORK.mkdir()
-        test_docker.test_container.mount_own_folders()
+        containers.mount_own_folders()
         call("ip", "link", "set", "lo", "up")
-        test_docker.start_docker()
+        engine.start_docker()
         (archive,) = Path(os.environ["RELEASE"]).glob("chronos-image-*.tar.gz")
         call(*DOCKER, "load", "--input", archive)
         image = "chronos:" + archive.name.split("-")[2]
@@ -71,4 +74,4 @@ class Image(unittest.TestCase):
 
 if os.environ.get("IN_MACHINE"):
     unittest.main()
-sys.exit(test_docker.run_in_machine(__file__, memory="4G", RELEASE=Path(sys.argv.pop(1)).resolve()))
+sys.exit(engine.run_in_machine(__file__, memory="4G", RELEASE=Path(sys.argv.pop(1)).resolve()))

@@ -1,3 +1,4 @@
+# ctest: tier=long part=layer by=packaging/tests/release.sh
 """Runs the Dockerfiles of docs/guides/container-cron.md with the layer in $RELEASE_FOLDER, under a real Docker. Part of `tests/run.sh long layer`.
 
 No registry is needed. The bases are BusyBox with musl, a static BusyBox with glibc 2.17, and the unpacked base packages of Debian 13."""
@@ -14,13 +15,14 @@ import threading
 import unittest
 from pathlib import Path
 
-import test_docker
-from guide import ALPINE, CRONTAB, DOCKERFILE, LOOK, ROOT, START, copy, shell
-from test_docker import WORK, call
+import engine
+from support.cases import container as containers
+from guide_blocks import ALPINE, CRONTAB, DOCKERFILE, LOOK, ROOT, START, copy, shell
+from engine import WORK, call
 
 # isort: split
 from aiosmtpd.controller import Controller
-from bare_root import old_glibc
+from support.bare_root import old_glibc
 
 RARE = "0 3 1 7 *"
 FILES = {
@@ -102,8 +104,8 @@ def start_peers():
 def setUpModule():
     (WORK / "shop").mkdir(parents=True)
     call("ip", "link", "set", "lo", "up")
-    test_docker.test_container.mount_own_folders()
-    test_docker.start_docker()
+    containers.mount_own_folders()
+    engine.start_docker()
     start_peers()
     shell(f"tar -xf {os.environ['RELEASE_FOLDER']}/chronos-layer-*-amd64.tar.gz")
 
@@ -161,4 +163,4 @@ if os.environ.get("IN_MACHINE"):
     unittest.main()
 with tempfile.TemporaryDirectory(prefix="chronos-bases-") as bases:
     make_bases(Path(bases))
-    sys.exit(test_docker.run_in_machine(__file__, memory="3G", BASES=bases, RELEASE_FOLDER=Path(os.environ["RELEASE_FOLDER"]).resolve()))
+    sys.exit(engine.run_in_machine(__file__, memory="3G", BASES=bases, RELEASE_FOLDER=Path(os.environ["RELEASE_FOLDER"]).resolve()))

@@ -1,65 +1,23 @@
+# ctest: tier=long part=peers needs=long
 """Jobs with a real Docker, and private images from a real registry with Docker and Podman. Part of `tests/run.sh long`.
 
 dockerd changes cgroups and settings of the kernel, so it runs in a Linux of its own (uml.py), in new network and mount namespaces."""
 import json
 import os
 import socket
-import subprocess
 import sys
 import unittest
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-import test_container
-import uml
-from harness import BUILD, Node, TestCase, wait_for
-from test_container import IMAGE, PODMAN
+from engine import DOCKER, WORK, await_socket, call, run_in_machine, serve, start_docker
+from support.cases import container
+from support import uml
+from support.harness import Node, TestCase
+from support.cases.container import IMAGE, PODMAN
 
-WORK = Path("/run/test")
 REGISTRY = "127.0.0.1:5000"
 PRIVATE = f"{REGISTRY}/team/small:1"
 PASSWORD = "a:b ???>>>~~~"
 HASH = "$2b$04$.bXlnRSgLVItd6efD6/TUui6XFH1NRSNkMUSq4CwdmDQ1wXNM3ka6"  # of PASSWORD, with bcrypt
-DOCKER = ["docker", "--host", f"unix://{WORK}/docker.sock"]
-
-
-def call(*command, text=None, home=WORK / "admin"):
-    done = subprocess.run(command, input=text, env={"PATH": os.environ["PATH"], "HOME": str(home)}, capture_output=True, check=False)
-    assert done.returncode == 0, done
-    return done.stdout
-
-
-def serve(*command):
-    log = WORK / f"{command[0]}.log"
-    with open(log, "wb") as output:
-        process = subprocess.Popen(command, stdout=output, stderr=output)
-    unittest.addModuleCleanup(process.wait)
-    unittest.addModuleCleanup(process.terminate)
-    return process, log
-
-
-def await_socket(server, family, address):
-    def listens():
-        assert server[0].poll() is None, server[1].read_text()
-        with socket.socket(family) as client:
-            return client.connect_ex(address) == 0
-    wait_for(listens, address)
-
-
-def start_docker():
-    (WORK / "containerd.toml").write_text(f"""version = 2
-root = "{WORK}/containerd"
-state = "{WORK}/containerd-state"
-disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]
-grpc.address = "{WORK}/containerd.sock"
-""")
-    await_socket(serve("containerd", "--config", WORK / "containerd.toml"), socket.AF_UNIX, f"{WORK}/containerd.sock")
-    has_key = b"version 20." in call("dockerd", "--version")  # it would write to /etc
-    (WORK / "daemon.json").write_text(json.dumps({
-        "hosts": [DOCKER[2]], "containerd": f"{WORK}/containerd.sock", "data-root": f"{WORK}/docker", "exec-root": f"{WORK}/docker-state",
-        "pidfile": f"{WORK}/docker.pid", "storage-driver": "vfs", "bridge": "none", "iptables": False, "ip6tables": False, "ip-forward": False,
-        "ip-masq": False, "userland-proxy": False, **({"deprecated-key-path": f"{WORK}/key.json"} if has_key else {})}))
-    await_socket(serve("dockerd", "--config-file", WORK / "daemon.json"), socket.AF_UNIX, f"{WORK}/docker.sock")
 
 
 def start_registry():
@@ -79,11 +37,11 @@ def start_podman():
 def setUpModule():
     WORK.mkdir()
     call("ip", "link", "set", "lo", "up")
-    test_container.mount_own_folders()
+    container.mount_own_folders()
     start_registry()
     start_docker()
     start_podman()
-    call(*DOCKER, "import", "-", PRIVATE, text=test_container.make_archive())
+    call(*DOCKER, "import", "-", PRIVATE, text=container.make_archive())
     call(*DOCKER, "tag", PRIVATE, IMAGE)
     call(*DOCKER, "login", "-u", "puller", "--password-stdin", REGISTRY, text=PASSWORD.encode())
     call(*DOCKER, "push", PRIVATE)
@@ -109,19 +67,11 @@ class PrivateImages(TestCase):
         self.check("podman", lambda home: [*PODMAN, "login", "--tls-verify=false", "--authfile", home / ".config/containers/auth.json"])
 
 
-class WithDocker(test_container.EngineCases, TestCase):
+class WithDocker(container.EngineCases, TestCase):
     CLIENT, SOCKET = DOCKER, f"{WORK}/docker.sock"
-
-
-def run_in_machine(file=__file__, memory="1G", **environment):
-    programs = subprocess.run(["sh", Path(__file__).with_name("install.sh")], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    code, said = uml.run(["unshare", "--net", "--mount", sys.executable, "-B", Path(file).resolve(), "-v", *sys.argv[1:]], memory=memory, deadline_s=900, environment={
-        **environment, "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "120", "PATH": f"{programs}/usr/sbin:{programs}/usr/bin:{os.environ['PATH']}"})
-    print(said)
-    return code
 
 
 if __name__ == "__main__":
     if os.environ.get("IN_MACHINE"):
         unittest.main()
-    sys.exit(run_in_machine() if uml.is_available() else 0)
+    sys.exit(run_in_machine(__file__) if uml.is_available() else 0)

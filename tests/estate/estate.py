@@ -17,13 +17,12 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(1, str(HERE.parent / "integration"))
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "120")
-from agents import LISTENS, Agent, token
-from clock import Clock
-from harness import DEADLINE_S, Receiver, wait_for
+from support.agents import LISTENS, Agent, token
+from support.clock import Clock
+from support.harness import DEADLINE_S, Receiver, wait_for
 from jobs import DAY, HOSTS, HOUR, JOBS, PROGRAMS, SLOWER_SINCE_DAYS, Job, outcome
-from members import Cluster
+from support.members import Cluster
 
 PROGRAM = """#!/bin/sh
 script={folder}/$CHRONOS_JOB_NAME

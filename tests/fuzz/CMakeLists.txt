@@ -17,9 +17,9 @@ function(chronos_fuzz_target name)
   # Files, not a folder: libFuzzer then keeps no inputs, and the order is the same on each file system.
   file(GLOB corpus CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${arg_CORPUS}/*)
   list(JOIN corpus , corpus)
-  add_test(NAME fuzz.${name} COMMAND ${name} -seed=1 -runs=${arg_RUNS} -seed_inputs=${corpus} -timeout=60 -rss_limit_mb=2048
+  chronos_test(fuzz.${name} "tier=ci sanitized" COMMAND ${name} -seed=1 -runs=${arg_RUNS} -seed_inputs=${corpus} -timeout=60 -rss_limit_mb=2048
     -verbosity=0 -artifact_prefix=${PROJECT_BINARY_DIR}/fuzz/${name}-)
-  set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${CHRONOS_HANGS_AFTER})
+  set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER})
   set_property(DIRECTORY APPEND_STRING PROPERTY FUZZ_TARGETS "${name} ${arg_CORPUS}\n")
 endfunction()
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the identity provider of tests/integration/test_sign_in.py from npm into a folder of its own, and prints the path of the
+# Installs the identity provider of tests/integration/access/test_sign_in.py from npm into a folder of its own, and prints the path of the
 # package. Without a change of the version it does nothing more.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,48 +1,44 @@
 # Tests of the real daemon from a client's view; the environment selects the storage backend.
 
-# chronos_integration_test(<name> [ONCE] [RELEASE] [SANITIZED] [BUILDS] [LONG] [TIMEOUT s]). ONCE: the test does not depend on the storage
-# backend. RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors. LONG: only "long" runs it. TIMEOUT: tests that may
-# take longest start first; none counts as hanging before CHRONOS_HANGS_AFTER.
-#
-# The gate runs a test that depends on the backend on SQLite in the release build, and on LMDB with sanitizers. It runs the others in the
-# release build, or with SANITIZED in the sanitized one.
-function(chronos_integration_test name)
-  cmake_parse_arguments(arg "ONCE;RELEASE;SANITIZED;BUILDS;LONG" "TIMEOUT" "" ${ARGN})
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)
+# The gate runs a test that depends on the backend on SQLite in the release build, and on LMDB with sanitizers. It runs the others (`once`) in the
+# release build, or with `sanitized` in the sanitized one. Tests that may take longest start first; none counts as hanging before
+# CHRONOS_HANGS_AFTER.
+function(chronos_integration_test name file declaration)
+  separate_arguments(words UNIX_COMMAND "${declaration}")
+  if("release" IN_LIST words AND CHRONOS_SANITIZE)
+    return()
+  endif()
+  set(timeout 300)
+  if(declaration MATCHES "timeout=([0-9]+)")
+    set(timeout ${CMAKE_MATCH_1})
   endif()
   set(hangs_after ${CHRONOS_HANGS_AFTER})
-  if(arg_TIMEOUT GREATER hangs_after)
-    set(hangs_after ${arg_TIMEOUT})
+  if(timeout GREATER hangs_after)
+    set(hangs_after ${timeout})
   endif()
   set(backends lmdb sqlite)
-  if(arg_ONCE OR CHRONOS_SANITIZE) # sanitized builds test the other backend with unit.state_* and conformance.*
+  if("once" IN_LIST words OR CHRONOS_SANITIZE) # sanitized builds test the other backend with unit.state_* and conformance.*
     set(backends lmdb)
   endif()
   foreach(backend ${backends})
-    chronos_test_is_chosen(integration.${name}.${backend} is_chosen)
+    chronos_test_is_chosen(integration.${name}.${backend} "${declaration}" is_chosen)
     if(NOT is_chosen)
       continue()
     endif()
-    add_test(NAME integration.${name}.${backend}
-      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v) # -v prints the reasons of skips
-    set(labels integration)
-    if(backend STREQUAL lmdb AND NOT arg_RELEASE AND (arg_SANITIZED OR NOT arg_ONCE))
-      list(APPEND labels sanitized)
+    set(labels "${declaration}")
+    if(backend STREQUAL lmdb AND NOT "release" IN_LIST words AND NOT "once" IN_LIST words)
+      string(APPEND labels " sanitized")
     endif()
-    if(arg_BUILDS)
-      list(APPEND labels slow)
-    endif()
-    if(arg_LONG)
-      list(APPEND labels long)
-    endif()
+    chronos_read_skips(${file} ${backend} skips)
+    chronos_test(integration.${name}.${backend} "${labels}" MAY_SKIP ${skips}
+      COMMAND ${Python3_EXECUTABLE} -B ${file} -v) # -v prints the reasons of skips
     set(deadline_s 30)
     if(CHRONOS_SANITIZE) # several times slower
       set(deadline_s 90)
     endif()
-    set_tests_properties(integration.${name}.${backend} PROPERTIES LABELS "${labels}" TIMEOUT ${hangs_after} COST ${arg_TIMEOUT}
-      ENVIRONMENT "CHRONOS_BUILD=${PROJECT_BINARY_DIR};CHRONOS_TEST_BACKEND=${backend};CHRONOS_TEST_DEADLINE=${deadline_s};PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}")
-    if(arg_BUILDS)
+    set_tests_properties(integration.${name}.${backend} PROPERTIES TIMEOUT ${hangs_after} COST ${timeout}
+      ENVIRONMENT "CHRONOS_BUILD=${PROJECT_BINARY_DIR};CHRONOS_TEST_BACKEND=${backend};CHRONOS_TEST_DEADLINE=${deadline_s}")
+    if("builds" IN_LIST words)
       set_tests_properties(integration.${name}.${backend} PROPERTIES PROCESSORS 8)
     elseif(CHRONOS_SANITIZE)
       set_tests_properties(integration.${name}.${backend} PROPERTIES PROCESSORS 2)
@@ -50,21 +46,10 @@ function(chronos_integration_test name)
   endforeach()
 endfunction()
 
-file(GLOB files CONFIGURE_DEPENDS test_*.py)
-foreach(file ${files})
-  get_filename_component(name ${file} NAME_WE)
-  string(REPLACE "test_" "" name ${name})
-  # "# ctest: once timeout=600" in the first lines of a file sets these options.
-  file(STRINGS ${file} options REGEX "^# ctest:" LIMIT_COUNT 1)
-  if(options MATCHES "release" AND CHRONOS_SANITIZE)
-    continue()
-  endif()
-  string(TOUPPER "${options}" words)
-  string(REGEX MATCHALL "ONCE|RELEASE|SANITIZED|BUILDS|LONG" arguments "${words}")
-  if(options MATCHES "timeout=([0-9]+)")
-    list(APPEND arguments TIMEOUT ${CMAKE_MATCH_1})
-  endif()
-  chronos_integration_test(${name} ${arguments})
+file(GLOB subjects CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *)
+list(REMOVE_ITEM subjects CMakeLists.txt faults)
+foreach(subject ${subjects})
+  chronos_python_tests(${subject}/*.py chronos_integration_test)
 endforeach()
 
 # What the tests of this folder run.
@@ -73,14 +58,14 @@ add_dependencies(programs chronos chronosctl chronos-agent chronos_plugin_check 
   abi_fixtures)
 
 # Writes the input of test_store_check.py.
-add_executable(chronos-write-snapshot write_snapshot.c)
+add_executable(chronos-write-snapshot storage/write_snapshot.c)
 target_link_libraries(chronos-write-snapshot PRIVATE chronos_flags chronos_state)
 set_target_properties(chronos-write-snapshot PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
 # test_adoption.py preloads the first into agents and test_plan_failover.py into nodes; replace_cron.py the second into cron.
 if(NOT CHRONOS_SANITIZE)
   foreach(name kill_at_step stepped_cron)
-    add_library(${name} MODULE ${name}.c)
+    add_library(${name} MODULE cron/${name}.c)
     target_link_libraries(${name} PRIVATE chronos_flags ${CMAKE_DL_LIBS})
     set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   endforeach()

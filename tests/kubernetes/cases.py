@@ -9,7 +9,7 @@ import threading
 import yaml
 
 import kube
-from harness import ENDED, ROOT, Node, TestCase, wait_for
+from support.harness import ENDED, ROOT, Node, TestCase, wait_for
 
 ROLE = yaml.safe_load(re.search(r"```yaml\n(rules:.*?)```", (ROOT / "docs/operation/kubernetes.md").read_text(), re.S)[1])["rules"]
 SECRET = "s3cret-$(HOME)-of-chronos"

@@ -13,7 +13,7 @@ import yaml
 
 import guest
 import kube
-from harness import BUILD, ENDED, ROOT, Answer, wait_for
+from support.harness import BUILD, ENDED, ROOT, Answer, wait_for
 
 CHART, MANIFESTS = ROOT / "packaging/helm", ROOT / "packaging/kubernetes"
 IMAGE = {"repository": "localhost/chronos", "tag": "1"}

@@ -1,3 +1,4 @@
+# ctest: tier=long part=kubernetes peers
 """Holds `chronosctl migrate kubernetes` against a real API server, which listens on loopback and runs no pods.
 
 A CronJob that the server accepts gives the same job and warnings as the server's copy of it, with all its defaults. One that the server
@@ -14,16 +15,14 @@ import secrets
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
-import cron_jobs
-from ctl import CTL
-from harness import wait_for
+from support import cron_jobs
+from support.ctl import CTL
+from support.harness import wait_for
 
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 CRON_JOBS = "/apis/batch/v1/namespaces/default/cronjobs?dryRun=All&fieldValidation=Strict"

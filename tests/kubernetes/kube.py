@@ -23,11 +23,10 @@ import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(1, str(HERE.parent / "integration"))
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "240")  # before harness reads it: a guest on a busy machine is very slow
 import guest
 from guest import IMAGE, OUTSIDE  # noqa: F401 (the cases use kube.IMAGE)
-from harness import Answer, wait_for
+from support.harness import Answer, wait_for
 
 PORT = 31900
 SERVER = f"https://{OUTSIDE}:{PORT}"

@@ -1,3 +1,4 @@
+# ctest: tier=long part=kubernetes peers
 """The executor `kubernetes` when the API server changes credentials, limits, restarts or has many runs. No pod runs."""
 import collections
 import contextlib
@@ -6,7 +7,7 @@ import itertools
 import signal
 
 import kube
-from harness import Node, wait_for
+from support.harness import Node, wait_for
 from cases import ROLE, RunCase, await_level, numbers, script, settings
 
 PLAIN = script("true")

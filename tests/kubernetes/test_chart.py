@@ -1,3 +1,4 @@
+# ctest: tier=long part=chart peers needs=long
 """The chart packaging/helm, the manifests packaging/kubernetes, and the steps of docs/operation/kubernetes.md."""
 import ctypes
 import errno
@@ -15,9 +16,9 @@ import yaml
 
 import kube
 import guest
-from agents import Agent
+from support.agents import Agent
 from chart import CHART, IMAGE, MANIFESTS, PODS, Calls, Installation, by_name, helm, make_image, render, template
-from harness import BUILD, ENDED, ROOT, instant, wait_for
+from support.harness import BUILD, ENDED, ROOT, instant, wait_for
 
 EXECUTOR = {"executor": {"namespaces": ["jobs"]}, "commands": {"enabled": False}}
 OF_A_POD = {"CHRONOS_CLUSTER_NODE_ID": "chronos-4", "CHRONOS_CLUSTER_RAFT_ADVERTISE": "chronos-4.chronos-nodes:7000",

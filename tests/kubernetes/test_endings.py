@@ -1,3 +1,4 @@
+# ctest: tier=long part=kubernetes peers
 """How attempts of the executor `kubernetes` end when takeovers, timeouts and deletions meet. No pod runs."""
 import base64
 import json
@@ -5,15 +6,15 @@ import ssl
 import urllib.request
 
 import kube
-import test_executor
-from harness import wait_for
+import executor_cases
+from support.harness import wait_for
 from cases import Gate, script, template
-from test_executor import PLAIN, RETRY
+from executor_cases import PLAIN, RETRY
 
 LONG_AGO = "2020-01-01T00:00:00Z"
 
 
-class EndingCase(test_executor.ApiCase):
+class EndingCase(executor_cases.ApiCase):
     def forbid(self, namespace, resource):
         """Returns the path of a quota that allows none of the resource."""
         quota = self.cluster.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q", "namespace": namespace},

@@ -1,3 +1,4 @@
+# ctest: tier=long part=kubernetes peers
 """The executor `kubernetes` with what managed clusters add: credential plugins, a queue, OpenShift's refusals, and rules for labels. No pod runs."""
 import json
 import signal
@@ -6,11 +7,11 @@ import sys
 import threading
 
 import kube
-import test_executor
-from ctl import CTL
-from harness import DEADLINE_S, Node, wait_for
+import executor_cases
+from support.ctl import CTL
+from support.harness import DEADLINE_S, Node, wait_for
 from cases import ROLE, await_level, numbers, script, settings, template
-from test_executor import PLAIN, RETRY, ApiCase
+from executor_cases import PLAIN, RETRY, ApiCase
 
 QUEUE = "kueue.x-k8s.io/queue-name"
 QUEUED = {**PLAIN, "labels": {QUEUE: "a"}}
@@ -22,7 +23,7 @@ OPENSHIFT = ('unable to validate against any security context constraint: [provi
 
 
 class ManagedCase(ApiCase):
-    hold = test_executor.Restarts.hold
+    hold = executor_cases.Restarts.hold
 
     def own_node(self, **options):
         self.namespace = f"managed-{next(numbers)}"

@@ -1,11 +1,12 @@
+# ctest: tier=long part=kubernetes peers
 """The executor `kubernetes` with pods that really run, in the guest."""
 import base64
 
 import kube
-from harness import wait_for
-from members import Cluster
+from support.harness import wait_for
+from support.members import Cluster
 from cases import SECRET, Gate, RunCase, await_level, container, script, settings, template
-from values import NASTY
+from support.values import NASTY
 
 # If the kubelet takes seconds to end the stream of a container that it then removes, the node cannot know that the log is whole, and says so.
 STOPPED = r"^up\nstopping\n(\[chronos: log lost: the kubelet answers: unable to retrieve container logs .*\]\n)?\Z"

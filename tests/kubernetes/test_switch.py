@@ -1,3 +1,4 @@
+# ctest: tier=long part=kubernetes peers
 """From CronJobs to Chronos and back: `chronosctl migrate suspend` with a real API server and kubectl."""
 import kube
 
@@ -11,10 +12,10 @@ from pathlib import Path
 
 import yaml
 
-import cron_jobs
+from support import cron_jobs
 from cases import RunCase, await_level, settings
-from ctl import CTL, CtlCase, DONE, NOT_FOUND, REFUSED
-from harness import Node, wait_for
+from support.ctl import CTL, CtlCase, DONE, NOT_FOUND, REFUSED
+from support.harness import Node, wait_for
 
 MARK = "chronos.dev/suspended-for"
 NEVER = "0 3 29 2 *"

@@ -30,7 +30,8 @@ for name in $names; do
         echo "$name: no module uses it; take it out of $header"
         failed=1
     fi
-    if ! grep -rqw --include='test_*' "$name" tests/unit tests/integration tests/world; then
+    if ! grep -rqw --include='test_*' "$name" tests/unit tests/integration tests/world &&
+        ! grep -rqw "$name" tests/support/cases tests/support/world_cases; then
         echo "$name: no test names it; hit it at the limit and one beyond, in a test of its module"
         failed=1
     fi

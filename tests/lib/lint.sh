@@ -59,12 +59,12 @@ python)
     tools=$(sh tests/lib/install.sh)
     "$tools/ruff" check --no-cache --config tests/lib/ruff.toml .
     # The tools that have type annotations.
-    MYPYPATH=tests/integration "$tools/mypy" --cache-dir /dev/null --follow-imports silent \
-        packaging/release/*.py tests/stages/*.py tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/world/simulation.py \
-        tests/bench/measured_build.py tests/integration/older_python.py tests/integration/scratch.py tests/lib/tidy.py
+    MYPYPATH=tests "$tools/mypy" --cache-dir /dev/null --follow-imports silent \
+        packaging/release/*.py tests/stages/*.py tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/support/simulation.py \
+        tests/bench/measured_build.py tests/support/older_python.py tests/support/scratch.py tests/lib/tidy.py
     ;;
 shell)
-    shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh tests/mcp/*.sh tests/terraform/*.sh \
+    shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh tests/integration/faults/*.sh tests/mcp/*.sh tests/terraform/*.sh \
         packaging/release.sh packaging/release/*.sh packaging/tests/release.sh packaging/install.sh packaging/agent-setup packaging/setup.in \
         packaging/apt-without-services.sh packaging/tests/platforms/readme.sh packaging/private-directory.sh packaging/unpack.sh \
         packaging/install-service.sh packaging/parallelism.sh packaging/systemd/before-start packaging/systemd/after-stop \

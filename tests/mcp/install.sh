@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the clients of tests/integration/mcp_sdk.py from npm into a folder of their own, and prints its path.
+# Installs the clients of tests/integration/ctl/mcp_sdk.py from npm into a folder of their own, and prints its path.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 place=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/chronos-tests/mcp-$(cksum <"$here/package.json" | cut -d' ' -f1)

@@ -3,7 +3,7 @@ add_executable(chronos-openapi print.c ${PROJECT_SOURCE_DIR}/core/ctl/validate/e
 target_link_libraries(chronos-openapi PRIVATE chronos_flags chronos_api chronos_offline)
 set_target_properties(chronos-openapi PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 if(NOT CHRONOS_SANITIZE)
-  add_test(NAME openapi.reference_docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/reference.py $<TARGET_FILE:chronos-openapi>)
+  chronos_test(openapi.reference_docs tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/reference.py $<TARGET_FILE:chronos-openapi>)
 endif()
 
 foreach(plugin executor_idle probe_plain probe_secret)
@@ -14,3 +14,4 @@ foreach(plugin executor_idle probe_plain probe_secret)
 endforeach()
 target_compile_definitions(probe_plain PRIVATE PROBE_FLAGS=0)
 target_compile_definitions(probe_secret PRIVATE PROBE_FLAGS=CHRONOS_OPTION_SECRET)
+chronos_python_tests(*.py)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the tools of tests/integration/test_openapi.py from PyPI and npm into a folder of their own, and prints its path:
+# Installs the tools of tests/integration/api/test_openapi.py from PyPI and npm into a folder of their own, and prints its path:
 # schemathesis, openapi-python-client, openapi-typescript. Without a change of the versions it does nothing more.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)

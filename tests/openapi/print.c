@@ -1,4 +1,4 @@
-/* Prints the document of GET /api/v1/openapi.json, with which tests/integration/openapi.py compares the answers of
+/* Prints the document of GET /api/v1/openapi.json, with which tests/support/openapi.py compares the answers of
  * nodes. */
 #include <stdio.h>
 

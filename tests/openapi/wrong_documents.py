@@ -1,3 +1,4 @@
+# ctest: tier=long part=documents
 """Runs tests of the node, and collects each job, calendar, lock, variable and notifier that it refuses in them. `chronosctl validate` and
 the JSON Schema must refuse each one too, unless a list below has the reason. `wrong_documents.py FILE` takes an earlier collection."""
 import json
@@ -10,9 +11,8 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-from documents import findings, schema_errors
-from harness import BUILD, ROOT
+from support.documents import findings, schema_errors
+from support.harness import BUILD, ROOT
 
 TESTS = (r"^(unit\.job_(document|rules)|world\.(after|approval|autonomous|calls|conditions|deadlines|fields|hosts_rollout|inputs|notifier_choice|"
          r"outputs_file|ping|pipelines|private_params|retry|rules|sets|units)|integration\.(api|bad_input|commands|edits|expect|job_check|"

@@ -51,7 +51,7 @@ endforeach()
 target_include_directories(chronos-power BEFORE PRIVATE ${small})
 
 foreach(backend lmdb sqlite)
-  add_test(NAME power.seeds.${backend} COMMAND chronos-power ${backend} 1-100)
+  chronos_test(power.seeds.${backend} tier=ci COMMAND chronos-power ${backend} 1-100)
   set_tests_properties(power.seeds.${backend} PROPERTIES TIMEOUT 600 PROCESSORS ${CHRONOS_COMPUTES})
 endforeach()
 # Planted bugs: a file or directory is never synced.
@@ -60,16 +60,16 @@ foreach(lost lmdb:/log/ sqlite:/log/ lmdb:/node)
   list(GET arguments 0 backend)
   list(GET arguments 1 part)
   string(MAKE_C_IDENTIFIER "${part}" name)
-  add_test(NAME power.finds.${backend}.${name} COMMAND chronos-power ${backend} 1-200 -f -l ${part})
+  chronos_test(power.finds.${backend}.${name} tier=ci COMMAND chronos-power ${backend} 1-200 -f -l ${part})
   set_tests_properties(power.finds.${backend}.${name} PROPERTIES TIMEOUT 600)
 endforeach()
 
 # Seeds that once failed.
 # A second power cut during the first start, while the node makes its state anew.
-add_test(NAME power.kept.first_start COMMAND chronos-power sqlite 827711818986)
+chronos_test(power.kept.first_start tier=ci COMMAND chronos-power sqlite 827711818986)
 # A power cut just after a file of the log is used again, following an upgrade.
-add_test(NAME power.kept.reused_file COMMAND chronos-power lmdb 268906626270)
+chronos_test(power.kept.reused_file tier=ci COMMAND chronos-power lmdb 268906626270)
 # The first start is killed before it syncs the log, and the power fails during the second.
-add_test(NAME power.kept.killed_first_start COMMAND chronos-power sqlite 987779337891)
+chronos_test(power.kept.killed_first_start tier=ci COMMAND chronos-power sqlite 987779337891)
 # A power cut soon after a start has emptied the WAL.
-add_test(NAME power.kept.truncated_wal COMMAND chronos-power sqlite 263877565)
+chronos_test(power.kept.truncated_wal tier=ci COMMAND chronos-power sqlite 263877565)

@@ -34,7 +34,7 @@ done
 
 tap chronos-stepped
 for seed in 1 2 3; do
-    keep "laws/$seed" 1 env CHRONOS_TEST_SEED=$seed CHRONOS_TEST_SEEDS=1 python3 -B ../tests/integration/test_laws.py
+    keep "laws/$seed" 1 env CHRONOS_TEST_SEED=$seed CHRONOS_TEST_SEEDS=1 python3 -B ../tests/integration/cluster/test_laws.py
 done
 
 # The world reaches the corners that random work rarely does. Its program has the tap already.

@@ -43,27 +43,9 @@ check() {
     fi
 }
 
-# counted COMMAND...: for a script whose last line is "N passed, N failed".
-counted() {
-    output=$(mktemp "$work/output.XXXXXX")
-    {
-        "$@" 2>&1
-        echo $? >"$output.code"
-    } | tee "$output" | sed -uE 's/^([0-9]+) passed, ([0-9]+) failed$/passed: \1, failed: \2/'
-    add_counts "$(cat "$output.code")" "$(sed -En 's/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p' "$output" | tail -1)"
-}
-
 # suite FOLDER ARGUMENT...: runs the ctests of a build and counts them.
 suite() {
     python3 -B tests/stages/suite.py "$work/counts" "$@" || count 0 1
-}
-
-# add_counts EXIT_CODE "PASSED FAILED": a program that fails without a failed test counts as one.
-add_counts() {
-    [ -z "$2" ] || count "${2% *}" "${2#* }"
-    if [ -z "$2" ] || { [ "$1" -ne 0 ] && [ "${2#* }" -eq 0 ]; }; then
-        count 0 1
-    fi
 }
 
 # directory_of PRESET: prints the real path of its build.
@@ -178,7 +160,7 @@ start() {
     : >"$work/counts"
     idle_before_s=$(idle_s)
     need test # before any line of progress, because sudo may ask for a password
-    if ! TMPDIR=$(python3 -B tests/integration/scratch.py); then
+    if ! TMPDIR=$(python3 -B tests/support/scratch.py); then
         count 0 1
         finish
     fi

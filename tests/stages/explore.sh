@@ -37,10 +37,10 @@ one_test() {
 }
 
 power_cuts() { build/bin/chronos-power lmdb "$seed-$((seed + step - 1))" && build/bin/chronos-power sqlite "$seed-$((seed + step - 1))"; }
-unit_tests() { one_test -R '^unit\.' -E quarantine -LE long; }
-world() { one_test -R '^world\.' -E 'work_law|forecast_law|first_seeds'; }
-crashes() { one_test -R '^integration\.(crash|store_repair|survival_kills|migrate.*)\.'; }
-requests() { CHRONOS_TEST_SCALE=full CHRONOS_TEST_SEEDS=3 python3 -B tests/integration/test_openapi.py -k made_up; }
+unit_tests() { one_test -R '^unit\.' -LE '^search=none$'; }
+world() { one_test -R '^world\.' -LE '^search=none$'; }
+crashes() { one_test -L '^search=crashes$'; }
+requests() { CHRONOS_TEST_SCALE=full CHRONOS_TEST_SEEDS=3 python3 -B tests/integration/api/test_openapi.py -k made_up; }
 law() { CHRONOS_TEST_SEEDS=$step python3 -B "$1"; }
 
 # Some operations of the work law exist only in their own range of seeds. Successive rounds take these ranges in turn.
@@ -63,8 +63,8 @@ explore_parsers() {
 }
 
 explore_laws() {
-    check "laws" rounds "$(share 5)" 1 law tests/integration/test_laws.py
-    check "two repositories" rounds "$(share 12)" 2 law tests/integration/test_two_repositories.py
+    check "laws" rounds "$(share 5)" 1 law tests/integration/cluster/test_laws.py
+    check "two repositories" rounds "$(share 12)" 2 law tests/integration/ctl/test_two_repositories.py
     check "forecast" rounds "$(share 8)" 4 law tests/world/test_forecast_law.py
     check "work law, special stories" rounds "$(share 3)" 8 special_stories
     check "work law" rounds "$(share 1)" 24 law tests/world/test_work_law.py

@@ -3,7 +3,8 @@
     suite.py COUNTS_FILE BUILD [ARGUMENT OF CTEST]...
 
 For ctest, a program that skips cases has passed. So this script finds the skipped cases in the output of cmocka and unittest, and counts
-each of them. With TESTS_STRICT=1, a skip is a failure unless expected_skips.txt lists it. The exit code is 0 if the counts were written.
+each of them. With TESTS_STRICT=1, a skip is a failure unless the test declares it. TESTS_CHOSEN can name a file
+with the only tests to run, one on each line. The exit code is 0 if the counts were written.
 """
 import os
 import re
@@ -15,12 +16,14 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from xml.etree import ElementTree
 
+from catalog import Test, read_tests
+
 OUTPUT_BYTES_MAX = 64 << 20  # by default ctest keeps 1 KiB, without the skips
 TESTS_WITH_SUMMARY = "sim.full*"
 
 
 def run_ctest(arguments: list[str], report: Path) -> int:
-    command = ["ctest", "--output-on-failure", "--no-tests=error", "--output-junit", str(report),
+    command = ["ctest", "--output-on-failure", "--no-label-summary", "--no-tests=error", "--output-junit", str(report),
                "--test-output-size-passed", str(OUTPUT_BYTES_MAX), "--test-dir", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as ctest:
         for line in ctest.stdout or ():
@@ -43,26 +46,19 @@ def has_passed_case(output: str) -> bool:
     return re.search(r"(^|\.\.\. )ok$|^\[ +OK \]", output, re.MULTILINE) is not None
 
 
-def is_expected(test: str, reason: str) -> bool:
-    lines = Path(__file__).with_name("expected_skips.txt").read_text().splitlines()
-    rows = [line.split(None, 1) for line in lines if line and not line.startswith("#")]
-    return any(fnmatchcase(test, pattern) and reason == expected for pattern, expected in rows)
-
-
-def count_skips(test: str, reasons: list[str]) -> Counter[str]:
+def count_skips(test: Test, reasons: list[str]) -> Counter[str]:
     counts: Counter[str] = Counter()
     for reason, number in Counter(reasons).items():
-        if os.environ.get("TESTS_STRICT") == "1" and not is_expected(test, reason):
-            print(f"FAILED: {test} has a skip that tests/stages/expected_skips.txt does not list: {reason}")
+        if os.environ.get("TESTS_STRICT") == "1" and reason.replace(";", ",") not in test.values("skip"):
+            print(f"FAILED: {test.name} has a skip that it does not declare: {reason}")
             counts["failed"] += number
         else:
-            print(f"SKIPPED: {number} in {test}: {reason}")
+            print(f"SKIPPED: {number} in {test.name}: {reason}")
             counts["skipped"] += number
     return counts
 
 
-def count_test(result: ElementTree.Element) -> Counter[str]:
-    test = result.attrib["name"]
+def count_test(test: Test, result: ElementTree.Element) -> Counter[str]:
     output = result.findtext("system-out", "")
 
     # A missing program has an element `skipped`, too, with another message.
@@ -71,8 +67,8 @@ def count_test(result: ElementTree.Element) -> Counter[str]:
     if result.attrib["status"] != "run":
         return Counter(failed=1)
 
-    if fnmatchcase(test, TESTS_WITH_SUMMARY):
-        print(f"{test}:\n{output}")
+    if fnmatchcase(test.name, TESTS_WITH_SUMMARY):
+        print(f"{test.name}:\n{output}")
 
     reasons = skipped_cases(output)
     counts = count_skips(test, reasons)
@@ -81,14 +77,30 @@ def count_test(result: ElementTree.Element) -> Counter[str]:
     return counts
 
 
+def chosen_numbers(arguments: list[str], chosen: set[str]) -> list[str]:
+    """ctest's numbers of the tests that the arguments select and that are chosen."""
+    listing = subprocess.check_output(["ctest", "-N", "--test-dir", *arguments], text=True)
+    return [number for number, name in re.findall(r"Test +#(\d+): (\S+)", listing) if name in chosen]
+
+
 def main() -> None:
+    arguments = sys.argv[2:]
+    # The tests do not inherit the variable, because some run this script themselves.
+    chosen_file = os.environ.pop("TESTS_CHOSEN", "")
+    if chosen_file:
+        numbers = chosen_numbers(arguments, set(Path(chosen_file).read_text().split()))
+        if not numbers:
+            return
+        arguments += ["-I", ",".join(["0", "0", "0", *numbers])]
+
+    tests = {test.name: test for test in read_tests(Path(arguments[0]))}
     counts: Counter[str] = Counter()
     with tempfile.TemporaryDirectory() as directory:
         report = Path(directory) / "report.xml"
-        code = run_ctest(sys.argv[2:], report)
+        code = run_ctest(arguments, report)
         if report.exists():
             for result in ElementTree.parse(report).iter("testcase"):
-                counts += count_test(result)
+                counts += count_test(tests[result.attrib["name"]], result)
 
     if code != 0 or not counts:
         counts["failed"] = max(counts["failed"], 1)

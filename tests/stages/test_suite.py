@@ -14,13 +14,15 @@ unittest.main()
 """
 
 
-def counts(tests: str, strict: str = "0") -> str:
+def counts(tests: str, strict: str = "0", chosen: str = "") -> str:
     with tempfile.TemporaryDirectory() as name:
         build = Path(name)
         (build / "cases.py").write_text(CASES)
         (build / "CTestTestfile.cmake").write_text(tests.replace("CASES", f"{sys.executable} cases.py") + "\n")
+        (build / "chosen").write_text(chosen)
+        (build / "counts").touch()
         subprocess.run([sys.executable, Path(__file__).with_name("suite.py"), build / "counts", build],
-                       env={**os.environ, "TESTS_STRICT": strict}, capture_output=True, check=True)
+                       env={**os.environ, "TESTS_STRICT": strict, "TESTS_CHOSEN": chosen and str(build / "chosen")}, capture_output=True, check=True)
         return (build / "counts").read_text().strip()
 
 
@@ -34,10 +36,17 @@ class Counts(unittest.TestCase):
         self.assertEqual(counts("add_test(a CASES -v -k skips)"), "0 0 1")
         self.assertEqual(counts('add_test(a sh -c "exit 77")\nset_tests_properties(a PROPERTIES SKIP_RETURN_CODE 77)'), "0 0 1")
 
-    def test_strict_runs_accept_only_listed_skips(self) -> None:
-        self.assertEqual(counts("add_test(world.forecast CASES -v)", "1"), "1 0 1")
-        self.assertEqual(counts("add_test(another CASES -v)", "1"), "1 1 0")
-        self.assertEqual(counts("add_test(world.forecast CASES -k skips)", "1"), "0 1 0")
+    def test_strict_runs_accept_only_declared_skips(self) -> None:
+        declared = '\nset_tests_properties(a PROPERTIES LABELS "tier=ci;skip=11,000 jobs")'
+        self.assertEqual(counts("add_test(a CASES -v)" + declared, "1"), "1 0 1")
+        self.assertEqual(counts("add_test(a true)\nadd_test(another CASES -v)" + declared, "1"), "2 1 0")
+        self.assertEqual(counts("add_test(a CASES -k skips)" + declared, "1"), "0 1 0")
+
+    def test_only_chosen_tests_run(self) -> None:
+        tests = "add_test(a false)\nadd_test(b true)\nadd_test(c false)\nadd_test(d true)"
+        self.assertEqual(counts(tests, chosen="b\nd\n"), "2 0 0")
+        self.assertEqual(counts(tests, chosen="c\n"), "0 1 0")
+        self.assertEqual(counts(tests, chosen="e\n"), "")
 
 
 if __name__ == "__main__":

@@ -50,18 +50,18 @@ add_custom_target(world ALL COMMENT "Copying the plugins of the world"
 add_dependencies(world chronos-world world_shell world_wait storage_lmdb storage_sqlite executor_http executor_smtp chronos-openapi
   chronosctl-stepped)
 
-file(GLOB files CONFIGURE_DEPENDS test_*.py)
-foreach(file ${files})
-  get_filename_component(name ${file} NAME_WE)
-  string(REPLACE "test_" "world." name ${name})
-  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${file} -v) # -v prints the reasons of skips
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES}
+function(chronos_world_test name file declaration)
+  chronos_read_skips(${file} lmdb skips)
+  chronos_test(world.${name} "${declaration} computes" MAY_SKIP ${skips} COMMAND ${Python3_EXECUTABLE} -B ${file} -v) # -v prints the reasons of skips
+  set_tests_properties(world.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES}
     ENVIRONMENT CHRONOS_BUILD=${PROJECT_BINARY_DIR})
-endforeach()
+endfunction()
+chronos_python_tests(test_*.py chronos_world_test)
 # The main tests have only the first seeds of the two slowest laws.
 foreach(law_and_seeds laws:1 work_law:8)
   string(REGEX MATCH "(.*):(.*)" _ ${law_and_seeds})
-  add_test(NAME world.${CMAKE_MATCH_1}.first_seeds COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${CMAKE_MATCH_1}.py -v)
+  chronos_test(world.${CMAKE_MATCH_1}.first_seeds "tier=main computes search=none"
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${CMAKE_MATCH_1}.py -v)
   set_tests_properties(world.${CMAKE_MATCH_1}.first_seeds PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES} COST 100
     ENVIRONMENT "CHRONOS_BUILD=${PROJECT_BINARY_DIR};CHRONOS_TEST_SEED=1;CHRONOS_TEST_SEEDS=${CMAKE_MATCH_2}")
 endforeach()

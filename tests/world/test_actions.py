@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Each action answers with its effect, and an action that is certain to fail is refused."""
 import re
 import unittest
 
-from world import START, CtlCase, Fleet, Node, listens
+from support.world import START, CtlCase, Fleet, Node, listens
 
-from ctl import REFUSED, USAGE
-from harness import TestCase, wait_for
+from support.ctl import REFUSED, USAGE
+from support.harness import TestCase, wait_for
 
 
 class Removals(CtlCase):

@@ -1,12 +1,13 @@
+# ctest: tier=ci
 """The schedule `@after`: the chain of runs keeps its distance, and goes on whatever happens to a run or a due time."""
 import unittest
 
-from world import START, CtlCase
+from support.world import START, CtlCase
 
-import test_restore
-from harness import instant, rfc3339, wait_for
-from test_differences import Hosts
-from test_problems import DAY_S, HOUR_S, Case
+from support.world_cases import restore as restore_cases
+from support.harness import instant, rfc3339, wait_for
+from support.world_cases.differences import Hosts
+from support.world_cases.problems import DAY_S, HOUR_S, Case
 
 
 class Chain(Case):
@@ -216,7 +217,7 @@ class Outages(Chain):
 
 
 class OnHosts(Chain, Hosts):
-    snapshot, restore, check_store = test_restore.Restore.snapshot, test_restore.Restore.restore, test_restore.Restore.check_store
+    snapshot, restore, check_store = restore_cases.Restore.snapshot, restore_cases.Restore.restore, restore_cases.Restore.check_store
     ALL = {"hosts": ["web-*"], "all": True}
 
     def test_it_counts_from_the_end_on_the_last_host_by_the_clock_of_the_leader(self):

@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """Versions, rollback, replay, backfill and explain."""
 import unittest
 from urllib.parse import quote
 
-from world import START, Node
+from support.world import START, Node
 
-from harness import TestCase, instant, rfc3339, wait_for
+from support.harness import TestCase, instant, rfc3339, wait_for
 
 HOUR = 3600
 

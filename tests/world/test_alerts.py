@@ -1,11 +1,12 @@
+# ctest: tier=main
 """What a message contains, and how chronosctl shows a notifier that can't deliver. test_rounds.py has the cases in which a message is
 owed."""
 import json
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from harness import Receiver, wait_for
+from support.harness import Receiver, wait_for
 
 PUBLIC_URL = "https://cron.example.org/chronos"
 OUTPUT_LINES, OUTPUT_BYTES = 10, 1000  # MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX

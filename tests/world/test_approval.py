@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Runs that wait for a person: who may decide, what follows, and what the views and notifiers say."""
 import json
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import NOT_FOUND, REFUSED
-from harness import Receiver, wait_for
+from support.ctl import NOT_FOUND, REFUSED
+from support.harness import Receiver, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 PUBLIC_URL = "https://cron.example.org"

@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """What runs is what was approved: corrections, hosts, commands, variables and defaults."""
 import json
 import unittest
 
-from world import Fleet, Node
+from support.world import Fleet, Node
 
-from harness import Receiver, wait_for
-from test_inputs import OTHERS_ONLY, ROOT_TOKEN, Case
+from support.harness import Receiver, wait_for
+from support.world_cases.inputs import OTHERS_ONLY, ROOT_TOKEN, Case
 
 TEAM = {"for": {"team": "a"}}
 

@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Autonomous jobs while the node is away: the agent decides, and the history is right afterwards."""
 import unittest
 from pathlib import Path
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, rfc3339, wait_for
-from laws.clock import MINUTE_S
+from support.harness import TestCase, instant, rfc3339, wait_for
+from support.laws.clock import MINUTE_S
 
 
 def outage(concurrency, command_s):

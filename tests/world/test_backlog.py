@@ -1,9 +1,10 @@
-"""Due times that wait for a drained node or a silent host. integration/test_failover_wait.py has the rules that need several nodes."""
+# ctest: tier=main
+"""Due times that wait for a drained node or a silent host. integration/cluster/test_failover_wait.py has the rules that need several nodes."""
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import TestCase, instant
+from support.harness import TestCase, instant
 
 MINUTE = 60
 

@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """A run that stands in the way of its job: when it is a problem, what waits behind it, and how a person ends the wait."""
 import pathlib
 import tempfile
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from laws.inbox import Inbox
+from support.laws.inbox import Inbox
 
 MINUTE = 60
 EACH_MINUTE = "* * * * *"

@@ -1,10 +1,11 @@
+# ctest: tier=main
 """Requests and starts that take several turns of the loop give the same results as short ones."""
 import random
 import unittest
 
-from world import Node
+from support.world import Node
 
-from harness import TestCase, wait_for
+from support.harness import TestCase, wait_for
 
 PATTERN = "(.*){240}(a.{7}|b.{7})"  # each character of a noisy value takes the most steps
 CALLS = "/api/v1/jobs/mail/calls"

@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """Calls through the API and chronosctl."""
 import json
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import Receiver, TestCase, instant, wait_for
+from support.harness import Receiver, TestCase, instant, wait_for
 
 CALL_KEY_MAX, CALL_GROUP_MAX, CALL_PARAMS_MAX, CALLS_PER_REQUEST_MAX = 128, 64, 16 * 1024, 1000
 CALLS = "/api/v1/jobs/remind/calls"

@@ -1,9 +1,10 @@
+# ctest: tier=main
 """Repetitions of a run that was triggered for some hosts of its job."""
 import unittest
 
-from world import Fleet, Node, listens
+from support.world import Fleet, Node, listens
 
-from harness import TestCase, wait_for
+from support.harness import TestCase, wait_for
 
 
 class Replay(TestCase):

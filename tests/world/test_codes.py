@@ -1,11 +1,12 @@
+# ctest: tier=main
 """Programs branch on codes. Here the node and chronosctl scramble the text of their errors and warnings (tests/lib/scramble.c)."""
 import json
 import unittest
 
-import test_private_params
-import test_steps_wait
-from test_inputs import Case
-from world import CtlCase, Fleet
+from support.world_cases import private_params
+from support.world_cases import steps_wait
+from support.world_cases.inputs import Case
+from support.world import CtlCase, Fleet
 
 SCRAMBLE = {"SCRAMBLE_MESSAGES": "1"}
 
@@ -102,9 +103,9 @@ class Codes(Scrambled, Case):
         self.assertEqual(scrambled, plain)
 
 
-class StoredSentences(Scrambled, test_steps_wait.Steps):
+class StoredSentences(Scrambled, steps_wait.Steps):
     """core/lib/base/messages/released.h recognizes these, so they must not change with the wording of messages."""
-    test_a_queue_of_steps = test_steps_wait.EarlierRun.test_ten_waiting_steps_are_a_problem
+    test_a_queue_of_steps = steps_wait.EarlierRun.test_ten_waiting_steps_are_a_problem
 
 
 class StoredOutput(Scrambled, CtlCase):
@@ -132,7 +133,7 @@ class ForPeople(Scrambled, CtlCase):
         self.assertIn(f" {time} ", self.seen("job", "explain", "a", "2035-01-01 09:36"))
 
 
-class PrivateParameters(Scrambled, test_private_params.Views):
+class PrivateParameters(Scrambled, private_params.Views):
     """Scrambling would hide a leak from the inherited assertions, so each response is also searched for the scrambled value."""
 
     def ask(self, who, *more):

@@ -1,14 +1,13 @@
+# ctest: tier=ci
 """What a command gets on each placement: `strict`, `env_file` and the variables of its run. Also the log line of a failure."""
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import Receiver
+from support.harness import Receiver
+from support.world_cases.commands import ASSIGNED, PLACES
 
 HOUR_S = 3600
-ON_HOST = {"placement": {"hosts": ["web-1"]}}
-ASSIGNED = {"node": {}, "nodes": {"placement": "all"}, "host": ON_HOST, "hosts": {"placement": {"hosts": ["web-*"], "all": True}}}
-PLACES = {**ASSIGNED, "autonomous": {**ON_HOST, "autonomous": True}}
 
 
 class Commands(CtlCase):

@@ -1,12 +1,13 @@
+# ctest: tier=ci
 """`on: always` and `on: not_failed`, and the outputs that such steps read. work_law/conditions.py has their part of the work law."""
 import os
 import unittest
 
-from world import CtlCase, Fleet, Node, StageCase, listens
+from support.world import CtlCase, Fleet, Node, StageCase, listens
 
-import simulation
-from harness import TestCase, wait_for
-from work_law import conditions
+from support import simulation
+from support.harness import TestCase, wait_for
+from support.work_law import conditions
 
 SEEDS = 12
 WRITES = 'echo id=vm-7 >>"$CHRONOS_OUTPUTS"'

@@ -1,55 +1,17 @@
-"""Which commands leave the sandbox, who can bring that about, and when they return. integration/test_consent.py has several nodes."""
+# ctest: tier=main
+"""Which commands leave the sandbox, who can bring that about, and when they return. integration/commands/test_consent.py has several nodes."""
 import shutil
 import unittest
 from pathlib import Path
 
-from world import CtlCase, Node
+from support.world import Node
 
-from agents import USER
-from consent_list import ConsentList
-from harness import wait_for
-from test_plans import ROOT_TOKEN
+from support.agents import USER
+from support.harness import wait_for
+from support.world_cases.plans import ROOT_TOKEN
+from support.world_cases.consent import AS_DB, Case, document
 
-AS_DB = {"user": "db"}  # only a consent allows this user; the sandbox always has USER
 PINNED = {"placement": {"node": Node.name}}
-
-
-def document(name, **fields):
-    return {"name": name, "command": "true", "retry_policy": {"max_attempts": 1}} | ({} if "depends_on" in fields else {"schedule": "@manually"}) | fields
-
-
-class Case(CtlCase):
-    def new_node(self):
-        node = Node(environment={"CHRONOS_CLUSTER_NODE_ID": Node.name, **(self.environment or {})}).require_token(ROOT_TOKEN)
-        self.list = ConsentList(node, "jobs")
-        return node
-
-    def api(self, method, path, body=None, who=None, status=None):
-        answer = self.node.request(method, "/api/v1" + path, body, who)
-        self.assertTrue(answer.status == status if status else answer.status < 300, (method, path, body, answer))
-        return answer.json if answer.body else None
-
-    def token(self, role, **scope):
-        return {"Authorization": "Bearer " + self.api("POST", "/tokens", {"name": f"{role}-{len(scope)}", "role": role, **scope})["token"]}
-
-    def create(self, name, **fields):
-        return self.api("POST", "/jobs", document(name, **fields))
-
-    def refusal(self, **fields):
-        return str(self.api("POST", "/jobs", document("refused", **fields), status=422))
-
-    def outside(self):
-        """The starts outside the sandbox since the last call; see shell_supervisor.c."""
-        journal = Path(f"{self.list.socket}.starts")
-        lines = journal.read_text().splitlines() if journal.exists() else []
-        journal.unlink(missing_ok=True)
-        return lines
-
-    def run_job(self, name, **body):
-        """Where it ran, or its error."""
-        self.outside()
-        run = self.node.ended(self.node.trigger(name, **body)["id"])
-        return (self.outside() or ["sandbox"])[0] if run["status"] == "success" else run["error"]
 
 
 class Decision(Case):

@@ -1,11 +1,12 @@
+# ctest: tier=main
 """`retry -p` corrects a value: what runs, who must approve it, and what becomes of the problem."""
 import unittest
 
-from world import START, Fleet
+from support.world import START, Fleet
 
-from harness import rfc3339
-from laws.inbox import Inbox
-from test_retry import ALL_HOSTS, HOUR, RetryCase
+from support.harness import rfc3339
+from support.laws.inbox import Inbox
+from support.world_cases.retry import ALL_HOSTS, HOUR, RetryCase
 
 REGION = {"region": {"default": "eu", "pattern": "[a-z]+"}}
 WORD = "$CHRONOS_PARAM_REGION"

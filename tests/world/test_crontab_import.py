@@ -1,3 +1,4 @@
+# ctest: tier=main
 """Importing converted jobs replaces no other job, and a repetition doubles none."""
 import datetime
 import json
@@ -8,9 +9,9 @@ import re
 import shlex
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import REFUSED
+from support.ctl import REFUSED
 
 
 class Import(CtlCase):

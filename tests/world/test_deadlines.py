@@ -1,13 +1,14 @@
+# ctest: tier=ci
 """Deadlines of jobs and pipelines."""
 import math
 import unittest
 from urllib.parse import urlsplit
 
-from world import Fleet, Node, StageCase, listens
+from support.world import Fleet, Node, StageCase, listens
 
-from harness import Receiver, TestCase, instant, rfc3339, wait_for
-from laws.clock import MINUTE_S, MONDAY, TUESDAY, at
-from laws.stage import Refused
+from support.harness import Receiver, TestCase, instant, rfc3339, wait_for
+from support.laws.clock import MINUTE_S, MONDAY, TUESDAY, at
+from support.laws.stage import Refused
 
 RISK, MISSED = "deadline_at_risk", "deadline_missed"
 ONCE = {"retry_policy": {"max_attempts": 1}}

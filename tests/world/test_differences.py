@@ -1,27 +1,13 @@
+# ctest: tier=ci
 """Hosts that differ from the cluster: orders that an agent cannot store, wrong clocks, and clones."""
 import shutil
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import instant, wait_for
-from test_problems import DAY_S, MINUTE_S, Case
-
-
-class Hosts(Case):
-    def setUp(self):
-        super().setUp()
-        self.fleet = self.enterContext(Fleet(self.node))
-        self.fleet.add("web-1", "web-2")
-        self.notes = self.folder / "notes"
-        self.notes.touch()
-
-    def noting(self, name, rest="true", hosts=("web-1",), is_all=False, **fields):
-        self.node.create(name=name, command=f"echo {name} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME >>{self.notes}; {rest}",
-                         placement={"hosts": list(hosts), "all": is_all}, **{"schedule": "@manually"} | fields)
-
-    def starts(self):
-        return [line.split() for line in self.notes.read_text().splitlines()]
+from support.harness import instant, wait_for
+from support.world_cases.problems import DAY_S, MINUTE_S
+from support.world_cases.differences import Hosts
 
 
 class SmallSteps(Hosts):

@@ -1,15 +1,16 @@
+# ctest: tier=ci
 """The input of an editor reaches no allowed user and no foreign host, whatever an administrator does later."""
 import os
 import random
 import re
 import unittest
 
-from world import Fleet, Node, listens
+from support.world import Fleet, Node, listens
 
-from consent_list import ConsentList
-from harness import ROOT
-from test_consent import AS_DB, Case
-from test_plans import ROOT_TOKEN
+from support.consent_list import ConsentList
+from support.harness import ROOT
+from support.world_cases.consent import AS_DB, Case
+from support.world_cases.plans import ROOT_TOKEN
 
 WEB = {"team": "web"}
 FIRST_SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 8))

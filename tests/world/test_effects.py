@@ -1,9 +1,10 @@
+# ctest: tier=main
 """What a plan says that its changes will do: the difference of two forecasts."""
 import unittest
 
-from world import Fleet
+from support.world import Fleet
 
-from test_forecast import ForecastCase
+from support.world_cases.forecast import ForecastCase
 
 
 class Effects(ForecastCase):

@@ -1,9 +1,10 @@
+# ctest: tier=main
 """explain answers for an autonomous job: while a host owes its report, and from its ranges after retention."""
 import unittest
 
-from world import Fleet, Node, listens
+from support.world import Fleet, Node, listens
 
-from harness import TestCase, rfc3339, wait_for
+from support.harness import TestCase, rfc3339, wait_for
 
 
 class Reports(TestCase):

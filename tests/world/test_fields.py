@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """The table of all job fields and placements. In each cell the field has its effect, or saving the job or adding its call refuses or warns.
 
 All jobs of one plot share a world. With CHRONOS_TEST_SCALE=full, each effect is also looked for without its field, where it must be absent."""
@@ -10,9 +11,9 @@ import unittest
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import ROOT, Receiver, TestCase, instant, rfc3339
+from support.harness import ROOT, Receiver, TestCase, instant, rfc3339
 
 PLACES = {
     "node": {},
@@ -199,10 +200,10 @@ TABLE = {
     "catchup_window": row(WINDOW, call=Told("call warned", "3m"), step=Effect("20s", results, ["skipped"], {"placement": {"tags": {"no": "node"}}})),
     "catchup_limit": of_schedule(WINDOW.but(value=2, sees=2)),
     "on_node_loss": row(LOST, any_host=LOST.but(beside={"placement": ANY}), **dict.fromkeys(("one_host", "all_hosts", "autonomous"), Told("warned", "retry"))),
-    "on_lease_loss": row(LEASE, node=Elsewhere("integration/test_leases.py", "def test_a_run_that_goes_on_without_a_lease"),
+    "on_lease_loss": row(LEASE, node=Elsewhere("integration/cluster/test_leases.py", "def test_a_run_that_goes_on_without_a_lease"),
                          all_nodes=RUNNER_HEEDS_LEASE, call=RUNNER_HEEDS_LEASE, step=RUNNER_HEEDS_LEASE),
     "failover_after": row(Told("warned", "1m"), call=Told("call warned", "1m"),
-                          **dict.fromkeys(("node", "all_nodes", "step"), Elsewhere("integration/test_failover_wait.py", "def test_a_reboot_moves_nothing"))),
+                          **dict.fromkeys(("node", "all_nodes", "step"), Elsewhere("integration/cluster/test_failover_wait.py", "def test_a_reboot_moves_nothing"))),
     "tags": row(Effect({"is": "paused"}, starts, [])),
     "placement": row(PLACED, rest=PLACED.but(value={"hosts": ["one"]}, sees=["one"]),
                      node=PLACED.but(value={"tags": {"no": "node"}}, sees=[]), all_nodes=PLACED.but(value={"tags": {"no": "node"}, "all": True}, sees=[]),

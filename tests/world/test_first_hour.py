@@ -1,13 +1,14 @@
+# ctest: tier=main
 """The small tasks of a new user: restart a job, resume one job of a pause, find a job, and see its defaults."""
 import json
 import re
 import shlex
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
-from harness import wait_for
+from support.ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
+from support.harness import wait_for
 
 
 class FirstHour(CtlCase):

@@ -1,38 +1,17 @@
+# ctest: tier=main
+# ctest: tier=long part=scale full -- -k too_many
+# may skip: 11,000 jobs
 """GET /forecast and chronosctl forecast: filters, scopes, conflicts, counted jobs and limits. test_forecast_law.py compares it with real runs."""
 import json
 import os
 import unittest
 
-from world import START, CtlCase, Fleet, Node, listens
+from support.world import START, Fleet
 
-from harness import instant, rfc3339
+from support.harness import instant, rfc3339
+from support.world_cases.forecast import DAY, HOUR, MINUTE, ROOT_TOKEN, ForecastCase
 
-MINUTE, HOUR, DAY = 60, 3600, 86400
 MONDAY = START - 35 * MINUTE
-ROOT_TOKEN = "chr_" + "1" * 60
-
-
-class ForecastCase(CtlCase):
-    def new_node(self):
-        return Node(listens()).require_token(ROOT_TOKEN)
-
-    def done(self, answer):
-        self.assertLess(answer.status, 300, answer)
-        return answer.json
-
-    def create(self, minutes=None, **jobs):
-        """Those in `minutes` run once before they get their fields, so that they have this usual duration."""
-        minutes = minutes or {}
-        for name in jobs:
-            self.node.create(name=name, schedule="@manually", command=f"sleep {minutes.get(name, 0) * MINUTE}")
-        for name in minutes:
-            self.node.trigger(name)
-        self.node.clock.step(max(minutes.values(), default=0) * MINUTE + 1)
-        for name, fields in jobs.items():
-            self.done(self.node.patch(f"/api/v1/jobs/{name}", fields))
-
-    def token(self, role="viewer", **scope):
-        return {"Authorization": "Bearer " + self.done(self.node.post("/api/v1/tokens", {"name": "scoped", "role": role, **scope}))["token"]}
 
 
 class Forecast(ForecastCase):

@@ -1,3 +1,4 @@
+# ctest: tier=ci search=none
 """The forecast is true: random jobs with calendars, pauses, locks, steps and fixed durations start when it has said, also over a clock change.
 CHRONOS_TEST_SEED is the first seed and CHRONOS_TEST_SEEDS their number. Even seeds have the spring, and odd ones the autumn."""
 import collections
@@ -5,9 +6,9 @@ import os
 import random
 import unittest
 
-from world import Node
+from support.world import Node
 
-from harness import TestCase, instant, rfc3339
+from support.harness import TestCase, instant, rfc3339
 
 MINUTE, HOUR = 60, 3600
 CHANGES = (instant("2035-03-25T01:00:00.000Z"), instant("2035-10-28T01:00:00.000Z"))  # of Berlin

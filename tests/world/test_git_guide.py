@@ -1,13 +1,14 @@
+# ctest: tier=main
 """Follows docs/guides/files.md in a real repository, with the page's own files and commands."""
 import os
 import re
 import subprocess
 import unittest
 
-from world import CtlCase, Node
+from support.world import CtlCase, Node
 
-from harness import DEADLINE_S, ROOT
-from manual import Page
+from support.harness import DEADLINE_S, ROOT
+from support.manual import Page
 
 GUIDE = Page("guides/files.md").between("Review and deploy from Git", "Apply jobs on each push")
 COMMENT = re.search(r"^````markdown\n(.*?)^````$", (ROOT / "docs/guides/files.md").read_text(), re.M | re.S)[1]

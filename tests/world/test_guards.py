@@ -1,11 +1,12 @@
-"""The results of `observe_guards` for second guards and for filters. integration/test_guards.py has the shells and the sources of jobs."""
+# ctest: tier=main
+"""The results of `observe_guards` for second guards and for filters. integration/commands/test_guards.py has the shells and the sources of jobs."""
 import fcntl
 import re
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from test_commands import PLACES
+from support.world_cases.commands import PLACES
 
 DONE, NOTHING, FAILED, WARNING = "done", "nothing to do", "failed", "warning"
 PROGRAM = '#!/bin/sh\n[ -z "$2" ] || echo "$2" >&2\nexit $1\n'  # its arguments are its exit code and its message

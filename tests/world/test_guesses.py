@@ -1,11 +1,12 @@
+# ctest: tier=main
 """chronosctl accepts the commands that people guess, and takes scripts from files."""
 import json
 import os
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
+from support.ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
 
 
 class Guesses(CtlCase):

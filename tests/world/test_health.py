@@ -1,12 +1,13 @@
+# ctest: tier=main
 """Health and the users of locks as the API, metrics and chronosctl show them, also to a token for some jobs. test_rounds.py has the
 cases that decide a job's health."""
 import json
 import unittest
 
-from world import CtlCase, Node
+from support.world import CtlCase, Node
 
-from ctl import USAGE
-from harness import Receiver, TestCase, wait_for
+from support.ctl import USAGE
+from support.harness import Receiver, TestCase, wait_for
 
 HOLDS_PER_ENTRY = 64  # HOLDS_PER_ENTRY_MAX
 GPU = {"tags": {"gpu": "yes"}}

@@ -1,9 +1,10 @@
+# ctest: tier=main container
 """Runs whose plain result would mislead: scripts that the shell cannot start, and responses that only look good."""
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import Receiver
+from support.harness import Receiver
 
 RESPONSES = {
     "/private": (302, {"Location": "/login?next=/private"}, b""),

@@ -1,9 +1,10 @@
+# ctest: tier=main
 """What stays of a job and its runs as time passes, and the order of runs after an outage."""
 import unittest
 
-from world import Node
+from support.world import Node
 
-from harness import TestCase, rfc3339, wait_for
+from support.harness import TestCase, rfc3339, wait_for
 
 MONTH_S = 31 * 24 * 3600
 LINES = 30000  # more than the record of a run holds

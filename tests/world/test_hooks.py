@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Hooks: events of other services become calls (docs/guides/hooks.md)."""
 import base64
 import hashlib
@@ -7,10 +8,10 @@ import random
 import unittest
 import urllib.parse
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import REFUSED, USAGE
-from harness import wait_for
+from support.ctl import REFUSED, USAGE
+from support.harness import wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 SECRET, HOUR_S = "a long pass phrase", 3600

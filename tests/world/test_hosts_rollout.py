@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Runs on several hosts, judged by what the commands of the agents wrote."""
 import hashlib
 import unittest
 
-from world import Agent, Fleet, Node, listens
+from support.world import Agent, Fleet, Node, listens
 
-from agents import token
-from harness import ENDED, Receiver, TestCase, wait_for
+from support.agents import token
+from support.harness import ENDED, Receiver, TestCase, wait_for
 
 WEB = ["web-1", "web-2", "web-3", "web-4"]
 ROLLOUT_NUMBER_MAX = 20000

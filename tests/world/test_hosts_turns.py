@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """Which hosts of a rollout run, and when: reboots, rests, a silent canary, `jitter`, "!" in patterns, and a trigger for some hosts."""
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from agents import token
-from harness import TestCase, instant, wait_for
+from support.agents import token
+from support.harness import TestCase, instant, wait_for
 
 WEB = ["web-1", "web-2", "web-3"]
 

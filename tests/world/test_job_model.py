@@ -1,16 +1,14 @@
+# ctest: tier=ci
 """What the node tells clients about jobs and their fields, and that no field changes on its way through a client."""
 import json
 import subprocess
-import sys
 import unittest
-from pathlib import Path
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import REFUSED
+from support.ctl import REFUSED
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
-import field_samples
+from support import field_samples
 
 JOB = {"schedule": "@manually", "command": "true"}
 

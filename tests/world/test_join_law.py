@@ -1,13 +1,14 @@
+# ctest: tier=main
 """The work law for joins across rounds, and for corrections; work_law/joins.py has it.
 
 CHRONOS_TEST_SEED is the first seed, and CHRONOS_TEST_SEEDS their number."""
 import os
 import unittest
 
-import world  # noqa: F401 (it comes before the harness)
+from support import world  # noqa: F401 (it comes before the harness)
 
-import simulation
-from work_law.joins import JoinStory, displaced_runs
+from support import simulation
+from support.work_law.joins import JoinStory, displaced_runs
 
 SEEDS = 12
 KEPT_SEEDS = (263877570, 733851965)  # each has failed once

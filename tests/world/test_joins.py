@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Joins across rounds whose parents have parameters, and the backfill of a join."""
 import unittest
 
-from world import START, Node
+from support.world import START, Node
 
-from harness import rfc3339
-from laws.inbox import Inbox
-from test_retry import HOUR, REGION, RetryCase
+from support.harness import rfc3339
+from support.laws.inbox import Inbox
+from support.world_cases.retry import HOUR, REGION, RetryCase
 
 DAY = 24 * HOUR
 MIDNIGHT = START // DAY * DAY

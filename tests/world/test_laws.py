@@ -1,14 +1,15 @@
-"""The laws of tests/integration/laws/ with one node and two agents, on simulated time. laws/case.py has the settings."""
+# ctest: tier=ci
+"""The laws of tests/support/laws/ with one node and two agents, on simulated time. laws/case.py has the settings."""
 import unittest
 
-from world import Agent, Node, Stage, listens
+from support.world import Agent, Node, Stage, listens
 
-from consent_list import ConsentList
-from laws import world
-from laws.case import Laws
-from laws.operations import NothingToDo
-from laws.sandbox import CONSENT
-from laws.stage import MARKERS
+from support.consent_list import ConsentList
+from support.laws import world
+from support.laws.case import Laws
+from support.laws.operations import NothingToDo
+from support.laws.sandbox import CONSENT
+from support.laws.stage import MARKERS
 
 
 class World(Stage, world.World):

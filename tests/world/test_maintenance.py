@@ -1,3 +1,4 @@
+# ctest: tier=main
 """A lone node: its drain, interrupted runs, problems of the cluster, and the import of an export that lacks its secrets."""
 import json
 import shutil
@@ -5,10 +6,10 @@ import socket
 import subprocess
 import unittest
 
-from world import CtlCase, Node
+from support.world import CtlCase, Node
 
-from harness import Receiver, wait_for
-from releases import take_snapshot
+from support.harness import Receiver, wait_for
+from support.releases import take_snapshot
 
 MINUTE, HOUR = 60, 3600
 ROOT_TOKEN = "invented-token-of-the-administrator"

@@ -1,3 +1,4 @@
+# ctest: tier=main
 """The checks for classic mistakes: what they find, what they leave alone, and how CI sees them."""
 import json
 import os
@@ -7,9 +8,9 @@ import re
 import subprocess
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import DONE, REFUSED, RUN_FAILED
+from support.ctl import DONE, REFUSED, RUN_FAILED
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 URL = "http://127.0.0.1:9/cron"

@@ -1,10 +1,11 @@
+# ctest: tier=main
 """No repeated start on a host is silent."""
 import unittest
 
-from world import Fleet, Node, listens
+from support.world import Fleet, Node, listens
 
-from harness import TestCase, wait_for
-from laws.inbox import Inbox
+from support.harness import TestCase, wait_for
+from support.laws.inbox import Inbox
 
 
 class OnHosts(TestCase):

@@ -1,9 +1,10 @@
+# ctest: tier=main
 """Which events a notifier gets, where its settings meet the state of jobs."""
 import unittest
 
-from world import StageCase
+from support.world import StageCase
 
-from laws.clock import MONDAY, at
+from support.laws.clock import MONDAY, at
 
 ONCE = {"retry_policy": {"max_attempts": 1}}
 

@@ -1,11 +1,12 @@
+# ctest: tier=main
 """A variable with the tag for=notifiers serves the notifiers without tags, and no team."""
 import unittest
 
-import world  # noqa: F401
+from support import world  # noqa: F401
 
-from harness import Receiver
-from test_plans import job
-from test_sources import WEB, SourceCase
+from support.harness import Receiver
+from support.world_cases.plans import job
+from support.world_cases.sources import WEB, SourceCase
 
 TAG, USE = {"for": "notifiers"}, {"env": {"P": "${var:KEY}"}, "command": "true"}
 SECRET = {"value": "correct-horse", "secret": True}

@@ -1,15 +1,16 @@
+# ctest: tier=main
 """The state of a notifier that people see: untested, failing from the first failed attempt, or ok."""
 import re
 import unittest
 
-from world import Node
+from support.world import Node
 
-import test_on_call
-from harness import Receiver, wait_for
-from test_problems import DAY_S
+from support.world_cases import on_call
+from support.harness import Receiver, wait_for
+from support.world_cases.problems import DAY_S
 
 
-class Case(test_on_call.Case):
+class Case(on_call.Case):
     environment = {}
 
     def setUp(self):

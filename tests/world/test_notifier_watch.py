@@ -1,20 +1,21 @@
-"""Mail in one line, and the watched way to the person on one node. tests/integration/test_senders.py has several nodes."""
+# ctest: tier=main
+"""Mail in one line, and the watched way to the person on one node. tests/integration/alerts/test_senders.py has several nodes."""
 import json
 import re
 import shlex
 import unittest
 
-from world import START
+from support.world import START
 
-import test_on_call
-from ctl import REFUSED, RUN_FAILED, USAGE
-from harness import Receiver, rfc3339
-from test_problems import DAY_S, HOUR_S, MINUTE_S
+from support.world_cases import on_call
+from support.ctl import REFUSED, RUN_FAILED, USAGE
+from support.harness import Receiver, rfc3339
+from support.world_cases.problems import DAY_S, HOUR_S, MINUTE_S
 
 ADDRESSES = ("--email", "ops@example.com", "--sender", "cron@example.com")
 
 
-class Flags(test_on_call.Case):
+class Flags(on_call.Case):
     def server(self, *flags):
         self.out("notifier", "set", "mail", *flags)
         config = self.api("GET", "/notifiers/mail")["config"]
@@ -64,7 +65,7 @@ class Flags(test_on_call.Case):
         self.assertEqual(set(self.api("GET", "/notifiers/pager")["on"]) ^ set(usual), {"approval", "early_warning"})
 
 
-class Broken(test_on_call.Case):
+class Broken(on_call.Case):
     def setUp(self):
         super().setUp()
         self.refused = ""  # a word of the messages that `mail` refuses
@@ -117,7 +118,7 @@ class Broken(test_on_call.Case):
         self.assertLess(count, 20)
 
 
-class Words(test_on_call.Case):
+class Words(on_call.Case):
     def test_the_first_message_after_an_outage_has_its_length(self):
         self.job("hourly", schedule="30 * * * *", missed_run_policy="ignore")
         self.minutes(20)  # without a log entry

@@ -1,38 +1,15 @@
+# ctest: tier=ci
 """Thresholds, mutes, successes, reports, the details of a message, and commands for many problems."""
 import json
 import unittest
 
-from world import START, CtlCase, Fleet
+from support.world import START, Fleet
 
-import test_problems
-import test_watched
-from ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
-from harness import rfc3339
-from test_problems import DAY_S, HOUR_S, MINUTE_S
-
-EACH_MINUTE = "* * * * *"
-
-
-class Case(test_problems.Case, CtlCase):
-    def minutes(self, count=1):
-        self.node.clock.step(count * MINUTE_S - self.node.clock.now() % MINUTE_S + 5)
-
-    def messages(self, notifier="chat"):
-        self.node.clock.step(1)
-        return [json.loads(body) for _, path, _, body in self.hook.received if path == f"/{notifier}"]
-
-    def mute(self, seconds=HOUR_S, status=201, **target):
-        return self.api("POST", "/mutes", {"until": rfc3339(self.node.clock.now() + seconds), "comment": "known", **target}, status)
-
-    def broken(self, *names, **fields):
-        self.fails(*names, *(file.name for file in self.folder.iterdir()))
-        for name in names:
-            self.job(name, **fields)
-            self.trigger(name)
-
-    def restart(self):
-        self.node.stop()
-        self.node.start()
+from support.world_cases import watched
+from support.ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
+from support.harness import rfc3339
+from support.world_cases.problems import DAY_S, HOUR_S, MINUTE_S
+from support.world_cases.on_call import EACH_MINUTE, Case
 
 
 class Thresholds(Case):
@@ -150,7 +127,7 @@ class Mutes(Case):
         self.mute(job="sync", status=429)
 
 
-class MutesWithTokens(test_watched.Lines):
+class MutesWithTokens(watched.Lines):
     terms = {"until": rfc3339(START + HOUR_S), "comment": "known"}
 
     def test_scopes(self):

@@ -1,3 +1,5 @@
+# ctest: tier=ci
+# ctest: tier=long part=messages CHRONOS_TEST_SCALE=full
 """The notifier of the guide, in a seeded law and in a fixed story. The story has 200 jobs: one flaps, one breaks for good, the database is down for an hour, and a new leader takes over.
 Three further jobs of it begin to fail behind the exit code 0.
 The gate plays the day on which all that happens, and CHRONOS_TEST_SCALE=full the whole week."""
@@ -10,12 +12,12 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from world import START, Fleet
+from support.world import START, Fleet
 
-import everyday_jobs
-import test_on_call
-from harness import Receiver, rfc3339
-from test_problems import DAY_S, HOUR_S, MINUTE_S
+from support import everyday_jobs
+from support.world_cases import on_call
+from support.harness import Receiver, rfc3339
+from support.world_cases.problems import DAY_S, HOUR_S, MINUTE_S
 
 GUIDE = Path(__file__).parents[2] / "docs/guides/notifications.md"
 DAYS = 7 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 1
@@ -23,7 +25,7 @@ STEP_S = 5 * MINUTE_S
 OUTAGE = range(2 * HOUR_S, 3 * HOUR_S)
 
 
-class Case(test_on_call.Case):
+class Case(on_call.Case):
     def setUp(self):
         super().setUp()
         self.out("notifier", "delete", "chat")

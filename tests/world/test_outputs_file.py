@@ -1,11 +1,12 @@
+# ctest: tier=main
 """The file $CHRONOS_OUTPUTS as people write it; `expect` and search beside secrets and errors."""
 import json
 import random
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import TestCase
+from support.harness import TestCase
 
 WRITE = 'printf %s "$CHRONOS_PARAM_TEXT" >"$CHRONOS_OUTPUTS"'
 

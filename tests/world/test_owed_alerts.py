@@ -1,20 +1,21 @@
+# ctest: tier=main
 """Whatever is open is owed to its notifiers, silence is visible, and a planned stop does not settle work that counts."""
 import json
 import re
 import shlex
 import unittest
 
-from world import START, Fleet
+from support.world import START, Fleet
 
-import test_on_call
-from harness import Receiver, rfc3339
-from test_on_call import EACH_MINUTE
-from test_problems import DAY_S, HOUR_S
+from support.world_cases import on_call
+from support.harness import Receiver, rfc3339
+from support.world_cases.on_call import EACH_MINUTE
+from support.world_cases.problems import DAY_S, HOUR_S
 
 ON_ALL = {"placement": {"hosts": ["web-*"], "all": True}}
 
 
-class Case(test_on_call.Case):
+class Case(on_call.Case):
     def states(self):
         self.node.clock.step(1)
         return [alert["state"] for alert, in self.problems("alert")]

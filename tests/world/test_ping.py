@@ -1,10 +1,11 @@
+# ctest: tier=main
 """Jobs that run elsewhere: a ping ends the run that a due time opened, and without one the run fails."""
 import unittest
 
-from world import CtlCase, Node
+from support.world import CtlCase, Node
 
-from harness import instant, wait_for
-from pings import PingCase
+from support.harness import instant, wait_for
+from support.pings import PingCase
 
 
 class PingTest(PingCase):

@@ -1,10 +1,11 @@
+# ctest: tier=main
 """Pipelines as the API lists them, and the commands of `chronosctl pipeline`."""
 import json
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
+from support.ctl import NOT_FOUND, REFUSED, RUN_FAILED, USAGE
 
 ROOT_TOKEN = f"chr_{1:064x}"
 

@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """One table of scenarios for `concurrency` and retries. Each has the same results on a node, one host, all hosts and an autonomous job."""
 import unittest
 from collections import namedtuple
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, rfc3339, wait_for
-from laws.clock import MINUTE_S
+from support.harness import TestCase, instant, rfc3339, wait_for
+from support.laws.clock import MINUTE_S
 
 PLACES = {
     "node": {},

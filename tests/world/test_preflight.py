@@ -1,4 +1,5 @@
-"""Early warnings, trials, and what a failure says about its cause. integration/test_preflight.py has users, TLS and several nodes."""
+# ctest: tier=ci
+"""Early warnings, trials, and what a failure says about its cause. integration/commands/test_preflight.py has users, TLS and several nodes."""
 import json
 import os
 import random
@@ -9,15 +10,15 @@ import time
 import unittest
 from pathlib import Path
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from agents import USER
-from harness import rfc3339, wait_for
-from manual import Page
-from shown_output import steady_lines
-from test_differences import Hosts
-from test_problems import HOUR_S, MINUTE_S, ONCE
-from test_plans import ROOT_TOKEN
+from support.agents import USER
+from support.harness import rfc3339, wait_for
+from support.manual import Page
+from support.shown_output import steady_lines
+from support.world_cases.differences import Hosts
+from support.world_cases.problems import HOUR_S, MINUTE_S, ONCE
+from support.world_cases.plans import ROOT_TOKEN
 
 ON_HOST = {"placement": {"hosts": ["web-1"]}}
 ON_ALL = {"placement": {"hosts": ["web-*"], "all": True}}

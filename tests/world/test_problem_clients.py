@@ -1,11 +1,12 @@
+# ctest: tier=main
 """The list of problems as chronosctl and the metrics show it."""
 import json
 import re
 import unittest
 
-from world import CtlCase
+from support.world import CtlCase
 
-from ctl import NOT_FOUND, RUN_FAILED, USAGE
+from support.ctl import NOT_FOUND, RUN_FAILED, USAGE
 
 CALM = "none needs attention"
 

@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """Problems between features. The work law has found each of these cases."""
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, rfc3339
-from laws.inbox import Inbox
+from support.harness import TestCase, instant, rfc3339
+from support.laws.inbox import Inbox
 
 EACH_MINUTE = "* * * * *"
 REGION = {"region": {"default": "eu"}}

@@ -1,12 +1,13 @@
+# ctest: tier=ci
 """The five rules of docs/guides/failures.md, where work_law/repairs.py does not reach."""
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import rfc3339
-from laws.inbox import Inbox
-from test_retry import ALL_HOSTS, REGION, RetryCase
-from work_law.repairs import RETENTION
+from support.harness import rfc3339
+from support.laws.inbox import Inbox
+from support.world_cases.retry import ALL_HOSTS, REGION, RetryCase
+from support.work_law.repairs import RETENTION
 
 EACH_MINUTE = "* * * * *"
 DAYS = ["2034-01-01", "2034-01-02", "2034-01-03", "2034-01-04"]

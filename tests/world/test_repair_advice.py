@@ -1,11 +1,12 @@
+# ctest: tier=ci
 """Rules 1, 3, 4 and 5 of docs/guides/failures.md: the advice does exactly the missing work, and a response lists dropped work."""
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import instant, rfc3339
-from test_retry import ALL_HOSTS, REGION, RetryCase
-from work_law.repairs import RETENTION
+from support.harness import instant, rfc3339
+from support.world_cases.retry import ALL_HOSTS, REGION, RetryCase
+from support.work_law.repairs import RETENTION
 
 PREFER = {"Prefer": "return=representation"}
 TIME = "$CHRONOS_SCHEDULED_TIME"

@@ -1,11 +1,12 @@
+# ctest: tier=main
 """A machine comes back: runs that a crash has caught, the end of the boot, and jobs that have changed meanwhile."""
 import shutil
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import wait_for
-from test_moves import EACH_10_S, MovesCase
+from support.harness import wait_for
+from support.world_cases.moves import EACH_10_S, MovesCase
 
 AT_SECOND_20 = "20 35 0 * * *"
 

@@ -1,13 +1,14 @@
+# ctest: tier=ci
 """Joins, health and alerts, case by case."""
 import struct
 import unittest
 
-from world import StageCase
+from support.world import StageCase
 
-from harness import ROOT, instant, rfc3339, wait_for
-from laws.clock import DAY_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
-from laws.health import series
-from laws.stage import MISFIRE_S, await_feature_level
+from support.harness import ROOT, instant, rfc3339, wait_for
+from support.laws.clock import DAY_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
+from support.laws.health import series
+from support.laws.stage import MISFIRE_S, await_feature_level
 
 
 class JoinTest(StageCase):
@@ -491,7 +492,7 @@ class AlertTest(StageCase):
     def test_an_alert_of_version_0_2_is_closed_under_its_old_key(self):
         """Version 0.2.0 wrote the snapshot after the notifier pager had reported the job a, which runs `false`."""
         self.go_to(TUESDAY)  # after the snapshot
-        self.stage.restore(ROOT / "tests/integration/laws/alert-0.2.0.snapshot")
+        self.stage.restore(ROOT / "tests/support/laws/alert-0.2.0.snapshot")
         await_feature_level(self.stage.node)
         self.expect("a", "failing")
         self.api("PATCH", "/jobs/a", {"name": "renamed", "command": "true"})

@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """Joins, blocked jobs and owed messages together with outages, disabled parents and edits."""
 import unittest
 
-from world import StageCase
+from support.world import StageCase
 
-from harness import instant
-from laws.clock import HOUR_S, MONDAY, TUESDAY, at
+from support.harness import instant
+from support.laws.clock import HOUR_S, MONDAY, TUESDAY, at
 
 
 class JoinTest(StageCase):

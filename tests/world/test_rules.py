@@ -1,9 +1,10 @@
+# ctest: tier=main
 """The rules of a job: bounds, counts, calendars, locks, queues, dependencies."""
 import unittest
 
-from world import Node
+from support.world import Node
 
-from harness import TestCase, instant, rfc3339, wait_for
+from support.harness import TestCase, instant, rfc3339, wait_for
 
 EVERY_SECOND = "* * * * * *"
 

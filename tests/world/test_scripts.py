@@ -1,11 +1,12 @@
+# ctest: tier=main
 """What a script with curl or chronosctl relies on: upserts, the short routes of a job, and lists that say when they are cut."""
 import json
 import re
 import unittest
 
-from world import Clock, CtlCase, Fleet, Node, listens
+from support.world import Clock, CtlCase, Fleet, Node, listens
 
-from harness import TestCase, wait_for
+from support.harness import TestCase, wait_for
 
 JOB = {"schedule": "@manually", "command": "true"}
 LATER = "2035-06-01T00:00:00Z"

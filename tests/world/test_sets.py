@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """`each`: one job for several sets of values. Each set is its own work, and none is lost because of another."""
 import json
 import os
@@ -6,10 +7,10 @@ import re
 import time
 import unittest
 
-from world import START, Fleet, Node, listens
+from support.world import START, Fleet, Node, listens
 
-from harness import rfc3339, wait_for
-from test_retry import ALL_HOSTS, HOUR, REGION, RetryCase
+from support.harness import rfc3339, wait_for
+from support.world_cases.retry import ALL_HOSTS, HOUR, REGION, RetryCase
 
 SETS = [{"region": "eu"}, {"region": "us"}]
 WORD = "$CHRONOS_PARAM_REGION"

@@ -1,13 +1,14 @@
+# ctest: tier=ci
 """No team can use up the cluster. The OpenAPI document has each row of the route table, so a new route that a token with a scope may use
 fails here until it has its share or a reason."""
 import json
 import re
 import unittest
 
-from world import Fleet, Node, listens
+from support.world import Fleet, Node, listens
 
-from harness import TestCase, rfc3339, wait_for
-from test_routes import DAY, DOCUMENTS, ROOT_TOKEN, Samples, changing_routes
+from support.harness import TestCase, rfc3339, wait_for
+from support.world_cases.routes import DAY, DOCUMENTS, ROOT_TOKEN, Samples, changing_routes
 
 SCOPE_SHARES, SCOPE_SHARES_OF_NODE, BACKFILLS_MAX, HOST_COPIES_MAX, OUTPUT_FOLLOWERS_MAX = 10, 4, 1000, 1000, 512
 RUNS = ("open_runs", "run_bytes")

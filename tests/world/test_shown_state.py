@@ -1,12 +1,13 @@
+# ctest: tier=main
 """Lists, counts, `status` and the report tell what Chronos knows about a job whose health is `ok`."""
 import re
 import unittest
 from collections import Counter
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import wait_for
-from test_problems import ONCE, Case
+from support.harness import wait_for
+from support.world_cases.problems import ONCE, Case
 
 
 class Lists(CtlCase):

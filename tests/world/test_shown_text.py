@@ -1,10 +1,11 @@
+# ctest: tier=main
 """What readers see of users' text: no secret after colours are dropped, and no character that controls or reorders."""
 import json
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import Receiver, wait_for
+from support.harness import Receiver, wait_for
 
 SECRET = "shop-0123456789"
 COLOURED = r'''printf 'key: \033[1;31m%s\033[m%s\n' "${PASSWORD%%-*}" "-${PASSWORD#*-}" '''

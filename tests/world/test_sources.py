@@ -1,42 +1,19 @@
+# ctest: tier=ci
 """The record of a source, declared secrets, and what a review counts (docs/guides/files.md)."""
 import json
 import random
 import re
 import unittest
 
-from world import Node
 
-from ctl import DIFFERENT, REFUSED, USAGE
-from harness import ROOT, Receiver
-from test_plans import ROOT_TOKEN, PlanCase, actions, entry, job
-
-WEB, DATA = {"team": "web"}, {"team": "data"}
+from support.ctl import DIFFERENT, REFUSED, USAGE
+from support.harness import ROOT, Receiver
+from support.world_cases.plans import ROOT_TOKEN, actions, entry, job
+from support.world_cases.sources import DATA, WEB, SourceCase
 
 
 def codes(plan, name):
     return [one["code"] for one in entry(plan, name).get("warning_details", [])]
-
-
-class SourceCase(PlanCase):
-    def new_node(self):
-        node = Node()
-        key = node.work / "key"
-        key.write_text("5a" * 32 + "\n")
-        key.chmod(0o600)
-        node.config = f"secrets: {{key_file: {key}}}\n"
-        return node.require_token(ROOT_TOKEN)
-
-    def deploy(self, *jobs, **more):
-        return self.apply(**{"jobs": jobs, "source": "git", "prune": True, **more})
-
-    def review(self, *jobs, **more):
-        return self.plan(**{"jobs": jobs, "source": "git", "prune": True, **more})
-
-    def counted(self, *jobs, **more):
-        return self.review(*jobs, **more)["summary"]["warnings"]
-
-    def problems(self, token=ROOT_TOKEN):
-        return self.call("GET", "problems", token=token)["problems"]
 
 
 class Secrets(SourceCase):

@@ -1,10 +1,11 @@
-"""`failover_after: never` on a single node: the field, its default, and who gets it. integration/test_staying.py has several nodes."""
+# ctest: tier=main
+"""`failover_after: never` on a single node: the field, its default, and who gets it. integration/cluster/test_staying.py has several nodes."""
 import socket
 import unittest
 
-from world import Node
+from support.world import Node
 
-from test_consent import AS_DB, Case, document
+from support.world_cases.consent import AS_DB, Case, document
 
 HERE = {"node": Node.name, "hostname": socket.gethostname()}
 

@@ -1,3 +1,4 @@
+# ctest: tier=main
 """The end of an API token: its warning, its renewal, and what its callers learn."""
 import hashlib
 import json
@@ -6,10 +7,10 @@ import random
 import re
 import unittest
 
-from world import CtlCase, Node
+from support.world import CtlCase, Node
 
-from ctl import NOT_FOUND, REFUSED
-from harness import Receiver, instant, wait_for
+from support.ctl import NOT_FOUND, REFUSED
+from support.harness import Receiver, instant, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 HOUR, DAY = 3600, 86400

@@ -1,13 +1,14 @@
+# ctest: tier=main
 """The trends of a job in the API and in chronosctl. A ping job lives through ten days under a clock that jumps."""
 import json
 import unittest
 from datetime import date
 
-from world import CtlCase, StageCase
+from support.world import CtlCase, StageCase
 
-from ctl import NOT_FOUND
-from harness import rfc3339
-from laws.clock import DAY_S, MONDAY, TUESDAY, at
+from support.ctl import NOT_FOUND
+from support.harness import rfc3339
+from support.laws.clock import DAY_S, MONDAY, TUESDAY, at
 
 JOBS = "/api/v1/jobs"
 MINUTES = [10] * 6 + [30] * 4

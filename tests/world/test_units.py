@@ -1,11 +1,12 @@
-"""Who may name a systemd unit, and what a host that does not list it says. integration/units.py starts units under a real systemd."""
+# ctest: tier=main
+"""Who may name a systemd unit, and what a host that does not list it says. integration/hosts/units.py starts units under a real systemd."""
 import json
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import REFUSED
-from harness import TestCase, wait_for
+from support.ctl import REFUSED
+from support.harness import TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
 

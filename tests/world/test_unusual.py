@@ -1,11 +1,12 @@
+# ctest: tier=main
 """Unusual runs on nodes and hosts: the note in lists, overview and status, and the event."""
 import json
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from harness import Receiver, wait_for
-from manual import Page
+from support.harness import Receiver, wait_for
+from support.manual import Page
 
 ROOT_TOKEN = f"chr_{1:064x}"
 RUNS_MIN = 7

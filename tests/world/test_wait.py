@@ -1,9 +1,10 @@
+# ctest: tier=main
 """?wait= on a trigger and on a run; tag=KEY=VALUE."""
 import unittest
 
-from world import Node
+from support.world import Node
 
-from harness import TestCase
+from support.harness import TestCase
 
 ROOT_TOKEN = f"chr_{1:064x}"
 

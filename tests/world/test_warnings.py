@@ -1,3 +1,4 @@
+# ctest: tier=main
 """A success with a warning: who sees it, which message it causes, how it ends, and output of commands that are usually silent."""
 import json
 import re
@@ -5,14 +6,14 @@ import shlex
 import unittest
 from pathlib import Path
 
-from world import START, Fleet
+from support.world import START, Fleet
 
-import test_on_call
-import test_restore
-import test_watched
-from ctl import REFUSED, USAGE
-from harness import Receiver, rfc3339
-from test_problems import DAY_S, HOUR_S
+from support.world_cases import on_call
+from support.world_cases import restore as restore_cases
+from support.world_cases import watched
+from support.ctl import REFUSED, USAGE
+from support.harness import Receiver, rfc3339
+from support.world_cases.problems import DAY_S, HOUR_S
 
 CHANGELOG = Path(__file__).parents[2] / "CHANGELOG.md"
 NOT_FOUND = "backup.sh: 3: mysqldump: not found\n"
@@ -21,7 +22,7 @@ DENIED = "mysqldump: Got error: 1045: Access denied\n"
 ALL_HOSTS = {"hosts": ["web-*"], "all": True}
 
 
-class Case(test_on_call.Case):
+class Case(on_call.Case):
     """A command prints the file that is named after its job, its host or its value of `who`."""
 
     def setUp(self):
@@ -56,7 +57,7 @@ class Case(test_on_call.Case):
         self.node.clock.step(5)
 
     def check_store(self):
-        test_watched.Lines.check_store(self)
+        watched.Lines.check_store(self)
 
 
 class Views(Case):
@@ -346,7 +347,7 @@ class Places(Case):
 
 
 class Restore(Case):
-    snapshot, restore = test_restore.Restore.snapshot, test_restore.Restore.restore
+    snapshot, restore = restore_cases.Restore.snapshot, restore_cases.Restore.restore
 
     def test_the_warning_its_message_and_the_count_come_back(self):
         self.silent()

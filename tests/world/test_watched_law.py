@@ -1,3 +1,4 @@
+# ctest: tier=main
 """Random changes to the crontabs, links and settings of hosts that replace cron. A model of the files says what the cluster must show.
 
 CHRONOS_TEST_SEED is the first seed, and CHRONOS_TEST_SEEDS their number. A failure prints its story."""
@@ -5,9 +6,9 @@ import os
 import random
 import unittest
 
-from test_watched import EACH_MINUTE, Lines
+from support.world_cases.watched import EACH_MINUTE, Lines
 
-from harness import instant
+from support.harness import instant
 
 FIRST, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", "1")), int(os.environ.get("CHRONOS_TEST_SEEDS", "2"))
 HOSTS, COMMANDS, STEPS = ("web-1", "web-2", "web-3"), ("/opt/a", "/opt/b", "/opt/c"), 12

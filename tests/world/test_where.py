@@ -1,3 +1,4 @@
+# ctest: tier=main
 """Chronos says what it knows where the user looks: in a running job's output, in alerts, in the summary of a job, and in `status`."""
 import itertools
 import json
@@ -5,10 +6,10 @@ import re
 import socket
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import REFUSED
-from harness import Receiver, wait_for
+from support.ctl import REFUSED
+from support.harness import Receiver, wait_for
 
 ON_HOST = {"placement": {"hosts": ["web-1"]}}
 ON_ALL_HOSTS = {"placement": {"hosts": ["web-*"], "all": True}}

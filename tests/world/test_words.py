@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """chronosctl shows what the person set, names things by their names, and suggests a name for a mistyped one."""
 import contextlib
 import json
@@ -6,10 +7,10 @@ import re
 import subprocess
 import unittest
 
-from world import CtlCase, Fleet, Node, listens
+from support.world import CtlCase, Fleet, Node, listens
 
-from ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE
-from harness import instant, wait_for
+from support.ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE
+from support.harness import instant, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 

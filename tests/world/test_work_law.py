@@ -1,14 +1,15 @@
+# ctest: tier=ci search=none
 """Nothing is green by default: the work that was asked for, against the work that was done. work_law/law.py has the law.
 
 CHRONOS_TEST_SEED is the first seed, and CHRONOS_TEST_SEEDS their number. The seeds take the placements of work_law/story.py in turn."""
 import os
 import unittest
 
-import world  # noqa: F401 (it comes before the harness)
+from support import world  # noqa: F401 (it comes before the harness)
 
-import simulation
-from work_law import after, operations, quiet, repairs, trials
-from work_law.story import Story
+from support import simulation
+from support.work_law import after, operations, quiet, repairs, trials
+from support.work_law.story import Story
 
 SEEDS = 80
 KEPT_SEEDS = (1487, 500046, 500095, 500291, 500316, 500619, 500912, 501211, 501564, 501986, 502815, 502833, 502928, 710999,

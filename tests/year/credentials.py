@@ -1,12 +1,12 @@
 """Tokens and certificates expire, and an operator renews them."""
 from dataclasses import dataclass
 
-from agents import Agent
+from support.agents import Agent
 from certificates import Authority
 from due_times import DAY, HOUR
-from harness import instant, wait_for
+from support.harness import instant, wait_for
 from installation import Installation
-from members import Member
+from support.members import Member
 
 TOKEN_DAYS, NEW_TOKEN_EVERY_DAYS = 20, 14
 CERTIFICATE_DAYS = 90

@@ -7,13 +7,13 @@ import ssl
 from pathlib import Path
 from typing import Any
 
-from agents import Agent, token
+from support.agents import Agent, token
 from certificates import Authority
-from clock import Clock
+from support.clock import Clock
 from due_times import MINUTE
-from harness import DEADLINE_S, Answer, wait_for
+from support.harness import DEADLINE_S, Answer, wait_for
 from jobs import HOSTS
-from members import Cluster, Member, free_port
+from support.members import Cluster, Member, free_port
 
 ADMINISTRATOR = "the-administrator-of-the-test-of-a-year"
 NO_CHECK_TIME = 0x200000  # X509_V_FLAG_NO_CHECK_TIME: Python has the machine's time

@@ -6,7 +6,7 @@ from typing import Any
 
 from due_times import DAY
 from expected import ANY, Expected, places_of
-from harness import DEADLINE_S, ENDED, instant, rfc3339
+from support.harness import DEADLINE_S, ENDED, instant, rfc3339
 from installation import Installation
 from traces import Traces
 

@@ -1,3 +1,4 @@
+# ctest: tier=long part=year
 """A year in minutes: three nodes and two agents run 200 jobs on a stepped clock. README.md says what it checks."""
 import argparse
 import contextlib
@@ -10,15 +11,14 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "integration"))
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "120")
 from certificates import Authority
-from clock import Clock
+from support.clock import Clock
 from credentials import Credentials, sign_first_certificates
 from due_times import DAY, MINUTE, utc
 from expected import expect
 from growth import Growth
-from harness import instant, wait_for
+from support.harness import instant, wait_for
 from installation import Installation
 from jobs import CALENDARS, NODES, catalogue
 from judge import Judge

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote
 
-from clock import Clock
+from support.clock import Clock
 from due_times import utc
 from expected import ANY
-from harness import Receiver, instant
+from support.harness import Receiver, instant
 from jobs import Job
 
 

@@ -1,5 +1,5 @@
 /* Removes from a job what a node would refuse. The rules repeat those of the API and of the executor shell, because
- * `migrate` asks no server; tests/integration/test_migrate_kubernetes.py checks them against a node. */
+ * `migrate` asks no server; tests/integration/cron/test_migrate_kubernetes.py checks them against a node. */
 #include <string.h>
 
 #include "model/files/json.h"

@@ -8,7 +8,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
-/* As in docs/operation/kubernetes.md; tests/integration/test_migrate_kubernetes.py compares them. */
+/* As in docs/operation/kubernetes.md; tests/integration/cron/test_migrate_kubernetes.py compares them. */
 static const char rules[] = "rules:\n"
                             "  - {apiGroups: [batch], resources: [jobs], verbs: [create, get, list, patch, delete]}\n"
                             "  - {apiGroups: [\"\"], resources: [pods], verbs: [list, watch, patch, create]}\n"

@@ -4,8 +4,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import BUILD, Node, TestCase
-from members import Cluster, write
+from support.harness import BUILD, Node, TestCase
+from support.members import Cluster, write
 
 PROGRAMS = [BUILD / "bin" / "chronos", Path(sys.argv.pop(1)) / "bin" / "chronos"]
 ELF_MACHINE = slice(18, 20)

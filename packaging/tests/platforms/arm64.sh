@@ -28,7 +28,7 @@ emulated cmake -G Ninja -S . -B build-arm64 -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FL
     -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc -DPKG_CONFIG_EXECUTABLE=aarch64-linux-gnu-pkg-config -DCMAKE_CROSSCOMPILING_EMULATOR=env
 emulated ninja -C build-arm64 -k 0
 export CHRONOS_TEST_DEADLINE=120
-emulated env CHRONOS_BUILD="$PWD/build-arm64" PYTHONPATH=tests/integration python3 -B packaging/tests/platforms/architectures.py "$1"
+emulated env CHRONOS_BUILD="$PWD/build-arm64" python3 -B packaging/tests/platforms/architectures.py "$1"
 emulated ctest --test-dir build-arm64 -j $((3 * $(nproc))) -R '^unit\.' -E '^unit\.executor_shell$' --output-on-failure
 # qemu-user ignores limits of the address space, so exactly one case of this test fails.
 emulated build-arm64/tests/test_executor_shell >build-arm64/shell.log 2>&1 || cat build-arm64/shell.log

@@ -2,7 +2,7 @@
 import time
 
 from check_hosts import REPORT_S
-from harness import instant, wait_for
+from support.harness import instant, wait_for
 from host_jobs import ALL_KINDS, HostJobs, everywhere
 from nodes import JOBS, PATIENCE_S, certain
 

@@ -1,6 +1,6 @@
 """Compares the results of autonomous jobs with what their commands wrote, whoever has decided them (docs/internals/faults.md).
 
-    PYTHONPATH=tests/integration python3 -B tests/integration/faults/check_autonomous.py autonomous.json
+    python3 -B tests/integration/faults/check_autonomous.py autonomous.json
 
 The history is that of check_hosts.py, with `ranges` (job: host: what it has reported). A job with `since` is judged after that time.
 """
@@ -10,7 +10,7 @@ import sys
 
 from check_hosts import (CLOCK_SKEW_S, CRASHES, FILLS, KILLS, MISLEADS, OPEN, RECONNECT_S, REPORT_S, ROLLS_BACK, SILENCES, JobCheck, Verdict,
                          clock, group)
-from harness import instant
+from support.harness import instant
 
 OLD_DISK_S = 8  # the age of the disk of old_journal
 

@@ -1,6 +1,6 @@
 """Compares the runs on hosts with what their commands wrote (docs/internals/faults.md).
 
-    PYTHONPATH=tests/integration python3 -B tests/integration/faults/check_hosts.py history.json
+    python3 -B tests/integration/faults/check_hosts.py history.json
 
 A history has `hosts` (names), `jobs` and `traces` (host_jobs.py), `runs` (for each job its executions; with `all`, each has `host_runs`)
 with the time `read_at`, and `faults` (name, begin, end, effects, and host, which is None for a fault of nodes).
@@ -14,7 +14,7 @@ from datetime import datetime, timezone
 from fnmatch import fnmatch
 from itertools import combinations
 
-from harness import instant
+from support.harness import instant
 
 # The effects of faults.
 SILENCES = "silences"  # the agent cannot talk to a node

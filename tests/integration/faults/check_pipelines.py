@@ -1,6 +1,6 @@
 """The rules for rounds, approvals and calls of docs/internals/faults.md. No rule depends on how long something took.
 
-    PYTHONPATH=tests/integration python3 -B tests/integration/faults/check_pipelines.py .../pipelines.json
+    python3 -B tests/integration/faults/check_pipelines.py .../pipelines.json
 """
 import json
 import sys

@@ -32,7 +32,7 @@ from bisect import bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from harness import instant
+from support.harness import instant
 from jobs import SPANNING_S
 from nodes import ELECTION_S, FAILOVER_S, LEASE_S
 
@@ -481,6 +481,6 @@ def judge(history):
     return verdict
 
 
-if __name__ == "__main__":  # checks a stored test again: PYTHONPATH=tests/integration python3 -B check_slots.py build/faults-X/history.json
+if __name__ == "__main__":  # checks a stored test again: python3 -B check_slots.py build/faults-X/history.json
     with open(sys.argv[1]) as kept:
         print("\n".join(judge(json.load(kept)).lines()) or "nothing is wrong")

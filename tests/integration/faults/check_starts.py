@@ -1,6 +1,6 @@
 """Each repeated start of a command needs a cause that docs/reference/guarantees.md names, on the node of the start before it.
 
-    PYTHONPATH=tests/integration python3 -B tests/integration/faults/check_starts.py .../history.json
+    python3 -B tests/integration/faults/check_starts.py .../history.json
 
 The check reads what the commands wrote (`effects`) and what happened to the machines (`events`), and believes nothing that a node says.
 A restart or a crash of the daemon is no cause.

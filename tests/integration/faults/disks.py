@@ -9,7 +9,7 @@ import os
 import struct
 from pathlib import Path
 
-from network import libc, run
+from support.network import libc, run
 
 SIZE = 2 << 30  # an image uses memory only for its content
 CLONE_NEWNS = 0x00020000

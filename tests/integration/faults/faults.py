@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Callable
 
-from harness import BUILD, wait_for
+from support.harness import BUILD, wait_for
 from nodes import JOBS, PATIENCE_S, certain, power_off, send
 
 

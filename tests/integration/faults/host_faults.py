@@ -7,9 +7,9 @@ from typing import Callable
 
 import faults
 from check_hosts import CRASHES, FILLS, FREEZES, KILLS, MISLEADS, ROLLS_BACK, SILENCES
-from harness import wait_for
+from support.harness import wait_for
 from host_machines import FIRST_NUMBER
-from network import address, run
+from support.network import address, run
 from nodes import PATIENCE_S, power_off, send
 
 

@@ -3,8 +3,8 @@ import json
 import subprocess
 import time
 
-from harness import wait_for
-from network import run
+from support.harness import wait_for
+from support.network import run
 from nodes import PATIENCE_S, Machine, read_process, send
 
 FIRST_NUMBER = 201

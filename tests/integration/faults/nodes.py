@@ -14,8 +14,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import disks
-from harness import BUILD, Answer, wait_for
-from network import ALONG, MOVED, address, run
+from support.harness import BUILD, Answer, wait_for
+from support.network import ALONG, MOVED, address, run
 
 HERE = Path(__file__).resolve().parent
 # As in the documentation, but with a lease that is short enough for a test. Nodes write snapshots every few seconds.

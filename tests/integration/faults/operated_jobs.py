@@ -7,7 +7,7 @@ from collections import Counter
 
 from check_autonomous import OLD_DISK_S
 from check_hosts import MISLEADS, REPORT_S, ROLLS_BACK, clock
-from harness import instant, wait_for
+from support.harness import instant, wait_for
 from host_jobs import HostJobs
 from nodes import JOBS, PATIENCE_S, certain
 

@@ -10,7 +10,7 @@ import uuid
 from collections import Counter
 
 from check_pipelines import APPROVED, PARENTS
-from harness import rfc3339, wait_for
+from support.harness import rfc3339, wait_for
 from nodes import CLIENT_TIMEOUT_S, JOBS, request
 from operators import IN_VAIN_S
 

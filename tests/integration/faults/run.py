@@ -20,20 +20,18 @@ from collections import Counter
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1]))  # after this folder, because both have a documents.py
-# pylint: disable=wrong-import-position
 import check_pipelines
 import check_registers
 import check_slots
 import check_starts
-import network as net
-import releases
+from support import network as net
+from support import releases
 from check_hosts import clock
 from documents import Documents
 from faults import FAULTS, KINDS, PATIENCE_S, UPGRADE, deck, run_for
-from harness import BUILD, wait_for
+from support.harness import BUILD, wait_for
 from jobs import Jobs
-from network import Network
+from support.network import Network
 from nodes import JOBS, Cluster
 from operators import TRIGGERED, Operators
 from pipelines import Calls, Rounds

@@ -13,18 +13,15 @@ import signal
 import sys
 import time
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1]))  # after this folder, because both have a documents.py
-# pylint: disable=wrong-import-position
 import check_autonomous
 import check_hosts
-import network as net
-import releases
+from support import network as net
+from support import releases
 from autonomous_jobs import AutonomousJobs, backlog
 from check_hosts import DELAYS, KILLS, MISDATES, OPEN, REPORT_S, SILENCES
 from faults import FAULTS, KINDS, UPGRADE, run_for
-from harness import BUILD, instant, wait_for
+from support.harness import BUILD, instant, wait_for
 from host_faults import HOST_FAULTS, NO_AGENTS
 from host_jobs import NAMES, HostJobs
 from host_machines import FIRST_NUMBER, Host

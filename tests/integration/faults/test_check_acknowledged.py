@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Tests the checks of acknowledged writes and triggers."""
 import unittest
 from types import SimpleNamespace

@@ -1,10 +1,11 @@
+# ctest: tier=ci
 """check_autonomous.py accepts a good history, and finds each planted violation."""
 import unittest
 
 from check_autonomous import judge
 from check_hosts import KILLS, MISLEADS, ROLLS_BACK, SILENCES
-from harness import rfc3339
-from test_check_hosts import DUE, History
+from support.harness import rfc3339
+from hosts_history import DUE, History
 
 
 class Autonomous(History):

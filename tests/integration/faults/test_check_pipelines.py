@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Tests the rules for rounds, approvals and calls with a good history, and one bad one for each rule."""
 import unittest
 

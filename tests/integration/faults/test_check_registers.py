@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Tests the check of registers with valid and invalid histories."""
 import random
 import unittest

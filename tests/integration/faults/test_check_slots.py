@@ -1,9 +1,10 @@
+# ctest: tier=ci
 """Tests the check of slots: histories with a missing, a repeated or a late slot, with wrong reasons, and valid ones."""
 import itertools
 import unittest
 
 from check_slots import DIGITS, PROMPT_S, RECOVERY_S, STOP_S, Disturbance, Verdict, check_job, deadline, decided_at
-from harness import instant, rfc3339
+from support.harness import instant, rfc3339
 
 BASE = 1_800_000_000
 ALL = {"concurrency": "allow", "missed_run_policy": "execute_all"}

@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Tests the check of repeated starts."""
 import unittest
 

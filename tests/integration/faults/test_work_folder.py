@@ -1,3 +1,4 @@
+# ctest: tier=ci
 """Tests that run side by side do not remove each other's work folders, and cut the power of no other disk."""
 import os
 import tempfile
@@ -6,7 +7,7 @@ from pathlib import Path
 from unittest import mock
 
 import disks
-import network as net
+from support import network as net
 
 
 class WorkFolderTest(unittest.TestCase):

@@ -1,1 +1,1 @@
-chronos_unit_test(hub_channel SOURCES test_channel.c USES chronos_agent_server)
+chronos_unit_test(hub_channel tier=main SOURCES test_channel.c USES chronos_agent_server)

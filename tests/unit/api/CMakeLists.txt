@@ -2,15 +2,15 @@
 include(tests.cmake)
 
 foreach(path docs routes request/bearer request/origin_check request/pagination request/problem jobs/etag rounds/graph runs/csv)
-  api_plain_test(api ${path})
+  api_plain_test(api ${path} tier=main)
 endforeach()
 target_compile_definitions(test_api_docs PRIVATE DOCUMENTATION="${PROJECT_SOURCE_DIR}/docs")
 
 if(TARGET executor_shell AND TARGET executor_http AND TARGET executor_smtp AND TARGET storage_lmdb AND TARGET storage_sqlite)
-  api_plugin_test(api jobs/explain ../state/fixture.c)
+  api_plugin_test(api jobs/explain tier=main ../state/fixture.c)
   foreach(path growth request/alias request/refusals request/idempotency request/scope jobs/edit_answers jobs/edit_queue
       resources/resources resources/variables access/audit access/sessions access/tokens monitoring/events monitoring/overview openapi/openapi)
-    api_world_test(api ${path})
+    api_world_test(api ${path} tier=main)
   endforeach()
   target_link_options(test_api_audit PRIVATE -Wl,--wrap=cluster_remove)
   target_link_options(test_api_growth PRIVATE -Wl,--wrap=synonym_find_misspelt)

@@ -1,47 +1,51 @@
 # Tests load the executor plugins as a host does. PLUGIN_PATH is the built file.
 if(TARGET executor_shell)
-  foreach(subject shell shell_commands)
-    chronos_unit_test(executor_${subject} SOURCES test_${subject}.c shell_world.c fake_host.c USES chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
-    target_compile_definitions(test_executor_${subject} PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_shell>")
-    add_dependencies(test_executor_${subject} executor_shell)
-  endforeach()
+  function(executor_tests declaration)
+    foreach(subject ${ARGN})
+      chronos_unit_test(executor_${subject} "${declaration}" SOURCES test_${subject}.c shell_world.c fake_host.c USES chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
+      target_compile_definitions(test_executor_${subject} PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_shell>")
+      add_dependencies(test_executor_${subject} executor_shell)
+    endforeach()
+  endfunction()
+  executor_tests("tier=main part=threads" shell_commands)
+  executor_tests("tier=ci part=threads" shell)
   set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
   target_include_directories(test_executor_shell PRIVATE ${shell})
   target_compile_definitions(test_executor_shell PRIVATE GUARDIAN_PROGRAM="$<TARGET_FILE_DIR:executor_shell>/chronos-shell-guardian")
-  chronos_unit_test(executor_run_output SOURCES test_run_output.c ${shell}/run_output.c ${shell}/syslog_writer.c USES chronos_sdk Threads::Threads)
+  chronos_unit_test(executor_run_output "tier=main part=threads" SOURCES test_run_output.c ${shell}/run_output.c ${shell}/syslog_writer.c USES chronos_sdk Threads::Threads)
   target_include_directories(test_executor_run_output PRIVATE ${shell})
-  chronos_unit_test(executor_command_file SOURCES test_command_file.c ${shell}/guardian/command_file.c)
+  chronos_unit_test(executor_command_file "tier=main part=threads" SOURCES test_command_file.c ${shell}/guardian/command_file.c)
   target_include_directories(test_executor_command_file PRIVATE ${shell})
-  chronos_unit_test(executor_cgroup_spares SOURCES test_cgroup_spares.c ${shell}/guardian/cgroup_spares.c ${shell}/../run_cgroups/cgroup.c)
+  chronos_unit_test(executor_cgroup_spares "tier=main part=threads" SOURCES test_cgroup_spares.c ${shell}/guardian/cgroup_spares.c ${shell}/../run_cgroups/cgroup.c)
   target_include_directories(test_executor_cgroup_spares PRIVATE ${shell})
 endif()
 if(TARGET executor_http)
   foreach(subject http http_connections http_redirects http_request http_tls http_validate)
-    chronos_unit_test(executor_${subject} SOURCES test_${subject}.c http_world.c fake_host.c http_server.c
+    chronos_unit_test(executor_${subject} "tier=main part=threads" SOURCES test_${subject}.c http_world.c fake_host.c http_server.c
       USES chronos_sdk PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads ${CMAKE_DL_LIBS})
     target_compile_definitions(test_executor_${subject} PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_http>")
     add_dependencies(test_executor_${subject} executor_http)
   endforeach()
-  chronos_unit_test(executor_http_guards SOURCES test_http_guards.c http_world.c fake_host.c http_server.c
+  chronos_unit_test(executor_http_guards "tier=main part=threads" SOURCES test_http_guards.c http_world.c fake_host.c http_server.c
     USES chronos_sdk PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_http_guards PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_http>")
   add_dependencies(test_executor_http_guards executor_http)
   set_target_properties(test_executor_http_guards PROPERTIES ENABLE_EXPORTS ON) # libcurl then calls the test's getaddrinfo
   set(http ${PROJECT_SOURCE_DIR}/plugins/executor_http)
-  chronos_unit_test(executor_http_parts
+  chronos_unit_test(executor_http_parts "tier=main part=threads"
     SOURCES test_http_parts.c ${http}/networks.c ${http}/breaker.c ${http}/signature.c ${http}/assertions.c
     USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
   target_include_directories(test_executor_http_parts PRIVATE ${http})
   get_target_property(http_sources executor_http SOURCES)
   list(TRANSFORM http_sources PREPEND ${http}/)
-  chronos_unit_test(executor_http_queue SOURCES test_http_queue.c ${http_sources}
+  chronos_unit_test(executor_http_queue "tier=main part=threads" SOURCES test_http_queue.c ${http_sources}
     USES chronos_sdk PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO Threads::Threads)
   target_include_directories(test_executor_http_queue PRIVATE ${http})
 endif()
 set(container ${PROJECT_SOURCE_DIR}/plugins/executor_container)
-chronos_unit_test(executor_container_frames SOURCES test_container_frames.c ${container}/frames.c)
+chronos_unit_test(executor_container_frames "tier=main part=threads" SOURCES test_container_frames.c ${container}/frames.c)
 target_include_directories(test_executor_container_frames PRIVATE ${container})
-chronos_unit_test(executor_container_pulls SOURCES test_container_pulls.c ${container}/login.c ${container}/pull_stream.c
+chronos_unit_test(executor_container_pulls "tier=main part=threads" SOURCES test_container_pulls.c ${container}/login.c ${container}/pull_stream.c
   USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
 target_include_directories(test_executor_container_pulls PRIVATE ${container})
 if(TARGET kubernetes_client)
@@ -49,31 +53,31 @@ if(TARGET kubernetes_client)
 endif()
 if(TARGET executor_kubernetes)
   set(kubernetes ${PROJECT_SOURCE_DIR}/plugins/executor_kubernetes)
-  chronos_unit_test(executor_kubernetes_parts SOURCES test_kubernetes_parts.c ${kubernetes}/config.c ${kubernetes}/manifest.c
+  chronos_unit_test(executor_kubernetes_parts "tier=main part=threads" SOURCES test_kubernetes_parts.c ${kubernetes}/config.c ${kubernetes}/manifest.c
     ${kubernetes}/forms.c ${kubernetes}/labels.c ${kubernetes}/rules.c ${kubernetes}/verdict.c ${PROJECT_SOURCE_DIR}/plugins/run_outputs.c USES chronos_sdk kubernetes_client)
   target_include_directories(test_executor_kubernetes_parts PRIVATE ${kubernetes})
 endif()
-chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt/tls.c
+chronos_unit_test(executor_mqtt_tls "tier=main part=threads" SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt/tls.c
   USES PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads)
 target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt)
-chronos_unit_test(executor_progress SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
+chronos_unit_test(executor_progress "tier=main part=threads" SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
 target_include_directories(test_executor_progress PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
-chronos_unit_test(executor_network_texts SOURCES test_network_texts.c ${PROJECT_SOURCE_DIR}/plugins/executor_http/stream_event.c
+chronos_unit_test(executor_network_texts "tier=main part=threads" SOURCES test_network_texts.c ${PROJECT_SOURCE_DIR}/plugins/executor_http/stream_event.c
   ${PROJECT_SOURCE_DIR}/plugins/executor_smtp/server_name.c)
 target_include_directories(test_executor_network_texts PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
-chronos_unit_test(executor_sql_statement SOURCES test_sql_statement.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/statement.c)
+chronos_unit_test(executor_sql_statement "tier=main part=threads" SOURCES test_sql_statement.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/statement.c)
 target_include_directories(test_executor_sql_statement PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 if(TARGET executor_sql)
-  chronos_unit_test(executor_sql_url SOURCES test_sql_url.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/sql_url.c USES chronos_sdk PkgConfig::PQ)
+  chronos_unit_test(executor_sql_url "tier=main part=threads" SOURCES test_sql_url.c ${PROJECT_SOURCE_DIR}/plugins/executor_sql/sql_url.c USES chronos_sdk PkgConfig::PQ)
   target_include_directories(test_executor_sql_url PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 endif()
 # These get real messages from the runner.
 if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_runner)
-  chronos_unit_test(executor_http_forms SOURCES test_http_forms.c notification.c http_world.c fake_host.c http_server.c
+  chronos_unit_test(executor_http_forms "tier=main part=threads" SOURCES test_http_forms.c notification.c http_world.c fake_host.c http_server.c
     USES chronos_runner chronos_sdk PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_http_forms PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_http>")
   add_dependencies(test_executor_http_forms executor_http)
-  chronos_unit_test(executor_smtp SOURCES test_smtp.c notification.c fake_host.c
+  chronos_unit_test(executor_smtp "tier=main part=threads" SOURCES test_smtp.c notification.c fake_host.c
     USES chronos_runner chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_smtp PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_smtp>"
     SERVER="${CMAKE_CURRENT_SOURCE_DIR}/smtp_server.py")
@@ -89,7 +93,7 @@ foreach(variant "" _async)
   add_library(${hello} MODULE ${PROJECT_SOURCE_DIR}/sdk/templates/executor${variant}/executor_hello.c)
   target_link_libraries(${hello} PRIVATE chronos_flags chronos_sdk Threads::Threads)
   set_target_properties(${hello} PROPERTIES PREFIX "")
-  chronos_unit_test(${hello} SOURCES test_hello.c fake_host.c USES chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
+  chronos_unit_test(${hello} "tier=main part=threads" SOURCES test_hello.c fake_host.c USES chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_${hello} PRIVATE PLUGIN_PATH="$<TARGET_FILE:${hello}>")
   add_dependencies(test_${hello} ${hello})
 endforeach()

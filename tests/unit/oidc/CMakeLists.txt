@@ -1,3 +1,3 @@
 foreach(test id_token metadata flow)
-  chronos_unit_test(oidc_${test} SOURCES test_${test}.c signer.c USES chronos_oidc)
+  chronos_unit_test(oidc_${test} tier=main SOURCES test_${test}.c signer.c USES chronos_oidc)
 endforeach()

@@ -1,1 +1,1 @@
-chronos_unit_test(tls SOURCES test_tls.c certificates.c USES chronos_tls)
+chronos_unit_test(tls tier=main SOURCES test_tls.c certificates.c USES chronos_tls)

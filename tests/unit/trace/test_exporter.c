@@ -1,4 +1,4 @@
-/* The queue of spans while the collector accepts connections and never answers. tests/integration/test_traces.py has
+/* The queue of spans while the collector accepts connections and never answers. tests/integration/api/test_traces.py has
  * one that answers. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -159,7 +159,7 @@ static const struct sample {
     {"/api/v1/schedules/validate", METHOD_POST, "/api/v1/schedules/validate", "{\"schedule\":\"@hourly\"}", NULL},
     {"/api/v1/jobs:format", METHOD_POST, "/api/v1/jobs:format", "{}", NULL},
     {"/api/v1/files:read", METHOD_POST, "/api/v1/files:read", "{\"text\":\"name: a\"}", NULL},
-    /* tests/integration/test_audit.py asks real nodes for these */
+    /* tests/integration/access/test_audit.py asks real nodes for these */
     {"/api/v1/jobs:import", METHOD_POST, NULL, NULL, NULL}, /* each line is a request of its own */
     {"/api/v1/plans", METHOD_POST, NULL, NULL, NULL},       /* these two: tests/world/test_plans.py */
     {"/api/v1/plans:apply", METHOD_POST, NULL, NULL, NULL},
@@ -169,7 +169,7 @@ static const struct sample {
     {"/api/v1/cluster/snapshots", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/snapshot", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
-    {"/api/v1/cluster/settings/:node", METHOD_DELETE, NULL, NULL, NULL}, /* tests/integration/test_settings.py */
+    {"/api/v1/cluster/settings/:node", METHOD_DELETE, NULL, NULL, NULL}, /* tests/integration/cluster/test_settings.py */
     {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL},     /* tests/world/test_routes.py */
     /* world/test_routes.py for these */
     {"/api/v1/jobs:check", METHOD_POST, NULL, NULL, NULL},
@@ -222,7 +222,7 @@ static const struct sample {
     {"/api/v1/cron/release", METHOD_POST, NULL, NULL, NULL},
     /* test_quarantine.py for this one */
     {"/api/v1/executors/:executor/release", METHOD_POST, NULL, NULL, NULL},
-    /* and tests/integration/test_sign_in.py for these */
+    /* and tests/integration/access/test_sign_in.py for these */
     {"/api/v1/session", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/session", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/sessions/:session", METHOD_DELETE, NULL, NULL, NULL},

@@ -1,4 +1,4 @@
-/* The limit of a graph. tests/integration/test_pipelines.py has its order and its critical path. */
+/* The limit of a graph. tests/integration/pipelines/test_pipelines.py has its order and its critical path. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,0 +1,68 @@
+"""The receiver of all notifiers. The path of a request is the name of its notifier."""
+import http.server
+import json
+from dataclasses import dataclass
+
+from support.harness import LocalServer
+
+CLOSING = {"recovered", "deleted", "resolve"}
+NOTES = {"approval", "unusual"}  # they open no alert
+
+
+@dataclass
+class Notice:
+    """One event of a message in the JSON form, or one request in the form pagerduty."""
+    notifier: str
+    alert: str
+    job: str  # None in a resolve
+    event: str
+    details: dict
+
+
+def notices_of(notifier, message):
+    if message.get("event_action") == "resolve":
+        return [Notice(notifier, message["dedup_key"], None, "resolve", message)]
+    if "event_action" in message:
+        return [Notice(notifier, message["dedup_key"], message["payload"]["source"], message["payload"].get("class"), message)]
+    # A message lists the most serious event first. It has a recovery only if that is the newest event of its alert.
+    events = sorted(reversed(message["events"]), key=lambda event: (event["at"], event["event"] == "recovered"))
+    return [Notice(notifier, event.get("alert_key", event["job"]), event["job"], event["event"], event) for event in events]
+
+
+class Inbox(LocalServer):
+    """Answers 503 while `refuses(notice)` is true for a notice of the request. Only the others count as received."""
+
+    def __init__(self):
+        self.accepted, self.refused, self.messages = [], [], []
+        self.refuses = lambda notice: False
+        inbox = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                self.send_response(inbox.take(self.path[1:], json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+
+        super().__init__(Handler)
+
+    def take(self, notifier, message):
+        notices = notices_of(notifier, message)
+        if any(self.refuses(notice) for notice in notices):
+            self.refused += notices
+            return 503
+        self.messages.append(message)
+        self.accepted += notices
+        return 200
+
+    def notifier(self, name, form="json", **fields):
+        """The document of a notifier that sends to this receiver."""
+        key = {"routing_key": "${env:ROUTING_KEY}"} if form == "pagerduty" else {}
+        return {"webhook": {"url": f"{self.url}/{name}", "form": form, **key}, "group_wait": "0s", **fields}
+
+    def events(self, notifier):
+        return [(notice.job, notice.event) for notice in self.accepted if notice.notifier == notifier]
+
+    def open_alerts(self, notifier):
+        """The last notice of each alert that nothing has closed."""
+        last = {notice.alert: notice for notice in self.accepted if notice.notifier == notifier and notice.event not in NOTES}
+        return [notice for notice in last.values() if notice.event not in CLOSING]
