@@ -29,19 +29,8 @@ static bool is_among(const char *word, const char *const *words)
 
 const char *notifier_event_name(uint32_t kind)
 {
-    bool is_chosen = job_event_is_message((enum job_event)kind) && kind != EVENT_NONE && kind != EVENT_DELETED &&
-                     kind != EVENT_HOSTS_LOST && kind != EVENT_HOSTS_BACK;
-    return is_chosen ? job_event_name((enum job_event)kind) : NULL;
-}
-
-/* Of the event with this name; NULL: of all. */
-static int64_t event_bits(const char *name)
-{
-    int64_t bits = 0;
-    for (uint32_t kind = 0; kind < EVENT_COUNT; kind++)
-        if (notifier_event_name(kind) != NULL && (name == NULL || strcmp(notifier_event_name(kind), name) == 0))
-            bits |= INT64_C(1) << kind;
-    return bits;
+    const struct event_type *type = job_event_type((enum job_event)kind);
+    return type->choice == SENT_NEVER || type->choice == SENT_WITH_OTHER ? NULL : type->name;
 }
 
 static bool is_for_pagerduty(const cJSON *config)
@@ -50,40 +39,92 @@ static bool is_for_pagerduty(const cJSON *config)
     return form != NULL && strcmp(form, "pagerduty") == 0;
 }
 
-/* The bit of `deleted` says that the list was made at level 3: see notifier_events. By default PagerDuty gets no
- * `approval`, and below level 4 no deadlines, because nothing would resolve such an incident. */
+/* Whether an incident that this event opens in PagerDuty would stay open until a person resolves it. */
+static bool stays_unresolved(const struct event_type *type, uint32_t level)
+{
+    if (type->role == IS_NOTE && level < LEVEL_POLICY)
+        return true; /* No note names a problem yet. */
+    return type->role != CLOSES_ALERT && type->closed_by == EVENT_NONE;
+}
+
+/* Returns the bits of the events with this choice that the cluster has, and that suit the receiver. */
+static int64_t events_of_choice(enum event_choice choice, uint32_t level, bool is_pagerduty)
+{
+    int64_t events = 0;
+    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
+        const struct event_type *type = job_event_type(kind);
+        const bool is_known = type->level <= level || type->level < LEVEL_ROUNDS;
+        const bool is_unsuitable = is_pagerduty && stays_unresolved(type, level);
+        if (type->choice == choice && is_known && !is_unsuitable)
+            events |= INT64_C(1) << kind;
+    }
+    return events;
+}
+
+/* Returns the bits of the events that a word in `on` stands for, or 0 for an unknown word. */
+static int64_t events_of_word(const char *word, uint32_t level, bool is_pagerduty)
+{
+    if (strcmp(word, RECOMMENDED_EVENTS) == 0)
+        return events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty) |
+               events_of_choice(SENT_IF_RECOMMENDED, level, is_pagerduty) | INT64_C(1) << EVENT_EARLY_WARNING;
+
+    const enum job_event kind = job_event_parse(word);
+    return notifier_event_name(kind) != NULL ? INT64_C(1) << kind : 0;
+}
+
+/* Returns the bits of the events in `on`, or 0 if that is no list of known words. */
+static int64_t events_of_list(const cJSON *list, uint32_t level, bool is_pagerduty)
+{
+    if (!cJSON_IsArray(list))
+        return 0;
+
+    int64_t events = 0;
+    const cJSON *word;
+    cJSON_ArrayForEach(word, list) {
+        const int64_t more = cJSON_IsString(word) ? events_of_word(word->valuestring, level, is_pagerduty) : 0;
+        if (more == 0)
+            return 0;
+        events |= more;
+    }
+    return events;
+}
+
+/* Refuses the events that the cluster does not have yet. check_receiver does that for successes and reports. */
+static void refuse_newer_events(const struct fields *fields, int64_t events, uint32_t level)
+{
+    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
+        const struct event_type *type = job_event_type(kind);
+        if ((events >> kind & 1) == 0 || type->level <= level || type->level < LEVEL_ROUNDS)
+            continue;
+
+        if (level < LEVEL_ROUNDS) {
+            field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3, type->name);
+            return;
+        }
+        if (kind != EVENT_SUCCESS && kind != EVENT_REPORT)
+            field_refuse(fields, "on", "\"%s\" needs feature level %u; upgrade all nodes", type->name, type->level);
+    }
+}
+
+/* Returns `tells` of the notifier. The bit of `deleted` says that the list was made at level 3: see notifier_events. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
-    const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
-    const cJSON *list = field_get(fields, "on"), *event;
-    const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
-    const int64_t on_request = 1 << EVENT_SUCCESS | 1 << EVENT_REPORT | 1 << EVENT_BLOCKED | 1 << EVENT_EARLY_WARNING |
-                               1 << EVENT_UNUSUAL | 1 << EVENT_WARNING;
-    const int64_t recommended = 1 << EVENT_EARLY_WARNING | (level >= LEVEL_OWNERS && !pages ? 1 << EVENT_WARNING : 0);
-    const int64_t of_deadlines = 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
-    const int64_t unresolved = 1 << EVENT_APPROVAL | (level < LEVEL_POLICY ? of_deadlines : 0);
-    const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
-    int64_t tells = list == NULL ? event_bits(NULL) & ~left_out : 0;
-    cJSON_ArrayForEach(event, list) {
-        int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
-        if (cJSON_IsString(event) && strcmp(event->valuestring, RECOMMENDED_EVENTS) == 0)
-            bit = (event_bits(NULL) & ~left_out) | recommended;
-        tells = bit != 0 && tells >= 0 ? tells | bit : -1;
+    const bool is_pagerduty =
+        is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
+    const cJSON *list = field_get(fields, "on");
+    const int64_t events = list != NULL ? events_of_list(list, level, is_pagerduty)
+                                        : events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty);
+    if (events == 0) {
+        field_refuse(
+            fields, "on",
+            "must be a list of these words: " RECOMMENDED_EVENTS
+            ", failed, missed, recovered, running_too_long, silent, "
+            "held, blocked, approval, unusual, warning, early_warning, success, report, deadline_at_risk, deadline_missed");
+        return 0;
     }
-    if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
-        field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3,
-                     job_event_name((enum job_event)__builtin_ctzll((uint64_t)(tells & of_level_3))));
-    if (tells > 0 && (tells >> EVENT_EARLY_WARNING & 1) != 0 && level < LEVEL_EVERYDAY)
-        field_refuse(fields, "on", "\"early_warning\" needs feature level 5; upgrade all nodes");
-    if (tells > 0 && (tells >> EVENT_WARNING & 1) != 0 && level < LEVEL_OWNERS)
-        field_refuse(fields, "on", "\"warning\" needs feature level 8; upgrade all nodes");
-    if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
-        return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
-    field_refuse(
-        fields, "on",
-        "must be a list of these words: " RECOMMENDED_EVENTS ", failed, missed, recovered, running_too_long, silent, "
-        "held, blocked, approval, unusual, warning, early_warning, success, report, deadline_at_risk, deadline_missed");
-    return 0;
+
+    refuse_newer_events(fields, events, level);
+    return events | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
 }
 
 static int64_t read_group_wait(const struct fields *fields)

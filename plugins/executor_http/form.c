@@ -342,9 +342,7 @@ static void write_resolve(FILE *out, const struct chronos_run *run, const char *
 
 static void write_alert(FILE *out, const struct event *event)
 {
-    const bool is_slow = is_kind(event, "running_too_long") || is_kind(event, "deadline_at_risk");
-    const bool is_note = is_kind(event, "warning") || is_kind(event, "approval") || is_kind(event, "early_warning") ||
-                         is_kind(event, "unusual");
+    const char *severity = value_of(event, "severity");
 
     if (value_of(event, "url")[0] != '\0') {
         (void)fputs(",\"links\":[{\"text\":\"Open in Chronos\",", out);
@@ -355,12 +353,17 @@ static void write_alert(FILE *out, const struct event *event)
     put_member(out, "summary", value_of(event, "summary"));
     (void)fputc(',', out);
     put_member(out, "source", value_of(event, "job"));
-    (void)fprintf(out, ",\"severity\":\"%s\",", is_slow ? "warning" : is_note ? "info" : "error");
+    (void)fputc(',', out);
+    put_member(out, "severity", severity[0] != '\0' ? severity : "error");
+    (void)fputc(',', out);
     put_member(out, "timestamp", value_of(event, "at"));
     (void)fputc(',', out);
     put_member(out, "class", value_of(event, "event"));
     (void)fputs(",\"custom_details\":{", out);
     for (uint64_t i = 0; i < event->count; i++) {
+        if (strcmp(key_of(&event->items[i]), "severity") == 0) {
+            continue;
+        }
         (void)fputs(i > 0 ? "," : "", out);
         put_member(out, key_of(&event->items[i]), (const char *)event->items[i].value.data);
     }

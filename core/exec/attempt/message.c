@@ -871,7 +871,7 @@ static bool list_items(struct run_message *message, const char *notifier, cJSON 
     size_t count = WHOLE_ITEMS;
     cJSON *event, *member, *total = json_get(message->tree, "total");
     cJSON_ArrayForEach(event, events)
-        count += (size_t)cJSON_GetArraySize(event);
+        count += (size_t)cJSON_GetArraySize(event) + 1; /* with its severity */
     message->items = calloc(count, sizeof *message->items);
     if (message->items == NULL || !scalar_make_text(total))
         return false;
@@ -880,13 +880,17 @@ static bool list_items(struct run_message *message, const char *notifier, cJSON 
     add(message, "total", total->valuestring);
     add(message, "json", message->json.data);
     add(message, "notifier", notifier);
-    cJSON_ArrayForEach(event, events)
+    cJSON_ArrayForEach(event, events) {
         cJSON_ArrayForEach(member, event) {
             if (!scalar_make_text(member))
                 return false;
             if (cJSON_IsString(member))
                 add(message, member->string, member->valuestring);
         }
+        const char *severity = job_event_type(job_event_parse(json_get_text(event, "event")))->severity;
+        if (severity != NULL)
+            add(message, "severity", severity);
+    }
     return true;
 }
 

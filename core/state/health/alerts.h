@@ -1,15 +1,11 @@
 /* Table `alerts`, key = serial of a notifier, serial of a job (feature level 3): what the notifier has delivered about
  * the job. No row: the receiver assumes that the job is healthy. The leader compares the row with the job's troubles
- * (health.h), and the notifier owes the difference. The job 0 stands for the lost hosts. */
+ * (health.h), and the notifier owes the difference. The job 0 stands for the lost hosts. A job's
+ * warnings have rows of their own, whose serial has the `key_bit` of their event (state/rows/events.h). */
 #ifndef CHRONOS_STATE_HEALTH_ALERTS_H
 #define CHRONOS_STATE_HEALTH_ALERTS_H
 
 #include "state/rows/record.h"
-
-/* Level 6: with this bit in the job's serial, the row is about the job's early warnings, and ends with them. */
-#define ALERT_OF_WARNING (UINT64_C(1) << 62)
-/* Level 8: likewise for the warnings of its successes. The row outlasts them, because `told_ms` limits the messages. */
-#define ALERT_OF_RUN_WARNING (UINT64_C(1) << 61)
 
 struct alert_state {
     int64_t troubles; /* that were reported */

@@ -31,9 +31,7 @@ struct threshold threshold_of_alert(const struct job_rules *notifier, uint64_t s
 int64_t threshold_reached_ms(struct threshold threshold, struct trouble_age trouble)
 {
     /* A deadline is a threshold of its own, and a late warning would be useless. */
-    if (trouble.kind == EVENT_DEADLINE_AT_RISK || trouble.kind == EVENT_DEADLINE_MISSED)
-        return 0;
-    if (trouble.kind == EVENT_EARLY_WARNING)
+    if (job_event_type(trouble.kind)->is_urgent)
         return 0;
 
     const bool is_final_miss = trouble.kind == EVENT_MISSED && trouble.streak == STREAK_OF_FINAL_MISS;

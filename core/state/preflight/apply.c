@@ -57,7 +57,7 @@ static enum status end_warnings(struct apply *a, uint64_t job, const struct row_
     TRY(rows_exist(&a->view, KEY(&early_warnings_table, job), &has_more, a->err));
     if (has_more)
         return STATUS_OK;
-    return alerts_forget_warning(a, job);
+    return alerts_delete_warning(a, EVENT_EARLY_WARNING, job);
 }
 
 /* No message has named a cause that none of the job's warnings has. */
@@ -73,7 +73,7 @@ static enum status owe_if_news(struct apply *a, uint64_t job, struct early_warni
         return STATUS_OK;
 
     warning->since_ms = a->wall_ms;
-    return alerts_forget_warning(a, job);
+    return alerts_delete_warning(a, EVENT_EARLY_WARNING, job);
 }
 
 static enum status set_warning(struct apply *a, const struct job_spec *job, struct bytes row)

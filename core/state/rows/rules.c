@@ -223,7 +223,6 @@ static const struct member_field strike_fields[] = {
 };
 
 #define X(symbol, text) text,
-static const char *const event_names[] = {EVENT_TABLE(X)};
 static const char *const disabled_names[] = {DISABLED_TABLE(X)};
 static const char *const resource_names[] = {RESOURCE_TABLE(X)};
 #undef X
@@ -238,17 +237,6 @@ const char *resource_kind_name(enum resource_kind kind)
 {
     assert(kind < RESOURCE_KIND_COUNT);
     return resource_names[kind];
-}
-
-const char *job_event_name(enum job_event kind)
-{
-    assert(kind < EVENT_COUNT);
-    return event_names[kind];
-}
-
-bool job_event_is_message(enum job_event kind)
-{
-    return kind != EVENT_DEPENDENTS && kind != EVENT_LAST && kind != EVENT_START;
 }
 
 int64_t notifier_events(const struct job_rules *rules)

@@ -7,6 +7,7 @@
 #include "lib/base/error.h"
 #include "lib/base/id.h"
 #include "lib/base/limits.h"
+#include "state/rows/events.h"
 
 /* Notifiers are jobs, whose names users can't give: runs, retries and history come with that. */
 #define NOTIFIER_PREFIX "notifier:"
@@ -310,39 +311,6 @@ struct link_row {
 
 /* Table `events`, key = index of the entry, number within it: what follows from something that happened, until the
  * leader has done it. */
-#define EVENT_TABLE(X)                                                                                                 \
-    X(NONE, "")                                                                                                        \
-    X(FAILED, "failed")                                                                                                \
-    X(MISSED, "missed")                                                                                                \
-    X(RECOVERED, "recovered")                                                                                          \
-    X(RUNNING_TOO_LONG, "running_too_long")                                                                            \
-    X(SILENT, "silent")                                                                                                \
-    X(DEPENDENTS, "dependents") /* a parent ended: its dependents are to be looked at */                               \
-    X(LAST, "last")             /* a job has had its last run, and is to be deleted */                                 \
-    X(START, "start")           /* all that a job depends on has ended as asked: it is to run */                       \
-    X(HELD, "held")                                                                                                    \
-    X(DELETED, "deleted") /* closes the alert of a job that is gone */                                                 \
-    X(BLOCKED, "blocked")                                                                                              \
-    X(HOSTS_LOST, "hosts_lost") /* this one and the next are about no job: `serial` is 0, `error` has the text */      \
-    X(HOSTS_BACK, "hosts_back")                                                                                        \
-    X(APPROVAL, "approval") /* a run waits for a person; this one and those below open no alert */                     \
-    X(UNUSUAL, "unusual")   /* this one and the next two: `error` has the sentence */                                  \
-    X(DEADLINE_AT_RISK, "deadline_at_risk")                                                                            \
-    X(DEADLINE_MISSED, "deadline_missed")                                                                              \
-    X(SUCCESS, "success") /* level 5, as the next one */                                                               \
-    X(REPORT, "report")   /* `serial` is the notifier, and `scheduled_ms` the time of its last report */               \
-    X(EARLY_WARNING, "early_warning")                                                                                  \
-    X(WARNING, "warning") /* level 8 */
-#define X(symbol, text) EVENT_##symbol,
-enum job_event { EVENT_TABLE(X) EVENT_COUNT };
-#undef X
-const char *job_event_name(enum job_event kind);
-bool job_event_is_message(enum job_event kind); /* notifiers send it */
-/* It is about one run or round: it opens no alert, and no notifier owes it later. */
-static inline bool job_event_is_note(enum job_event kind, bool names_problem)
-{
-    return kind >= EVENT_APPROVAL && !names_problem;
-}
 struct event_key {
     uint8_t bytes[12];
 };

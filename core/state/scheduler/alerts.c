@@ -7,6 +7,7 @@
 #include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
+#include "state/scheduler/messages/warnings.h"
 #include "state/scheduler/messages/withhold.h"
 #include "state/scheduler/messages/reports.h"
 
@@ -63,10 +64,11 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
     struct row_key parsed;
     if (!key_parse(&alerts_table, key, &parsed))
         return STATUS_CORRUPT;
-    if ((key_number(&parsed, 1) & ALERT_OF_WARNING) != 0)
-        return early_warning_changed(s, key_number(&parsed, 1) & ~ALERT_OF_WARNING, row);
-    if ((key_number(&parsed, 1) & ALERT_OF_RUN_WARNING) != 0)
-        return run_warning_changed(s, key_number(&parsed, 1) & ~ALERT_OF_RUN_WARNING, row);
+    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
+        const uint64_t key_bit = job_event_type(kind)->key_bit;
+        if ((key_number(&parsed, 1) & key_bit) != 0)
+            return warning_changed(s, kind, key_number(&parsed, 1) & ~key_bit);
+    }
     const uint64_t notifier = key_number(&parsed, 0);
     struct watched *watched = watched_need(s, key_number(&parsed, 1));
     if (watched == NULL)
@@ -124,14 +126,13 @@ static int64_t owed_of_hosts(const struct rules *notifier, const struct alert *a
     return !is_told && notifier_tells_of_hosts(notifier, kind) ? INT64_C(1) << kind : 0;
 }
 
-/* The same message is tried once an hour; another one, or one of an edited notifier, at once. */
-static int64_t retry_at(const struct scheduler *s, const struct rules *notifier, const struct alert *alert,
-                        int64_t events)
+int64_t alert_retry_ms(const struct scheduler *s, const struct rules *notifier, const struct alert_given_up *given_up,
+                       int64_t events)
 {
-    if (alert == NULL || alert->given_up.stamp_ms == 0 || (events >> alert->given_up.event & 1) == 0 ||
-        alert->given_up.version != notifier->job->version)
+    const bool is_same_message = (events >> given_up->event & 1) != 0 && given_up->version == notifier->job->version;
+    if (given_up->stamp_ms == 0 || !is_same_message)
         return INT64_MIN;
-    return alert->given_up.stamp_ms + scheduler_wait_ms(s, ALERT_RETRY_MS) - s->now.stamp_ahead_ms;
+    return given_up->stamp_ms + scheduler_wait_ms(s, ALERT_RETRY_MS) - s->now.stamp_ahead_ms;
 }
 
 static void compare(struct scheduler *s, const struct rules *notifier, struct watched *watched, struct owing *owing,
@@ -155,7 +156,7 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
         events &= ~(watched->untold & TROUBLE_AT_RISK);
     if (events == 0 && !closes)
         return;
-    int64_t due_ms = retry_at(s, notifier, alert, events);
+    const int64_t due_ms = alert != NULL ? alert_retry_ms(s, notifier, &alert->given_up, events) : INT64_MIN;
     if (due_ms > now_ms) {
         watched_look_at(s, watched, due_ms);
         return;
@@ -164,23 +165,19 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     owing->items[owing->count++] = (struct owed){notifier->job->serial, watched->serial, (uint32_t)events};
 }
 
-static void compare_warning(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                            enum job_event kind, struct owing *owing, int64_t now_ms)
+/* Adds at most one item, because a notifier has one in a command. The next look finds a further warning. */
+static void compare_warnings(struct scheduler *s, const struct rules *notifier, struct watched *watched,
+                             struct owing *owing)
 {
-    const uint32_t event = 1U << kind;
-    struct alert alert = {.next = NULL};
-    const bool is_owed = kind == EVENT_WARNING ? run_warning_is_owed(s, notifier, watched, &alert.given_up)
-                                               : early_warning_is_owed(s, notifier, watched, &alert.given_up);
-    if (!is_owed || notifier_has_events(s, notifier, watched))
-        return;
+    for (enum job_event kind = EVENT_NONE; watched->warnings >> kind != 0; kind++) {
+        struct owed owed;
+        if (!warning_find_owed(s, notifier, watched, kind, &owed) || notifier_has_events(s, notifier, watched))
+            continue;
 
-    const int64_t due_ms = retry_at(s, notifier, &alert, event);
-    if (due_ms > now_ms) {
-        watched_look_at(s, watched, due_ms);
+        owing->jobs[owing->count] = watched;
+        owing->items[owing->count++] = owed;
         return;
     }
-    owing->jobs[owing->count] = watched;
-    owing->items[owing->count++] = (struct owed){notifier->job->serial, watched->serial, event};
 }
 
 static void remind(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
@@ -223,10 +220,8 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
         if (!notifier->job->enabled)
             continue;
         compare(s, notifier, watched, owing, now_ms);
-        if (owing->count == count) /* a notifier has one item; the next look finds the warning */
-            compare_warning(s, notifier, watched, EVENT_EARLY_WARNING, owing, now_ms);
         if (owing->count == count)
-            compare_warning(s, notifier, watched, EVENT_WARNING, owing, now_ms);
+            compare_warnings(s, notifier, watched, owing);
     }
 }
 

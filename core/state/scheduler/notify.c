@@ -63,7 +63,7 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
 
 static bool is_ending(const struct pending_event *event)
 {
-    return event->kind == EVENT_RECOVERED || event->kind == EVENT_HOSTS_BACK;
+    return job_event_closes_alert(event->kind) && event->kind != EVENT_DELETED;
 }
 
 /* Whether the job's alert is open once the notifier has sent the events before this one. */
@@ -95,8 +95,7 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     int64_t ignored;
     if (!notifier->job->enabled || texts_have(event->told, notifier->name))
         return false;
-    const bool is_warning = event->kind == EVENT_EARLY_WARNING || event->kind == EVENT_WARNING;
-    if (event->kind == EVENT_REPORT || (is_warning && event->notifier != 0))
+    if (event->kind == EVENT_REPORT || (job_event_is_warning(event->kind) && event->notifier != 0))
         return event->notifier == notifier->job->serial;
     if (event->kind == EVENT_SUCCESS && is_notifier(s, event->serial)) /* a test message from all nodes */
         return false;
@@ -171,7 +170,7 @@ static bool is_urgent(const struct pending_event *event)
     const enum job_event kind = event->kind;
     if (problem_serial_is_system(event->serial))
         return kind == EVENT_HELD && system_kind_of(event->serial) == SYSTEM_NODE_DOWN;
-    return kind == EVENT_DEADLINE_AT_RISK || kind == EVENT_DEADLINE_MISSED || kind == EVENT_EARLY_WARNING;
+    return job_event_type(kind)->is_urgent;
 }
 
 /* When the event has waited for others. If the clock was set back since, that is now. */

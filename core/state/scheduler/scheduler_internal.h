@@ -654,15 +654,14 @@ bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
 
 /* watch.c */
 struct watched {
-    uint64_t serial;      /* the job may be deleted */
-    int64_t troubles;     /* as in health_row */
-    int64_t untold;       /* see health_untold */
-    uint64_t hold;        /* hold_hash of the reason in that row */
-    bool has_problems;    /* that row sums up problems */
-    bool is_undecided;    /* the search for a host goes on */
-    bool is_warned;       /* it may have an early warning */
-    bool has_run_warning; /* it may have a warning of a success */
-    int64_t remind_ms;    /* a stamp: when growth of its problems is told; 0: never */
+    uint64_t serial;   /* the job may be deleted */
+    int64_t troubles;  /* as in health_row */
+    int64_t untold;    /* see health_untold */
+    uint64_t hold;     /* hold_hash of the reason in that row */
+    bool has_problems; /* that row sums up problems */
+    bool is_undecided; /* the search for a host goes on */
+    uint32_t warnings; /* a bit for each event of which it may have a warning */
+    int64_t remind_ms; /* a stamp: when growth of its problems is told; 0: never */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */
     struct heap_node look;              /* key: when the leader checks it next */
@@ -699,6 +698,10 @@ struct owing {
     struct owed items[DECISIONS_PER_ENTRY_MAX];
     struct watched *jobs[DECISIONS_PER_ENTRY_MAX];
 };
+/* Returns when the notifier may try to send these events. A message that was given up is tried once an hour; another
+ * one, or one of an edited notifier, at once. */
+int64_t alert_retry_ms(const struct scheduler *s, const struct rules *notifier, const struct alert_given_up *given_up,
+                       int64_t events);
 void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing,
                  int64_t now_ms); /* NOTIFIERS_MAX items */
 void alerts_propose(struct scheduler *s, const struct owing *owing);

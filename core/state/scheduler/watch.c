@@ -41,7 +41,7 @@ static bool forget_if_idle(struct scheduler *s, struct watched *watched)
     if (watched->troubles != 0 || watched->has_problems || watched->alerts != NULL || watched->first != NULL ||
         watched->in_flight > 0 || watched->is_undecided)
         return false;
-    if (watched->is_warned || watched->has_run_warning || job_sends_reports(scheduler_job(s, watched->serial)))
+    if (watched->warnings != 0 || job_sends_reports(scheduler_job(s, watched->serial)))
         return false;
     heap_remove(&s->looks, &watched->look);
     free(map_remove(&s->watched, &watched->serial, sizeof watched->serial));

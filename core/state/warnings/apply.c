@@ -188,7 +188,7 @@ static enum status open_warning(struct apply *a, const struct row_key *key, stru
     warning->since_ms = warning->completed_ms;
     TRY(apply_put(a, key, warning));
     if (is_news)
-        TRY(alerts_owe_run_warning(a, success->job));
+        TRY(alerts_owe_warning(a, EVENT_WARNING, success->job));
     return publish(a, success->job);
 }
 
@@ -395,7 +395,7 @@ enum status warnings_follow_edit(struct apply *a, const struct job_spec *before,
 
     /* A person has dealt with all that was reported, so the next warning need not wait for a day. */
     if (dropped == count)
-        return alerts_delete_run_warning(a, after->serial);
+        return alerts_delete_warning(a, EVENT_WARNING, after->serial);
     return publish(a, after->serial); /* The job may have been enabled. */
 }
 
@@ -417,7 +417,7 @@ enum status warnings_delete_job(struct apply *a, const struct job *job)
     const uint64_t serial = job->spec.serial;
     TRY(or_absent(report_last_warning(a, job)));
     TRY(apply_delete_all(a, KEY(&run_warnings_table, serial)));
-    TRY(alerts_delete_run_warning(a, serial));
+    TRY(alerts_delete_warning(a, EVENT_WARNING, serial));
 
     enum status status = STATUS_OK;
     struct rows rows = apply_rows(a, KEY(&silent_runs_table, serial));

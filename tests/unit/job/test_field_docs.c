@@ -194,6 +194,32 @@ static void append_form(struct buffer *out, const struct notifier_form *form)
     buffer_append_string(out, ",\n");
 }
 
+static void append_event(struct buffer *out, const struct event_type *type)
+{
+    struct json_writer w = json_writer_on(out);
+    buffer_append_string(out, "  ");
+    json_object_begin(&w);
+    json_member_string(&w, "name", type->name);
+    json_member_string(&w, "label", type->label);
+    json_member_string(&w, "noun", type->noun);
+    json_member_int(&w, "level", type->level);
+    json_member_bool(&w, "isDefault", type->choice == SENT_BY_DEFAULT);
+    json_member_bool(&w, "isRecommended", type->choice == SENT_BY_DEFAULT || type->choice == SENT_IF_RECOMMENDED);
+    json_member_bool(&w, "isResolved", type->role == CLOSES_ALERT || type->closed_by != EVENT_NONE);
+    json_object_end(&w);
+    buffer_append_string(out, ",\n");
+}
+
+static void append_events(struct buffer *out)
+{
+    buffer_append_string(out, "export const EVENTS = [\n");
+    for (uint32_t position = 1; position < EVENT_COUNT; position++)
+        for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++)
+            if (job_event_type(kind)->position == position)
+                append_event(out, job_event_type(kind));
+    buffer_append_string(out, "];\n");
+}
+
 static void test_web_tables(void **state)
 {
     struct buffer out;
@@ -205,6 +231,7 @@ static void test_web_tables(void **state)
     for (size_t i = 0; i < notifier_form_count; i++)
         append_form(&out, &notifier_forms[i]);
     buffer_append_string(&out, "];\n");
+    append_events(&out);
     document_check("../core/node/web/page/fields.js", "tables", &out);
 }
 

@@ -1,4 +1,4 @@
-// Job fields (core/model/fields.c) and notifier forms (core/lib/options/forms.c).
+// Job fields (core/model/fields.c), notifier forms (core/lib/options/forms.c) and events (core/state/rows/events.c).
 
 // tables: begin (generated: CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs)
 export const READ_ONLY = ["id", "version", "disabled_reason", "quarantined", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "open_runs", "call_counts", "ping_url", "hook_url", "stays_on", "held", "health", "join", "copies", "former_job", "next_job", "handover", "managed_by", "warnings", "warning_details"];
@@ -10,5 +10,21 @@ export const FORMS = [
   {"name":"ntfy","label":"ntfy","url":"","member":"url","addressLabel":"URL of the topic"},
   {"name":"discord","label":"Discord","url":"","member":"url","addressLabel":"URL of the webhook"},
   {"name":"telegram","label":"Telegram","url":"","member":"url","addressLabel":"URL of sendMessage, with chat_id"},
+];
+export const EVENTS = [
+  {"name":"failed","label":"fails","noun":"failures","level":2,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"recovered","label":"succeeds again","noun":"recoveries","level":2,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"missed","label":"is missed","noun":"missed runs","level":2,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"running_too_long","label":"runs too long","noun":"long runs","level":2,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"silent","label":"has no success for too long","noun":"silence","level":2,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"held","label":"cannot be scheduled or placed","noun":"held jobs","level":3,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"deadline_at_risk","label":"is likely to miss its deadline","noun":"deadlines at risk","level":3,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"deadline_missed","label":"misses its deadline","noun":"missed deadlines","level":3,"isDefault":true,"isRecommended":true,"isResolved":true},
+  {"name":"approval","label":"waits for approval","noun":"approvals","level":3,"isDefault":true,"isRecommended":true,"isResolved":false},
+  {"name":"early_warning","label":"will not be able to start","noun":"early warnings","level":5,"isDefault":false,"isRecommended":true,"isResolved":false},
+  {"name":"warning","label":"succeeds, but with a warning","noun":"warnings","level":8,"isDefault":false,"isRecommended":true,"isResolved":false},
+  {"name":"blocked","label":"is skipped because of another job","noun":"skipped steps","level":3,"isDefault":false,"isRecommended":false,"isResolved":true},
+  {"name":"unusual","label":"succeeds, but with an unusual duration or amount of output","noun":"unusual runs","level":3,"isDefault":false,"isRecommended":false,"isResolved":false},
+  {"name":"success","label":"succeeds, with its output","noun":"successes","level":5,"isDefault":false,"isRecommended":false,"isResolved":false},
 ];
 // tables: end

@@ -8,16 +8,13 @@
 #include "state/health/apply/old_health.h"
 #include "state/health/apply/senders.h"
 #include "state/hosts/apply/hosts_internal.h"
-#include "state/preflight/preflight.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
-#include "state/warnings/apply_internal.h"
 
 /* --- rows --- */
 
-/* NOT_FOUND: there is none, and *ret is zero. */
-static enum status load_alert(struct apply *a, uint64_t notifier, uint64_t serial, struct alert_row *ret)
+enum status load_alert(struct apply *a, uint64_t notifier, uint64_t serial, struct alert_row *ret)
 {
     *ret = (struct alert_row){.key = ""};
     return apply_get(a, KEY(&alerts_table, notifier, serial), ret);
@@ -28,7 +25,7 @@ enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, cons
     return apply_put_published(a, CHANGE_ALERT, KEY(&alerts_table, notifier, serial), alert);
 }
 
-static enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t serial)
+enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t serial)
 {
     return apply_delete_published(a, CHANGE_ALERT, KEY(&alerts_table, notifier, serial));
 }
@@ -40,8 +37,7 @@ enum status forget_alerts(struct apply *a, uint64_t notifier)
     return apply_delete_all(a, KEY(&alerts_table, notifier));
 }
 
-/* Moves to the first alert from this notifier and job on. NOT_FOUND: there is none. */
-static enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret)
+enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret)
 {
     struct rows rows = rows_from(&a->view, KEY(&alerts_table), KEY(&alerts_table, *notifier, *serial), a->err);
     enum status status = rows_first(&rows, ret);
@@ -118,11 +114,6 @@ enum status alerts_drop_event(struct apply *a, const struct event_row *event)
 
 /* --- messages --- */
 
-static bool closes(int64_t event)
-{
-    return event == EVENT_RECOVERED || event == EVENT_DELETED || event == EVENT_HOSTS_BACK;
-}
-
 enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
                        char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first)
 {
@@ -147,91 +138,10 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
     if (has_rule(a, RULE_ON_CALL))
         alert.told_ms = event->at_ms;
     alert.sending.event = event->kind;
-    alert.sending.troubles = closes(event->kind) ? 0 : alert.sending.troubles | INT64_C(1) << event->kind;
+    alert.sending.troubles =
+        job_event_closes_alert((enum job_event)event->kind) ? 0 : alert.sending.troubles | INT64_C(1) << event->kind;
     memcpy(ret_key, alert.key, sizeof alert.key);
     return save_alert(a, notifier, serial, &alert);
-}
-
-enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct event_row *event)
-{
-    bool is_open = false;
-    TRY(rows_exist(&a->view, KEY(&early_warnings_table, event->serial), &is_open, a->err));
-    if (!is_open)
-        return STATUS_OK;
-
-    char key[JOB_NAME_TEXT_SIZE];
-    bool is_first = false;
-    struct event_row of_warning = *event;
-    of_warning.serial |= (int64_t)ALERT_OF_WARNING;
-    TRY(alert_send(a, notifier, &of_warning, key, &is_first));
-
-    /* The cause can change while the event waits for its message. The deletion tells the leader what is still owed. */
-    struct early_warning newest;
-    const enum status status = early_warning_find_newest(a, (uint64_t)event->serial, &newest);
-    TRY(or_absent(status));
-    if (status == STATUS_OK && !texts_have(event->error, newest.cause))
-        return delete_alert(a, notifier, (uint64_t)of_warning.serial);
-
-    uint8_t serial[SERIAL_KEY_SIZE];
-    store_be64(serial, (uint64_t)of_warning.serial);
-    if (is_first)
-        buffer_append(&a->state->alerted, serial, sizeof serial);
-    return STATUS_OK;
-}
-
-enum status alert_send_run_warning(struct apply *a, uint64_t notifier, const struct event_row *event)
-{
-    bool has_job = false;
-    TRY(apply_exists(a, KEY(&sched_table, event->serial), &has_job));
-    if (!has_job)
-        return STATUS_OK;
-
-    char key[JOB_NAME_TEXT_SIZE];
-    bool is_first = false;
-    struct event_row of_warning = *event;
-    of_warning.serial |= (int64_t)ALERT_OF_RUN_WARNING;
-    TRY(alert_send(a, notifier, &of_warning, key, &is_first));
-
-    uint8_t serial[SERIAL_KEY_SIZE];
-    store_be64(serial, (uint64_t)of_warning.serial);
-    if (is_first)
-        buffer_append(&a->state->alerted, serial, sizeof serial);
-    return STATUS_OK;
-}
-
-/* Makes each notifier forget what it has reported under this serial. With `keeps_rows`, it still knows when. */
-static enum status reset_alerts(struct apply *a, uint64_t serial, bool keeps_rows)
-{
-    for (uint64_t notifier = 0;;) {
-        struct alert_row alert;
-        uint64_t found = serial;
-        const enum status status = seek_alert(a, &notifier, &found, &alert);
-        if (status)
-            return or_absent(status);
-
-        if (found == serial && keeps_rows) {
-            alert.delivered.troubles = alert.sending.troubles = 0;
-            TRY(save_alert(a, notifier, serial, &alert));
-        } else if (found == serial) {
-            TRY(delete_alert(a, notifier, serial));
-        }
-        notifier += found >= serial;
-    }
-}
-
-enum status alerts_forget_warning(struct apply *a, uint64_t job)
-{
-    return reset_alerts(a, job | ALERT_OF_WARNING, false);
-}
-
-enum status alerts_owe_run_warning(struct apply *a, uint64_t job)
-{
-    return reset_alerts(a, job | ALERT_OF_RUN_WARNING, true);
-}
-
-enum status alerts_delete_run_warning(struct apply *a, uint64_t job)
-{
-    return reset_alerts(a, job | ALERT_OF_RUN_WARNING, false);
 }
 
 /* Such an answer is about the message, so the events of other jobs in it may be welcome. */
@@ -271,7 +181,7 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
     enum status status = load_alert(a, message->serial, serial, &alert);
     if (status || id_compare(&alert.message, &message->execution) != 0)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the notifier is deleted */
-    if (is_delivered(a, message, end) && closes(alert.sending.event))
+    if (is_delivered(a, message, end) && job_event_closes_alert((enum job_event)alert.sending.event))
         return delete_alert(a, message->serial, serial);
     if (is_delivered(a, message, end)) {
         alert.delivered = alert.sending;
@@ -326,7 +236,7 @@ static enum status add_owed(struct apply *a, const struct owed *owed, const stru
         worst = (events >> EVENT_DELETED & 1) != 0 ? EVENT_DELETED : EVENT_RECOVERED;
     events &= ~(INT64_C(1) << worst);
     enum status status = events != 0 ? add_owed(a, owed, health, alert, events) : STATUS_OK;
-    if (!status && has_rule(a, RULE_PROBLEMS) && !closes(worst))
+    if (!status && has_rule(a, RULE_PROBLEMS) && !job_event_closes_alert(worst))
         return problems_tell_again(a, owed->serial, worst, owed->notifier);
     if (!status && worst == EVENT_FAILED)
         status = need_marks(a, owed->serial, &marks);
@@ -380,24 +290,6 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     return events != 0 ? add_owed(a, owed, &health, &alert, events) : delete_alert(a, owed->notifier, owed->serial);
 }
 
-static enum status owe_warning(struct apply *a, const struct owed *owed)
-{
-    const bool is_early = owed->events == 1U << EVENT_EARLY_WARNING;
-    const uint64_t serial = owed->serial | (is_early ? ALERT_OF_WARNING : ALERT_OF_RUN_WARNING);
-    struct alert_row alert;
-    TRY(or_absent(load_alert(a, owed->notifier, serial, &alert)));
-
-    enum status status = STATUS_NOT_FOUND;
-    const bool is_owed = id_is_zero(&alert.message) && alert.delivered.troubles == 0;
-    if (is_owed && is_early)
-        status = early_warning_tell(a, owed->serial, owed->notifier);
-    else if (is_owed)
-        status = warnings_add_event(a, owed->serial, owed->notifier);
-    if (status == STATUS_NOT_FOUND)
-        apply_void_item(a, STATUS_STALE);
-    return or_absent(status);
-}
-
 static enum status remind(struct apply *a, uint64_t serial)
 {
     const enum status status = problems_remind(a, serial);
@@ -419,9 +311,9 @@ enum status apply_owe(struct apply *a)
             TRY(subscription_add_report(a, owed.notifier));
             continue;
         }
-        const bool is_run_warning = owed.events == 1U << EVENT_WARNING && has_rule(a, RULE_RUN_WARNINGS);
-        if (is_run_warning || (owed.events == 1U << EVENT_EARLY_WARNING && has_rule(a, RULE_OWED_WARNINGS))) {
-            TRY(owe_warning(a, &owed));
+        const enum job_event warning = owed_warning_event(a, &owed);
+        if (warning != EVENT_NONE) {
+            TRY(owe_warning(a, &owed, warning));
             continue;
         }
         const bool is_reminder = owed.notifier == 0 && has_rule(a, RULE_PROBLEMS);

@@ -53,6 +53,11 @@ must_use enum status forget_health(struct apply *a, uint64_t serial);
 
 /* --- alerts.c --- */
 
+/* NOT_FOUND: there is none, and *ret is zero. */
+must_use enum status load_alert(struct apply *a, uint64_t notifier, uint64_t serial, struct alert_row *ret);
+/* Moves to the first alert from this notifier and job on. NOT_FOUND: there is none. */
+must_use enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret);
+must_use enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t serial);
 must_use enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert);
 /* The message that this entry creates has the event. `ret_key`: for the receiver; *ret_is_first: no earlier event of
  * the message is about the job. */
@@ -68,16 +73,18 @@ must_use enum status alerts_drop_event(struct apply *a, const struct event_row *
 /* The threshold of a notifier for a job. NOT_FOUND: the notifier is deleted. */
 must_use enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial, struct threshold *ret);
 
-/* A message takes this early warning. */
-must_use enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
-/* The job's next early warning is news. */
-must_use enum status alerts_forget_warning(struct apply *a, uint64_t job);
+/* --- warnings.c; `kind` is an event for which job_event_is_warning holds --- */
 
-/* A message takes this event about the warning of a success. */
-must_use enum status alert_send_run_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
-/* The job has a new warning, which each notifier owes a day after its last message about one. */
-must_use enum status alerts_owe_run_warning(struct apply *a, uint64_t job);
-must_use enum status alerts_delete_run_warning(struct apply *a, uint64_t job);
+/* Returns the warning that an item of OWE asks for, or EVENT_NONE. */
+enum job_event owed_warning_event(const struct apply *a, const struct owed *owed);
+/* Adds the event for the notifier, unless the warning has ended or was sent since the leader looked. */
+must_use enum status owe_warning(struct apply *a, const struct owed *owed, enum job_event kind);
+/* Notes that the message of this entry has the event. */
+must_use enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
+/* Makes each notifier owe the warning again. The time of its last message stays, for the daily limit. */
+must_use enum status alerts_owe_warning(struct apply *a, enum job_event kind, uint64_t job);
+/* Deletes all that the notifiers know about the warning, so the next one is sent at once. */
+must_use enum status alerts_delete_warning(struct apply *a, enum job_event kind, uint64_t job);
 
 /* --- subscriptions.c --- */
 

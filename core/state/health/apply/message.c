@@ -38,8 +38,7 @@ static void write_event(struct json_writer *w, const struct event_row *event)
         id_format(EXECUTION_ID_PREFIX, &execution, text);
         json_member_string(w, "execution", text);
     }
-    const bool names_run = event->kind < EVENT_DEADLINE_AT_RISK || event->kind == EVENT_SUCCESS; /* not a round */
-    if (event->executions.size == sizeof(struct id) && names_run) {
+    if (event->executions.size == sizeof(struct id) && !job_event_type((enum job_event)event->kind)->lacks_result) {
         json_member_string(w, "status", run_status_name((enum run_status)event->status));
         json_member_int(w, "attempts", event->attempts);
     }
@@ -191,7 +190,7 @@ static enum status write_warning(struct apply *a, struct json_writer *w, const s
     json_member_string(w, "warning_id", id);
     if (notifier->rules.tells_output)
         TRY(or_absent(write_output_of_warning(a, w, event, execution)));
-    return alert_send_run_warning(a, notifier->serial, event);
+    return STATUS_OK;
 }
 
 /* Level 3: the event opens, changes or closes an alert. */
@@ -213,10 +212,10 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
         else
             id_format(EXECUTION_ID_PREFIX, &execution, key);
         json_member_string(w, "alert_key", key);
-        if (event->kind == EVENT_EARLY_WARNING && has_rule(a, RULE_OWED_WARNINGS))
-            return alert_send_warning(a, notifier->serial, event);
         if (event->kind == EVENT_WARNING)
-            return write_warning(a, w, notifier, event, &execution);
+            TRY(write_warning(a, w, notifier, event, &execution));
+        if (job_event_is_warning((enum job_event)event->kind))
+            return alert_send_warning(a, notifier->serial, event);
         if (event->kind == EVENT_SUCCESS)
             return or_absent(write_success(a, w, &execution));
         return STATUS_OK;

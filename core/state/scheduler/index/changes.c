@@ -1,6 +1,7 @@
 /* Passes each change that apply publishes to the part of the index that follows such rows. */
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/index/index_internal.h"
+#include "state/scheduler/messages/warnings.h"
 #include "state/scheduler/messages/withhold.h"
 
 void scheduler_change(struct scheduler *s, const struct state_change *change)

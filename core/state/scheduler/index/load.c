@@ -6,6 +6,7 @@
 #include "state/restore/rows.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/index/index_internal.h"
+#include "state/scheduler/messages/warnings.h"
 #include "state/scheduler/messages/withhold.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/tables.h"

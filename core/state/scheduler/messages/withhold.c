@@ -3,9 +3,8 @@
 #include "lib/base/cleanup.h"
 #include "state/health/delivery.h"
 #include "state/hosts/rollout.h"
-#include "state/preflight/preflight.h"
 #include "state/runs/ended.h"
-#include "state/warnings/warnings.h"
+#include "state/tables.h"
 
 /* An edit of a job above a step can end the step's failures in a row, and changes nothing that the leader watches. */
 enum { STREAK_REVIEW_MS = 60 * 1000 };
@@ -40,8 +39,8 @@ static bool may_have_mutes(const struct scheduler *s)
     return s->are_mutes_stale || s->mutes.count > 0;
 }
 
-static void select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
-                         struct job_mutes *ret)
+void withhold_select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
+                           struct job_mutes *ret)
 {
     if (s->are_mutes_stale) {
         struct error ignored; /* the next call tries again */
@@ -58,7 +57,7 @@ static enum muting muting_of(struct scheduler *s, struct state_view *view, const
         return MUTING_NONE;
 
     struct job_mutes mutes;
-    select_mutes(s, view, event->serial, event->at_ms, &mutes);
+    withhold_select_mutes(s, view, event->serial, event->at_ms, &mutes);
     if (mutes.count == 0)
         return MUTING_NONE;
 
@@ -117,157 +116,6 @@ void withhold_mark_events(struct scheduler *s)
             event->printed = printed_by(&view, event);
     }
     state_view_end(&view);
-}
-
-/* --- early warnings --- */
-
-enum status early_warning_changed(struct scheduler *s, uint64_t serial, struct bytes row)
-{
-    (void)row;
-    struct watched *watched = watched_need(s, serial);
-    if (watched == NULL)
-        return STATUS_NO_MEMORY;
-
-    watched->is_warned = true;
-    watched_changed(s, watched);
-    return STATUS_OK;
-}
-
-static enum status review_warnings(struct scheduler *s, struct state_view *view, struct watched *watched,
-                                   const struct alert_row *alert, bool *ret_is_owed, struct error *err)
-{
-    const struct job *job = scheduler_job(s, watched->serial);
-    struct job_mutes mutes;
-    select_mutes(s, view, watched->serial, s->wall_ms, &mutes);
-
-    struct early_warning warning;
-    struct rows rows = rows_of(view, KEY(&early_warnings_table, watched->serial), err);
-    bool has_warning = false;
-    while (job != NULL && rows_next(&rows, &warning)) {
-        has_warning = true;
-        if (!job->enabled || warning.job_version != job->version)
-            continue;
-
-        const struct mute *mute = mute_of_host(&mutes, warning.host != 0 ? warning.place : NULL);
-        const struct delivery_facts facts = {
-            .trouble.kind = EVENT_EARLY_WARNING, .muted_until_ms = mute != NULL ? mute->until_ms : 0, .alert = alert};
-        const struct delivery delivery = delivery_judge(&facts, s->wall_ms);
-        *ret_is_owed |= delivery.state == DELIVERY_DUE || delivery.state == DELIVERY_FAILING;
-        if (delivery.state == DELIVERY_MUTED)
-            watched_look_at(s, watched, delivery.until_ms);
-    }
-    TRY(rows_end(&rows, STATUS_OK));
-
-    watched->is_warned = has_warning;
-    return STATUS_OK;
-}
-
-bool early_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                           struct alert_given_up *ret_given_up)
-{
-    struct state_view view;
-    const bool may_be_owed = watched->is_warned && s->now.feature_level >= LEVEL_REPAIRS;
-    if (!may_be_owed || !begin_view(s, &view))
-        return false;
-
-    bool is_owed = false;
-    struct alert_row alert;
-    struct error ignored; /* the next look tries again */
-    const struct row_key *key = KEY(&alerts_table, notifier->job->serial, watched->serial | ALERT_OF_WARNING);
-    enum status status = row_get_or_zeros(&view, key, &alert, &ignored);
-    if (status == STATUS_OK && id_is_zero(&alert.message))
-        status = review_warnings(s, &view, watched, &alert, &is_owed, &ignored);
-    state_view_end(&view);
-    if (status != STATUS_OK || !is_owed)
-        return false;
-
-    *ret_given_up = alert.given_up;
-    return (notifier->given.tells >> EVENT_EARLY_WARNING & 1) != 0 && notifier_chooses(s, notifier, watched->serial);
-}
-
-/* --- warnings of successes --- */
-
-enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct bytes row)
-{
-    (void)row;
-    struct watched *watched = watched_need(s, serial);
-    if (watched == NULL)
-        return STATUS_NO_MEMORY;
-
-    watched->has_run_warning = true;
-    watched_changed(s, watched);
-    return STATUS_OK;
-}
-
-/* Finds the time from which the notifier may send any of the job's warnings; INT64_MAX: never. */
-static enum status find_release_time(struct scheduler *s, struct state_view *view, const struct rules *notifier,
-                                     uint64_t serial, int64_t *ret_ms, struct error *err)
-{
-    struct job_mutes mutes;
-    select_mutes(s, view, serial, s->wall_ms, &mutes);
-    const bool sends_output = (notifier->given.tells >> EVENT_SUCCESS & 1) != 0;
-
-    struct run_warning warning;
-    struct rows rows = rows_of(view, KEY(&run_warnings_table, serial), err);
-    *ret_ms = INT64_MAX;
-    while (rows_next(&rows, &warning)) {
-        if (warning.breaks_silence && sends_output)
-            continue;
-
-        const struct mute *mute = mute_of_host(&mutes, warning.is_on_host ? warning.place : NULL);
-        const int64_t release_ms = mute != NULL ? mute->until_ms : 0;
-        if (release_ms < *ret_ms)
-            *ret_ms = release_ms;
-    }
-    return rows_end(&rows, STATUS_OK);
-}
-
-/* Finds the time from which the notifier owes a message, or leaves *ret_ms. NOT_FOUND: the job has no warning. */
-static enum status find_due_time(struct scheduler *s, struct state_view *view, const struct rules *notifier,
-                                 uint64_t serial, struct alert_row *ret_alert, int64_t *ret_ms)
-{
-    enum { DAY_MS = 24 * 3600 * 1000 };
-    struct error ignored; /* the next look tries again */
-    struct run_warning warning;
-    TRY(run_warning_find(view, serial, &warning, NULL, &ignored));
-    if ((notifier->given.tells >> EVENT_WARNING & 1) == 0)
-        return STATUS_OK;
-
-    const struct row_key *key = KEY(&alerts_table, notifier->job->serial, serial | ALERT_OF_RUN_WARNING);
-    TRY(row_get_or_zeros(view, key, ret_alert, &ignored));
-    if (ret_alert->delivered.troubles != 0 || !id_is_zero(&ret_alert->message))
-        return STATUS_OK;
-    TRY(find_release_time(s, view, notifier, serial, ret_ms, &ignored));
-
-    /* A message in the future means that the clock was set back. */
-    const bool has_arrived = ret_alert->given_up.event == EVENT_NONE && ret_alert->told_ms <= s->wall_ms;
-    if (has_arrived && ret_alert->told_ms + DAY_MS > *ret_ms)
-        *ret_ms = ret_alert->told_ms + DAY_MS;
-    return STATUS_OK;
-}
-
-bool run_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                         struct alert_given_up *ret_given_up)
-{
-    struct state_view view;
-    if (!watched->has_run_warning || !begin_view(s, &view))
-        return false;
-
-    struct alert_row alert = {.told_ms = 0};
-    int64_t due_ms = INT64_MAX;
-    const enum status status = find_due_time(s, &view, notifier, watched->serial, &alert, &due_ms);
-    state_view_end(&view);
-    if (status == STATUS_NOT_FOUND)
-        watched->has_run_warning = false;
-    if (status != STATUS_OK || due_ms == INT64_MAX)
-        return false;
-    if (!notifier_chooses(s, notifier, watched->serial))
-        return false;
-
-    *ret_given_up = alert.given_up;
-    if (due_ms > s->wall_ms)
-        watched_look_at(s, watched, due_ms);
-    return due_ms <= s->wall_ms;
 }
 
 /* --- events --- */
@@ -372,7 +220,7 @@ int64_t withhold_owed(struct scheduler *s, const struct rules *notifier, struct 
         return owed;
 
     struct error ignored;
-    select_mutes(s, &r.view, watched->serial, s->wall_ms, &r.mutes);
+    withhold_select_mutes(s, &r.view, watched->serial, s->wall_ms, &r.mutes);
     const enum status status = state_walk_problems(&r.view, watched->serial, review_problem, &r, &ignored);
     state_view_end(&r.view);
     if (status != STATUS_OK)

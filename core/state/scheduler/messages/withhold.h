@@ -8,6 +8,9 @@
 
 void withhold_forget_mutes(struct scheduler *s); /* after a mute has changed */
 void withhold_mark_events(struct scheduler *s);  /* sets `muting` and `printed`; call it before choosing events */
+/* Finds the mutes that apply to the job at this time. */
+void withhold_select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
+                           struct job_mutes *ret);
 
 /* For an event that reports a trouble. BELOW also if it is muted. */
 enum threshold_verdict withhold_judge(const struct scheduler *s, const struct rules *notifier,
@@ -17,16 +20,5 @@ bool withhold_applies(const struct scheduler *s, const struct rules *notifier, c
 /* Removes the withheld troubles from `owed`, and plans the next look at the job. If the alert is open, it adds the
  * troubles of a further problem that has lasted long enough. */
 int64_t withhold_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched, int64_t owed);
-
-/* The leader only notes which jobs have early warnings, and reads the rest from the state. */
-must_use enum status early_warning_changed(struct scheduler *s, uint64_t serial, struct bytes row);
-/* Whether the notifier owes the job's early warning now. Then *ret_given_up describes its last attempt. */
-bool early_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                           struct alert_given_up *ret_given_up);
-
-/* The same for the warnings of a job's successes. */
-must_use enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct bytes row);
-bool run_warning_is_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched,
-                         struct alert_given_up *ret_given_up);
 
 #endif

@@ -3,7 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
 import {kind, result, shownOf, when, zone} from "../words.js";
 import {labelLines, readLabels, refusal} from "../document.js";
-import {FORMS} from "../fields.js";
+import {EVENTS, FORMS} from "../fields.js";
 import {notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
 import {Choice, DocumentForm, Field, Lines, Texts} from "../parts/form.js";
 import {Control} from "../parts/controls.js";
@@ -12,26 +12,12 @@ import {Health} from "../parts/health.js";
 import {List, LISTED, served} from "../parts/lists.js";
 import {act, Action, Ask, Check, Mark, REFUSAL, say} from "../parts/parts.js";
 
-const EVENTS = [
-  ["failed", "fails", "failures"],
-  ["recovered", "succeeds again", "recoveries"],
-  ["missed", "is missed", "missed runs"],
-  ["running_too_long", "runs too long", "long runs"],
-  ["silent", "has no success for too long", "silence"],
-  ["held", "cannot be scheduled or placed", "held jobs"],
-  ["deadline_at_risk", "is likely to miss its deadline", "deadlines at risk"],
-  ["deadline_missed", "misses its deadline", "missed deadlines"],
-  ["approval", "waits for approval", "approvals"],
-  ["early_warning", "will not be able to start", "early warnings"],
-  ["warning", "succeeds, but with a warning", "warnings"],
-  ["blocked", "is skipped because of another job", "skipped steps"],
-  ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
-  ["success", "succeeds, with its output", "successes"],
-];
-const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "early_warning", "warning", "unusual", "success"].includes(event)); // what the server chooses, too
-const LEVEL_OF_WARNING = 8;
-const NOTES = ["approval", "warning"]; // no incidents: nothing resolves them
-const recommended = (notifier) => [...USUAL, "early_warning", "warning"].filter((event) => !NOTES.includes(event) || notifierType(notifier) !== "pagerduty");
+const namesOf = (events) => events.map(({name}) => name);
+const USUAL = namesOf(EVENTS.filter(({isDefault}) => isDefault));
+const RECOMMENDED = EVENTS.filter(({isRecommended}) => isRecommended);
+const WARNINGS = namesOf(RECOMMENDED.filter(({isDefault}) => !isDefault));
+const NOTES = namesOf(RECOMMENDED.filter(({name, isResolved}) => !isResolved && name !== "early_warning")); // no incidents: nothing resolves them
+const recommended = (notifier) => RECOMMENDED.filter(({name}) => !NOTES.includes(name) || notifierType(notifier) !== "pagerduty");
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
@@ -74,15 +60,19 @@ function Timing({draft, set, errorOf}) {
 
 /** The word `recommended` of files and chronosctl. Without it, the default events remain. */
 function Recommended({draft, set}) {
-  const level = useApi("cluster/status", {topics: ["cluster"]}).data?.feature_level ?? LEVEL_OF_WARNING;
-  const events = recommended(draft).filter((event) => event !== "warning" || level >= LEVEL_OF_WARNING);
-  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => event !== "early_warning" && event !== "warning")});
+  const level = useApi("cluster/status", {topics: ["cluster"]}).data?.feature_level ?? Infinity;
+  const events = namesOf(recommended(draft).filter((event) => event.isDefault || event.level <= level));
+  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => !WARNINGS.includes(event))});
   return h(Check, {text: "Recommended events: the default ones and warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
 }
 
 function eventWords({on}) {
-  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("early_warning") ? ", early warnings" : ""}${on.includes("warning") ? ", warnings" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
-  return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
+  const chosen = EVENTS.filter(({name}) => on.includes(name));
+  const hasAllProblems = USUAL.every((event) => on.includes(event) || NOTES.includes(event));
+  if (!hasAllProblems) return chosen.map(({noun}) => noun).join(", ");
+
+  const notes = chosen.filter(({name, isResolved}) => !isResolved && name !== "success");
+  return ["all problems", ...notes.map(({noun}) => noun)].join(", ");
 }
 const HEALTH_REFRESH = {topics: [], everyMs: 3000}; // no event announces a failed attempt
 const TEST_POLL_MS = 500;
@@ -220,7 +210,7 @@ export const Notifier = ({name, now}) =>
           h(Recommended, {draft, set}),
           h("fieldset", {className: "field in-lines"},
             h("legend", null, "It sends when a job"),
-            EVENTS.map(([event, text]) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
+            EVENTS.map(({name: event, label: text}) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
           ),
           h(Check, {text: "Notify of each failure, not only the first in a row", checked: draft.repeat, onChange: (repeat) => set({repeat})}),
           h(Check, {text: "Send the last lines of the output, too", checked: Boolean(draft.output), onChange: (output) => set({output})}),
